@@ -44,6 +44,8 @@ pub(crate) struct Config {
     /// The media timeout of an answered call.
     pub(crate) no_media_s: u32,
     pub(crate) api: SocketAddr,
+    /// The host in the API URL, if the API has TLS or listens on all addresses.
+    api_host: String,
     /// The public base URL of `/provision`, without a trailing slash.
     pub(crate) provisioning_url: Option<String>,
 }
@@ -116,6 +118,7 @@ impl Config {
 
     fn complete(file: File, folder: &Path, path: PathBuf) -> anyhow::Result<Config> {
         let File { node, cluster, sip, rtp, api, tls, service } = file;
+        let (has_sip, sip) = (sip.is_some(), sip.unwrap_or_default());
         let wrong = |key: &str, why: &str| Err(refused(format!("{}: {key}: {why}", path.display()), ""));
         if sip.udp.is_empty() && sip.tcp.is_empty() && sip.tls.is_empty() {
             return wrong("sip.udp, sip.tcp, sip.tls", "one of them must name an address");
@@ -149,6 +152,13 @@ impl Config {
             Some(address) => address,
             None => return wrong("rtp.advertise", "must say which address phones send media to"),
         };
+        let api_address =
+            if api.listen.ip().is_unspecified() { cluster.listen.ip() } else { api.listen.ip() };
+        let api_host = match api.advertise {
+            Some(host) => host.0,
+            None if has_sip => sip_advertise.clone(),
+            None => api_address.to_string(),
+        };
         Ok(Config {
             name: node.name.0,
             site: node.site.0,
@@ -170,6 +180,7 @@ impl Config {
             rtp_ports: rtp.ports,
             no_media_s: rtp.no_media_s,
             api: api.listen,
+            api_host,
             provisioning_url: api.provisioning_url.map(|url| url.0),
             path,
         })
@@ -193,11 +204,11 @@ impl Config {
         Some(PhoneAccess { transport, sip_port, provisioning_url: self.provisioning_url.clone() })
     }
 
-    /// The base URL of this node's HTTP API, as others reach it: a certificate names `sip.advertise`.
+    /// The base URL of this node's HTTP API, as others reach it: a certificate names `api.advertise`.
     pub(crate) fn api_url(&self) -> String {
-        let named = || match self.sip_advertise.parse::<IpAddr>() {
+        let named = || match self.api_host.parse::<IpAddr>() {
             Ok(address) => SocketAddr::new(address, self.api.port()).to_string(),
-            Err(_) => format!("{}:{}", self.sip_advertise, self.api.port()),
+            Err(_) => format!("{}:{}", self.api_host, self.api.port()),
         };
         match &self.tls {
             Some(_) => format!("https://{}", named()),

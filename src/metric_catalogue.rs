@@ -399,8 +399,8 @@ const RAFT: &[Metric] = &[
     ),
     counter(
         "tandem_leader_handovers_total",
-        "Attempts by this node to transfer leadership because it was unhealthy. `why` is `disk` (slow, full \
-         or failing) or `clock` (too far from the quorum's median).",
+        "Attempts by this node to transfer leadership because it should not lead. `why` is `disk` (slow, full \
+         or failing), `clock` (too far from the quorum's median) or `witness`.",
     )
     .by(&["why"]),
     histogram(
@@ -482,6 +482,11 @@ const STORAGE: &[Metric] = &[
     gauge(
         "tandem_files",
         "Replicated files on this node, such as prompts, voicemail, call recordings and rate decks.",
+    ),
+    counter(
+        "tandem_files_single_copy_total",
+        "Files that were confirmed with one copy, because a witness kept the quorum and no second full node was in \
+         service. The other full nodes fetch them when they return.",
     ),
 ];
 

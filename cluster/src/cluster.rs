@@ -420,8 +420,8 @@ impl Cluster {
         self.node().archive.clone()
     }
 
-    /// Stores a file of at most [`FILE_MAX`](tandem_state::bounds::FILE_MAX) bytes. On success it is on two nodes'
-    /// disks, unless the cluster has only one node. A file that the state does not reference within an hour is deleted.
+    /// Stores a file of at most [`FILE_MAX`](tandem_state::bounds::FILE_MAX) bytes. On success it is on the disks of
+    /// two full nodes, unless only one is in service. A file that stays unreferenced for an hour is deleted.
     pub async fn store_file(&self, bytes: Vec<u8>) -> Result<FileHash, StoreFileError> {
         self.node().store_file(bytes).await
     }

@@ -1,5 +1,8 @@
-//! File replication. Each node holds every file that the state references. A write is confirmed once a second node has
-//! the file, at another site if there is one. Missing files are fetched from peers.
+//! File replication. Each full node holds every file that the state references, and a [`witness`] holds no audio. A
+//! write is confirmed once a second full node has the file, at another site if there is one. Missing files are fetched
+//! from peers.
+
+mod witness;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -89,23 +92,55 @@ impl Node {
         }
         let node = Arc::clone(self);
         let hash = blocking(move || node.files.write(&bytes)).await?;
-        let others = self.replica_nodes();
-        if others.is_empty() {
-            return Ok(hash);
+        let replicated = self.replicate(hash).await;
+        if self.is_witness() {
+            self.remove_file(hash).await;
         }
-        for other in others {
+        replicated.map(|()| hash)
+    }
+
+    /// Copies a local file until two full nodes have it. One copy is enough while no second full node is in service.
+    async fn replicate(&self, hash: FileHash) -> Result<(), StoreFileError> {
+        let mut holders = if self.is_witness() { Vec::new() } else { vec![self.id()] };
+        for other in self.replica_nodes() {
+            if !self.can_hold_copy(other) {
+                continue;
+            }
             let request = encode(&FileRequest::Replicate { hash }).into();
             let response = self.peers.call(other, Method::File, request, REPLICATE_TIMEOUT).await;
             if response.is_ok_and(|response| read_message::<bool>(&response).unwrap_or(false)) {
-                return Ok(hash);
+                holders.push(other);
+            }
+            if holders.len() > 1 {
+                return Ok(());
             }
         }
-        Err(StoreFileError::NoReplica)
+        let others = self.replica_nodes();
+        if holders.is_empty() || others.iter().any(|id| !holders.contains(id) && self.can_hold_copy(*id)) {
+            return Err(StoreFileError::NoReplica);
+        }
+        if !others.is_empty() {
+            metrics::counter!("tandem_files_single_copy_total").increment(1);
+        }
+        Ok(())
+    }
+
+    /// Whether a write may depend on this member. With a witness, the cluster runs on while all other full nodes are
+    /// down, so a write does not wait for a node without a lease.
+    fn can_hold_copy(&self, id: NodeId) -> bool {
+        let view = self.shared.view.load();
+        if view.is_down(id) {
+            return view.nodes.records.values().all(|record| record.role != Role::Witness);
+        }
+        !self.is_known_witness(id)
     }
 
     /// See `Cluster::file`.
     pub(crate) async fn file(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
         let local = self.read_file(hash).await?;
+        if local.is_none() && self.is_witness() {
+            return Ok(self.read_from_peers(hash).await);
+        }
         if local.is_some() || !self.fetch_file(hash, self.replica_nodes()).await {
             return Ok(local);
         }
@@ -121,7 +156,7 @@ impl Node {
     pub(crate) async fn fetch_missing_files(self: &Arc<Self>) -> Result<(), FileHash> {
         let needed: BTreeSet<FileHash> = self.shared.view.load_full().files().collect();
         for hash in needed.into_iter().filter(|hash| !self.files.has(*hash)) {
-            if !self.fetch_file(hash, self.replica_nodes()).await {
+            if self.is_witness() || !self.fetch_file(hash, self.replica_nodes()).await {
                 return Err(hash);
             }
         }
@@ -134,6 +169,9 @@ impl Node {
         hash: FileHash,
         offset: u64,
     ) -> io::Result<Option<(u64, Vec<u8>)>> {
+        if !self.files.has(hash) && self.is_witness() {
+            return Ok(self.part_from_peers(hash, offset).await);
+        }
         if !self.files.has(hash) && !self.fetch_file(hash, self.replica_nodes()).await {
             return Ok(None);
         }
@@ -141,7 +179,7 @@ impl Node {
         blocking(move || node.files.part(hash, offset, PART)).await
     }
 
-    /// The other nodes in order of preference: other sites first, then witnesses, and nodes without a lease last.
+    /// The other nodes in order of preference: other sites first, then this site, witnesses, and nodes without a lease.
     fn replica_nodes(&self) -> Vec<NodeId> {
         let (view, others) = (self.shared.view.load(), self.others());
         let mut replica_nodes: Vec<_> = others.iter().filter_map(|id| view.nodes.records.get(id)).collect();
@@ -178,9 +216,7 @@ impl Node {
         let mut bytes = Vec::new();
         loop {
             let offset = u64::try_from(bytes.len()).ok()?;
-            let request = encode(&FileRequest::Part { hash, offset }).into();
-            let response = self.peers.call(source, Method::File, request, PART_TIMEOUT).await.ok()?;
-            let (length, part) = read_message::<Option<(u64, Vec<u8>)>>(&response).ok()??;
+            let (length, part) = self.part_from(hash, offset, source).await?;
             if length > FILE_MAX || (part.is_empty() && offset < length) {
                 return None;
             }
@@ -189,6 +225,12 @@ impl Node {
                 return Some(bytes);
             }
         }
+    }
+
+    async fn part_from(&self, hash: FileHash, offset: u64, source: NodeId) -> Option<(u64, Vec<u8>)> {
+        let request = encode(&FileRequest::Part { hash, offset }).into();
+        let response = self.peers.call(source, Method::File, request, PART_TIMEOUT).await.ok()?;
+        read_message::<Option<(u64, Vec<u8>)>>(&response).ok()?
     }
 
     async fn remove_file(self: &Arc<Self>, hash: FileHash) {
@@ -261,7 +303,7 @@ pub(crate) async fn run(node: Arc<Node>) {
             continue;
         }
         seen = Some((ScannedTables::of(&view), Instant::now()));
-        let needed: BTreeSet<FileHash> = view.files().collect();
+        let needed = witness::kept_files(&view, node.record.role);
         drop(view);
         for hash in needed.iter().filter(|hash| !node.files.has(**hash)) {
             if !node.fetch_file(*hash, node.replica_nodes()).await {
@@ -277,7 +319,9 @@ pub(crate) async fn run(node: Arc<Node>) {
             .map(|(hash, _)| *hash)
             .collect();
         for hash in expired {
-            node.remove_file(hash).await;
+            if !node.holds_last_copy(hash).await {
+                node.remove_file(hash).await;
+            }
         }
         metrics::gauge!("tandem_files").set(node.files.all().len() as f64);
     }

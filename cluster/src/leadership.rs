@@ -9,3 +9,4 @@ pub(crate) mod preference;
 pub(crate) mod quorum;
 pub(crate) mod slow_disk;
 pub(crate) mod transfer;
+pub(crate) mod witness;

@@ -2,5 +2,6 @@
 
 pub(crate) mod doctor;
 pub(crate) mod reconciliation;
+pub(crate) mod sites;
 pub(crate) mod status;
 pub(crate) mod survey;

@@ -32,7 +32,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use tandem_cluster::Cluster;
-use tandem_state::{Command, Outcome, Principal};
+use tandem_state::{Command, Outcome, Principal, Role};
 
 pub use crate::mail::direct::TextMail;
 use crate::outbox::Outbox;
@@ -53,10 +53,15 @@ impl Service {
         let (cluster, job) = (cluster.clone(), Arc::new(job));
         let start = move || -> JobFuture {
             let cluster = cluster.clone();
-            Box::pin(runner::run(Arc::clone(&job), move || cluster.is_leader()))
+            Box::pin(runner::run(Arc::clone(&job), move || runs_leader_jobs(&cluster)))
         };
         Service { name: J::NAME, start: Box::new(start) }
     }
+}
+
+/// A witness leads only until a full node takes over, and starts no job meanwhile.
+fn runs_leader_jobs(cluster: &Cluster) -> bool {
+    cluster.is_leader() && cluster.role() != Role::Witness
 }
 
 /// The jobs of a full node.
@@ -80,7 +85,8 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
     ]
 }
 
-/// The jobs that a witness runs too. `data` is the node's data directory.
+/// The CDR catalogue and feed files, which every node keeps, and the leader's CDR feeds. `data` is the node's data
+/// directory.
 pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
     vec![
         Service::of(cluster, cdr_catalog::Catalog(cluster.clone())),
@@ -89,7 +95,7 @@ pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
     ]
 }
 
-/// The delivery of webhooks, which a witness runs too. `render` gives an event as the API shows it.
+/// The delivery of webhooks. `render` gives an event as the API shows it.
 pub fn webhooks(
     cluster: &Cluster,
     render: fn(&tandem_state::State, &tandem_state::Event) -> serde_json::Value,

@@ -13,8 +13,7 @@ pub(super) struct File {
     pub(super) node: NodeTable,
     #[serde(default)]
     pub(super) cluster: ClusterTable,
-    #[serde(default)]
-    pub(super) sip: SipTable,
+    pub(super) sip: Option<SipTable>,
     #[serde(default)]
     pub(super) rtp: RtpTable,
     #[serde(default)]
@@ -50,7 +49,8 @@ pub(super) struct ClusterTable {
     pub(super) lease_ms: Option<u64>,
 }
 
-/// At least one list must have an entry. Each list has its own default, so write `tcp = []` to turn TCP off.
+/// At least one list must have an entry. Each list has its own default, so write `tcp = []` to turn TCP off. A witness
+/// needs neither `[sip]` nor `[rtp]`.
 ///
 /// The *first SIP address* is the first entry of `udp`, or else of `tcp`, or else of `tls`. `advertise` defaults to the
 /// first service address, or else the first SIP address. It is required if that address is `0.0.0.0` or `::`.
@@ -83,13 +83,16 @@ pub(super) struct RtpTable {
 }
 
 /// The node's API URL is `http://` and the `listen` address. With `[tls]`, or if the address is `0.0.0.0` or `::`, the
-/// URL uses `sip.advertise` as its host.
+/// URL uses `advertise` as its host. That key defaults to `sip.advertise`. A node without `[sip]`, such as a witness,
+/// falls back to the address in `listen`, or else in `cluster.listen`.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct ApiTable {
     /// The address of the HTTP API, console, SIP over WebSocket, provisioning and metrics. Type: socket address.
     /// Default: `"127.0.0.1:8080"`.
     pub(super) listen: SocketAddr,
+    /// The host in the API URL, without a port. Type: host name or IP address. Default: see below.
+    pub(super) advertise: Option<Host>,
     /// The base URL at which desk phones reach `/provision`, such as a reverse proxy's. Type: URL.
     /// Default: the API URL.
     pub(super) provisioning_url: Option<BaseUrl>,
@@ -185,7 +188,7 @@ impl Default for RtpTable {
 
 impl Default for ApiTable {
     fn default() -> Self {
-        ApiTable { listen: local(8080), provisioning_url: None }
+        ApiTable { listen: local(8080), advertise: None, provisioning_url: None }
     }
 }
 

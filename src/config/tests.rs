@@ -136,3 +136,16 @@ fn the_client_certificate_is_the_nodes_unless_it_is_given_or_switched_off() {
     assert_eq!(with("client_auth = false").client_tls, None);
     assert_eq!(parse(WHOLE).unwrap().client_tls, None);
 }
+
+#[test]
+fn a_node_without_sip_settings_has_an_api_url_that_others_can_reach() {
+    let url = |api: &str| {
+        let witness = "[node]\nname = \"w1\"\n[cluster]\nlisten = \"10.0.2.1:7400\"\n[api]\n";
+        parse(&format!("{witness}{api}")).unwrap().api_url()
+    };
+    let tls = "[tls]\ncertificate = \"cert.pem\"\nkey = \"key.pem\"\n";
+    assert_eq!(url("listen = \"0.0.0.0:8080\"\n"), "http://10.0.2.1:8080");
+    assert_eq!(url(&format!("listen = \"192.0.2.9:8080\"\n{tls}")), "https://192.0.2.9:8080");
+    let named = format!("listen = \"0.0.0.0:8080\"\nadvertise = \"w1.example.net\"\n{tls}");
+    assert_eq!(url(&named), "https://w1.example.net:8080");
+}

@@ -66,6 +66,7 @@ pub(crate) async fn doctor(api: Shared, session: Session) -> Result<JsonResponse
     let mut findings = api.cluster.doctor().await;
     findings.push(match api.switch.readiness() {
         Ok(()) => Finding::ok("phones", "this node accepts calls"),
+        Err(why) if api.cluster.role() == Role::Witness => Finding::ok("phones", why),
         Err(why) => Finding::bad("phones", Level::Warning, why, ""),
     });
     let report = DoctorView::of(&session.view, api.cluster.node_id(), findings);

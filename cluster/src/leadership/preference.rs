@@ -58,7 +58,8 @@ impl Node {
             return;
         }
         tenure.0 = Some(Instant::now());
-        let preferred_leaders = preferred_leaders(&self.voters_by_site(), self.id());
+        let mut preferred_leaders = preferred_leaders(&self.voters_by_site(), self.id());
+        preferred_leaders.retain(|id| !self.is_known_witness(*id));
         if preferred_leaders.is_empty() {
             return;
         }

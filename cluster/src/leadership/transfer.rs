@@ -1,4 +1,4 @@
-//! A leader with an unhealthy disk or a skewed clock transfers leadership to a healthy voter.
+//! A leader with an unhealthy disk or a skewed clock transfers leadership to a healthy voter. So does a witness.
 //!
 //! If there is none, it keeps leading: a slow leader is better than none, and a leader that cannot write still keeps
 //! the cluster running while the other voters form a quorum.
@@ -17,10 +17,10 @@ use crate::reports::status::{RaftRole, StorageState};
 /// How often the leader queries the peers' clocks.
 const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 /// The leader's maximum skew from the median. Cluster time slews towards the leader's clock.
-const CLOCK_SKEW_MAX_MS: u64 = 2_000;
+pub(super) const CLOCK_SKEW_MAX_MS: u64 = 2_000;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The pause between transfer attempts.
-const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+pub(super) const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Checks the leader's health until the node stops.
 pub(crate) async fn run(node: Arc<Node>) {
@@ -28,6 +28,9 @@ pub(crate) async fn run(node: Arc<Node>) {
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         if node.leader_hint() != Some(node.id()) {
+            continue;
+        }
+        if node.is_witness() && node.transfer_to_full_node().await {
             continue;
         }
         let (disk, _) = node.health.state();
@@ -58,6 +61,13 @@ pub(crate) async fn run(node: Arc<Node>) {
     }
 }
 
+/// Whether a peer is a follower with a healthy disk.
+pub(super) fn can_lead(probe: &PeerProbe) -> bool {
+    let pong = &probe.pong;
+    // Disks on shared storage slow down together. A vote would then outlast Raft's timeout, leaving no leader.
+    pong.storage == StorageState::Ok && !pong.is_slowing && pong.raft == RaftRole::Follower
+}
+
 impl Node {
     /// The nodes whose clocks are too far from the quorum's median to timestamp entries, with their skew. Empty if no
     /// quorum of clocks agrees.
@@ -69,16 +79,15 @@ impl Node {
         off.filter(|(_, off_ms)| *off_ms > CLOCK_SKEW_MAX_MS).collect()
     }
 
-    /// The most up-to-date follower with a healthy disk. One with a skewed clock is chosen only as a last resort.
+    /// The most up-to-date follower with a healthy disk, and a full node if possible. One with a skewed clock is chosen
+    /// only as a last resort.
     async fn successor(&self) -> Option<NodeId> {
         let voters: Vec<NodeId> = self.metrics().membership_config.voter_ids().map(NodeId).collect();
         let measured = self.probe_peers().await;
         let skewed_clocks = self.skewed_clocks(&measured);
         let healthy = measured.iter().filter(|(id, _)| voters.contains(id)).filter_map(|(id, measured)| {
-            let pong = &measured.pong;
-            // Disks on shared storage slow down together. A vote would then outlast Raft's timeout, leaving no leader.
-            let fit = pong.storage == StorageState::Ok && !pong.is_slowing && pong.raft == RaftRole::Follower;
-            fit.then_some((!skewed_clocks.contains_key(id), pong.last_log, *id))
+            let (is_on_time, is_full) = (!skewed_clocks.contains_key(id), !self.is_known_witness(*id));
+            can_lead(measured).then_some((is_on_time, is_full, measured.pong.last_log, *id))
         });
         healthy.max().map(|(.., id)| id)
     }

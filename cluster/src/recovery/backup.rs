@@ -1,4 +1,4 @@
-//! Takes an online backup of the whole cluster from any node, and restores one as a new cluster.
+//! Takes an online backup of the whole cluster from a full node, and restores one as a new cluster.
 //!
 //! A backup holds the state at one log position, the archive up to that position, prompts and messages, and the cluster
 //! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]).

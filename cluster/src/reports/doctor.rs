@@ -15,6 +15,7 @@ use tandem_state::{Demotion, NodeRecord, State};
 use crate::leadership::clock::{wall_ms, wall_s};
 use crate::membership::identity::Fork;
 use crate::node::{Node, PeerProbe};
+use crate::reports::sites;
 use crate::version;
 
 /// The severity of a finding.
@@ -100,6 +101,7 @@ impl Node {
         let answers = futures_util::future::join_all(probes).await;
         let status = self.status().await;
         let mut found = vec![quorum(status.quorum, status.leader.as_deref(), status.survives.any_one_node)];
+        found.extend(sites::findings(&status));
         found.extend(answers.iter().map(|(peer, answer)| reachability(peer, answer.as_ref())));
         found.push(clock(&clock_offsets(&answers)));
         found.push(cluster_time(self.shared.now().0, wall_ms()));
@@ -119,8 +121,10 @@ impl Node {
         for record in peers.iter().chain([&self.record]) {
             found.push(resolves(&record.name, &record.cluster_address).await);
         }
-        found.push(resolves("phones", &format!("{}:5060", self.record.sip_advertise)).await);
-        found.push(advertised(&self.record, &peers));
+        if !self.is_witness() {
+            found.push(resolves("phones", &format!("{}:5060", self.record.sip_advertise)).await);
+            found.push(advertised(&self.record, &peers));
+        }
         let data = self.data.clone();
         let measured =
             tokio::task::spawn_blocking(move || [flush(&measure_flush(&data)), space(&data), files()]);

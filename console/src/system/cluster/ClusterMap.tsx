@@ -58,6 +58,12 @@ function NodeCard({ node, cluster, children }: Props & { node: Member }) {
   );
 }
 
+function siteLoss({ survives, nodes }: Cluster, site: string): string {
+  if (!survives.site[site]) return "The quorum needs this site";
+  const hasOther = nodes.some((node) => node.site !== site && node.role !== "witness");
+  return hasOther ? "The cluster survives its loss" : "No other site takes calls";
+}
+
 export function ClusterMap({ cluster, children }: Props) {
   const sites = [...new Set(cluster.nodes.map(({ site }) => site))];
   return (
@@ -73,7 +79,7 @@ export function ClusterMap({ cluster, children }: Props) {
                 {site}
               </Text>
               <Text size="xs" c="dimmed">
-                {cluster.survives.site[site] ? "The cluster survives its loss" : "The quorum needs this site"}
+                {siteLoss(cluster, site)}
               </Text>
             </Group>
             <div className={classes.nodes}>
