@@ -31,7 +31,7 @@ pub(crate) struct Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run a three-node cluster on this machine, with two tenants of ten extensions each
+    /// Run a cluster on this machine, by default of three nodes, with two tenants of ten extensions each
     Demo(DemoArgs),
     /// Run or drain a node, or move its data
     #[command(subcommand, after_help = "Example:\n  tandem node run --config /etc/tandem/tandem.toml")]
@@ -428,6 +428,10 @@ pub(crate) struct DemoArgs {
     /// state
     #[arg(long, value_name = "DIR", default_value = "./demo-data")]
     pub(crate) dir: PathBuf,
+    /// The nodes and their sites. `two-plus-one` has two full nodes in east and one in west. `witness` has one full
+    /// node in each and a witness in north, and `witness-five` has two in each and a witness
+    #[arg(long, value_enum, default_value = "two-plus-one")]
+    pub(crate) layout: DemoLayout,
     /// Apply this file instead of creating the two example tenants
     #[arg(long, value_name = "FILE")]
     pub(crate) file: Option<PathBuf>,
@@ -446,13 +450,20 @@ pub(crate) struct DemoArgs {
     /// the sample data
     #[arg(long)]
     pub(crate) no_people: bool,
-    /// The first three octets of the nodes' loopback addresses (A.B.C.1 to A.B.C.3). Change it to run a second demo
+    /// The first three octets of the nodes' loopback addresses (A.B.C.1 and up). Change it to run a second demo
     #[arg(long, value_name = "A.B.C", default_value = "127.0.0", value_parser = loopback_subnet)]
     pub(crate) subnet: String,
     /// Make the demo reachable from other machines at this local IPv4 address, with HTTPS for the console. Only a
     /// firewall can restrict who connects
     #[arg(long, value_name = "ADDRESS")]
     pub(crate) public: Option<std::net::Ipv4Addr>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum DemoLayout {
+    TwoPlusOne,
+    Witness,
+    WitnessFive,
 }
 
 #[derive(Debug, Args)]

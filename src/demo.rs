@@ -1,4 +1,4 @@
-//! `tandem demo`: starts three nodes on one machine, new or from their saved state, then monitors and stops them.
+//! `tandem demo`: starts a cluster on one machine, new or from their saved state, then monitors and stops them.
 
 mod content;
 mod controls;
@@ -189,7 +189,8 @@ async fn create_cluster(
 
 async fn join(client: &Client, node: &Node, deadline: Instant) -> anyhow::Result<()> {
     progress(&format!("{} is joining ...", node.name));
-    let body = json!({ "role": "full", "valid_s": 300 });
+    let role = if node.is_witness() { "witness" } else { "full" };
+    let body = json!({ "role": role, "valid_s": 300 });
     let invited = poll_until(deadline, "n1 did not issue a join token", async || {
         client.post::<JoinTokenView>("/v1/cluster/invite", &[], &body).await.ok()
     });
@@ -201,7 +202,7 @@ async fn join(client: &Client, node: &Node, deadline: Instant) -> anyhow::Result
     joined.await.map(drop)
 }
 
-/// Waits until every node is a reachable voter and is ready for calls.
+/// Waits until every node is a reachable voter, and every full node is ready for calls.
 async fn wait_until_ready(layout: &Layout, client: &Client, deadline: Instant) -> anyhow::Result<()> {
     let is_healthy = |status: &StatusView| {
         let up = |name: &str| {
@@ -218,7 +219,7 @@ async fn wait_until_ready(layout: &Layout, client: &Client, deadline: Instant) -
         client.get::<StatusView>("/v1/cluster", &[]).await.ok().filter(&is_healthy)
     })
     .await?;
-    for node in &layout.nodes {
+    for node in layout.full_nodes() {
         let client = Client::new(&node.api_url(), String::new())?;
         let why = format!("{} is not ready for calls", node.name);
         poll_until(deadline, &why, async || client.is_ok("/readyz").await.then_some(())).await?;
@@ -290,7 +291,7 @@ async fn poll_until<T>(
             return Ok(found);
         }
         if Instant::now() > deadline {
-            return Err(refused(why, "see tandem.log in the demo's directories n1, n2 and n3"));
+            return Err(refused(why, "see tandem.log in the demo's directories n1, n2 and so on"));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }

@@ -82,7 +82,7 @@ pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<NodeControl
         .allow_headers([header::AUTHORIZATION]);
     let runner = ScenarioRunner {
         local: SocketAddrV4::new(layout.host(HOST)?, SIP),
-        servers: layout.nodes.iter().filter_map(|node| node.sip().parse().ok()).collect(),
+        servers: layout.full_nodes().filter_map(|node| node.sip().parse().ok()).collect(),
         school: own,
         password: content::password()?,
     };

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 
-use crate::cli::DemoArgs;
+use crate::cli::{DemoArgs, DemoLayout};
 use crate::config::Config;
 use crate::failure::refused;
 
@@ -19,6 +19,17 @@ const CONTROLS: u16 = 8081;
 const RTP: (u16, u16) = (20_000, 29_999);
 /// The number of RTP ports per node when the nodes share one public address.
 const RTP_PORTS_PER_NODE: u16 = 3_000;
+/// The site of the witness, which has no other node.
+const WITNESS_SITE: &str = "north";
+
+/// The site of each node, from n1 on.
+fn sites(layout: DemoLayout) -> &'static [&'static str] {
+    match layout {
+        DemoLayout::TwoPlusOne => &["east", "east", "west"],
+        DemoLayout::Witness => &["east", "west", WITNESS_SITE],
+        DemoLayout::WitnessFive => &["east", "east", "west", "west", WITNESS_SITE],
+    }
+}
 
 /// The demo's nodes.
 #[derive(Debug)]
@@ -52,7 +63,7 @@ impl Layout {
         fs::create_dir_all(&args.dir).with_context(shown)?;
         let dir = args.dir.canonicalize().with_context(shown)?;
         let mut nodes = Vec::new();
-        for (number, site) in [(1, "east"), (2, "east"), (3, "west")] {
+        for (number, site) in (1_u16..).zip(sites(args.layout).iter().copied()) {
             let name = format!("n{number}");
             let folder = dir.join(&name);
             let loopback: Ipv4Addr = format!("{}.{number}", args.subnet).parse()?;
@@ -102,8 +113,28 @@ impl Layout {
         self.nodes.iter().skip(1)
     }
 
+    /// The nodes that take calls.
+    pub(super) fn full_nodes(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| !node.is_witness())
+    }
+
+    /// Fails if the directory holds a demo with another layout, because a node's role cannot change.
+    fn ensure_same_layout(&self) -> anyhow::Result<()> {
+        let site = |name: &str| Some(Config::load(&self.dir.join(name).join("tandem.toml")).ok()?.site);
+        if site("n1").is_none() {
+            return Ok(());
+        }
+        let found = ["n3", "n5"].into_iter().find(|name| site(name).as_deref() == Some(WITNESS_SITE));
+        if found == self.nodes.iter().find(|node| node.is_witness()).map(|node| node.name.as_str()) {
+            return Ok(());
+        }
+        let what = format!("{} was made for another layout", self.dir.display());
+        Err(refused(what, "use another --dir, or the original --layout"))
+    }
+
     /// Writes each node's configuration file, unless it exists.
     pub(super) fn write_configs(&self) -> anyhow::Result<()> {
+        self.ensure_same_layout()?;
         if let Some(address) = self.public {
             self.write_certificate(address)?;
         }
@@ -155,6 +186,10 @@ impl Layout {
 }
 
 impl Node {
+    pub(super) fn is_witness(&self) -> bool {
+        self.site == WITNESS_SITE
+    }
+
     pub(super) fn config(&self) -> PathBuf {
         self.folder.join("tandem.toml")
     }
@@ -192,14 +227,17 @@ impl Node {
         } else {
             "[tls]\ncertificate = \"../cert.pem\"\nkey = \"../key.pem\"\n"
         };
+        let telephony = format!(
+            "[sip]\nudp = [\"{address}:{sip}\"]\ntcp = [\"{address}:{sip}\"]\ntls = [\"{address}:{}\"]\n\
+             advertise = \"{address}\"\n\
+             [rtp]\nlisten = \"{address}\"\nports = \"{first}-{last}\"\n",
+            sip + 1
+        );
+        let telephony = if self.is_witness() { "" } else { telephony.as_str() };
         format!(
             "[node]\nname = \"{name}\"\nsite = \"{site}\"\ndata = \"data\"\n\
              [cluster]\nlisten = \"{loopback}:{CLUSTER}\"\n\
-             [sip]\nudp = [\"{address}:{sip}\"]\ntcp = [\"{address}:{sip}\"]\ntls = [\"{address}:{}\"]\n\
-             advertise = \"{address}\"\n\
-             [rtp]\nlisten = \"{address}\"\nports = \"{first}-{last}\"\n\
-             [api]\nlisten = \"{address}:{api}\"\n{tls}",
-            sip + 1
+             {telephony}[api]\nlisten = \"{address}:{api}\"\n{tls}"
         )
     }
 
@@ -234,6 +272,7 @@ mod tests {
         let dir = Scratch::new();
         let args = DemoArgs {
             dir: dir.path().join("demo"),
+            layout: DemoLayout::TwoPlusOne,
             file: None,
             sample_data: false,
             sandbox: false,
@@ -260,6 +299,7 @@ mod tests {
         let dir = Scratch::new();
         let args = |public: &str| DemoArgs {
             dir: dir.path().to_owned(),
+            layout: DemoLayout::TwoPlusOne,
             file: None,
             sample_data: false,
             sandbox: false,
@@ -283,11 +323,38 @@ mod tests {
     }
 
     #[test]
+    fn a_witness_has_no_sip_settings_and_a_directory_keeps_its_layout() {
+        let dir = Scratch::new();
+        let args = |layout: DemoLayout| DemoArgs {
+            dir: dir.path().to_owned(),
+            layout,
+            file: None,
+            sample_data: false,
+            sandbox: false,
+            write_sample_history: false,
+            no_people: false,
+            subnet: "127.9.6".into(),
+            public: None,
+        };
+        let layout = Layout::of(&args(DemoLayout::Witness)).unwrap();
+        layout.write_configs().unwrap();
+        layout.write_configs().unwrap();
+        assert_eq!(layout.full_nodes().map(|node| node.site).collect::<Vec<_>>(), ["east", "west"]);
+        let text = fs::read_to_string(layout.nodes[2].config()).unwrap();
+        assert!(!text.contains("[sip]") && !text.contains("[rtp]"), "{text}");
+        for other in [DemoLayout::TwoPlusOne, DemoLayout::WitnessFive] {
+            let error = Layout::of(&args(other)).unwrap().write_configs().unwrap_err();
+            assert!(error.to_string().ends_with("was made for another layout"), "{error}");
+        }
+    }
+
+    #[test]
     fn a_taken_port_is_named() {
         let _taken = UdpSocket::bind("127.9.8.2:5060").unwrap();
         let dir = Scratch::new();
         let args = DemoArgs {
             dir: dir.path().to_owned(),
+            layout: DemoLayout::TwoPlusOne,
             file: None,
             sample_data: false,
             sandbox: false,

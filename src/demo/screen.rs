@@ -6,7 +6,7 @@ use crate::output::bold;
 
 /// Builds the instructions. The first line starts with `ready`. `menu` is a number that routes to a call flow.
 pub(super) fn ready(layout: &Layout, credentials: &Credentials, menu: Option<&str>, console: &str) -> String {
-    let sip: Vec<String> = layout.nodes.iter().map(|node| node.sip()).collect();
+    let sip: Vec<String> = layout.full_nodes().map(|node| node.sip()).collect();
     let head = format!("ready: {} nodes with a quorum, SIP on {}\n\n", layout.nodes.len(), sip.join(", "));
     head + console
         + &super::sample::logins(credentials)
@@ -34,7 +34,9 @@ pub(super) fn console(is_built_in: bool, link: Option<&str>) -> String {
 
 fn nodes(layout: &Layout) -> String {
     let rows = layout.nodes.iter().map(|node| {
-        let (sip, api, media) = (node.sip(), node.api_url(), node.media());
+        let none = || "none (witness)".to_owned();
+        let (sip, media) = if node.is_witness() { (none(), none()) } else { (node.sip(), node.media()) };
+        let api = node.api_url();
         format!("  {:<4} {:<5} {sip:<20} {api:<24} {media}\n", node.name, node.site)
     });
     let head = format!(
@@ -45,7 +47,7 @@ fn nodes(layout: &Layout) -> String {
 }
 
 fn phones(layout: &Layout, credentials: &Credentials, menu: Option<&str>) -> String {
-    let proxies: Vec<String> = layout.nodes.iter().map(|node| node.sip()).collect();
+    let proxies: Vec<String> = layout.full_nodes().map(|node| node.sip()).collect();
     let all = format!("  All logins: {}\n\n", layout.dir.join("credentials.json").display());
     let shown: Vec<_> = credentials.extensions.iter().take(2).collect();
     let logins = shown.iter().zip(&proxies).map(|(login, proxy)| {
@@ -64,7 +66,7 @@ fn phones(layout: &Layout, credentials: &Credentials, menu: Option<&str>) -> Str
 }
 
 fn failures(layout: &Layout) -> String {
-    let Some(last) = layout.nodes.last() else { return String::new() };
+    let Some(last) = layout.full_nodes().last() else { return String::new() };
     let (name, pid, config) = (&last.name, last.pid_file(), last.config());
     bold("Kill a node, start it again")
         + &format!(
@@ -73,7 +75,7 @@ fn failures(layout: &Layout) -> String {
             config.display()
         )
         + &format!(
-            "  The other two nodes continue without {name}. After its restart, it rejoins and catches up.\n\n"
+            "  The other nodes continue without {name}. After its restart, it rejoins and catches up.\n\n"
         )
 }
 
@@ -98,7 +100,7 @@ fn inspection_commands(layout: &Layout) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::DemoArgs;
+    use crate::cli::{DemoArgs, DemoLayout};
     use crate::demo::credentials::Login;
     use crate::testing::Scratch;
 
@@ -116,6 +118,7 @@ mod tests {
         let dir = Scratch::new();
         let args = DemoArgs {
             dir: dir.path().to_owned(),
+            layout: DemoLayout::TwoPlusOne,
             file: None,
             sample_data: false,
             sandbox: false,

@@ -84,7 +84,7 @@ fn start(layout: &Layout, login: &Login) -> anyhow::Result<VoicePhoneHandle> {
         domain: login.domain.clone(),
         password: login.password.clone(),
         host: layout.host(HOST)?,
-        servers: layout.nodes.iter().filter_map(|node| node.sip().parse().ok()).collect(),
+        servers: layout.full_nodes().filter_map(|node| node.sip().parse().ok()).collect(),
         voice: voice()?,
     };
     colleague.start().context("cannot start the phone")

@@ -54,3 +54,4 @@ mod video;
 mod voicemail;
 mod webhooks;
 mod wideband;
+mod witness;

@@ -11,10 +11,10 @@ use serde_json::Value;
 use std::thread::sleep;
 use std::time::Duration;
 
-const TONE: f64 = 500.0;
+pub(crate) const TONE: f64 = 500.0;
 
 /// A caller who has pressed 2 and is recording a message.
-fn start_message(demo: &Demo, caller: &Account, node: u8) -> Baresip {
+pub(crate) fn start_message(demo: &Demo, caller: &Account, node: u8) -> Baresip {
     let phone = Baresip::start(caller, demo.host(), demo.sip(node), TONE);
     demo.await_registrations(node, caller, 1);
     phone.command("dial", &format!("sip:600@{}", caller.domain));
@@ -39,13 +39,13 @@ fn await_mwi(phone: &mut Phone, waiting: &str, count: &str) {
 }
 
 /// Waits for the only message.
-fn message(demo: &Demo, node: u8) -> Value {
+pub(crate) fn message(demo: &Demo, node: u8) -> Value {
     let path = "/v1/tenants/acme/messages";
     eventually(Duration::from_secs(20), "the message", || demo.items(node, path).into_iter().next())
 }
 
 /// Downloads the message's audio from one node.
-fn audio(demo: &Demo, node: u8, message: &Value) -> Recording {
+pub(crate) fn audio(demo: &Demo, node: u8, message: &Value) -> Recording {
     let id = message["id"].as_str().expect("an id");
     let file = scratch(&format!("message-{node}-{id}")).join("message.wav");
     let bytes = demo.download(node, &format!("/v1/tenants/acme/messages/{id}/sound"));

@@ -147,6 +147,14 @@ impl Demo {
         Demo::start_with_flags(net, scratch(&format!("demo-{net}")), &EnvVars::new(), &flags)
     }
 
+    /// Like [`Demo::start`], with this value of `--layout`.
+    pub fn start_with_layout(layout: &str) -> Demo {
+        let net = subnet();
+        let dir = scratch(&format!("demo-{net}"));
+        std::fs::write(dir.join("apply.yaml"), apply_file()).expect("the apply file");
+        Demo::start_with_flags(net, dir, &EnvVars::new(), &["--layout", layout])
+    }
+
     /// Like [`Demo::start_existing`], with these environment settings on all nodes.
     pub fn start_with_env(net: u8, dir: PathBuf, settings: &EnvVars) -> Demo {
         Demo::start_with_flags(net, dir, settings, &[])

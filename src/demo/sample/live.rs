@@ -47,7 +47,7 @@ pub(in crate::demo) async fn keep_calling(layout: &Layout, credentials: &Credent
 /// Each phone prefers another node, so that all nodes have calls.
 fn start_phones(layout: &Layout, password: &str) -> anyhow::Result<Vec<VoicePhoneHandle>> {
     let mut servers: Vec<SocketAddrV4> =
-        layout.nodes.iter().filter_map(|node| node.sip().parse().ok()).collect();
+        layout.full_nodes().filter_map(|node| node.sip().parse().ok()).collect();
     let (host, voice, mut phones) = (layout.host(HOST)?, voice()?, Vec::new());
     for (domain, number, _) in PHONES {
         let phone = VoicePhone {
