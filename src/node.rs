@@ -149,6 +149,10 @@ async fn run_until_ended(
             switch.start(config, cluster).await?;
             tracing::info!(udp = ?config.sip_udp, tcp = ?config.sip_tcp, "phones are served");
         }
+        #[cfg(feature = "faults")]
+        if cluster.role() == Role::Witness {
+            switch.serve_faults(config, cluster, None);
+        }
         std::future::pending::<anyhow::Result<()>>().await
     };
     tokio::select! {

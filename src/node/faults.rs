@@ -20,10 +20,10 @@ use tandem_state::NodeId;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
-/// Serves `DATA/faults.sock`.
+/// Serves `DATA/faults.sock`. A witness has no switch.
 pub(super) async fn serve(
     data: PathBuf,
-    switch: Switch,
+    switch: Option<Switch>,
     services: Services,
     cluster: Cluster,
 ) -> std::io::Result<()> {
@@ -36,13 +36,13 @@ pub(super) async fn serve(
     tracing::warn!(socket = %path.display(), "this is a test build: faults can be injected");
     loop {
         let (stream, _) = listener.accept().await?;
-        answer(stream, &switch, &services, &cluster, &disk).await?;
+        answer(stream, switch.as_ref(), &services, &cluster, &disk).await?;
     }
 }
 
 async fn answer(
     stream: UnixStream,
-    switch: &Switch,
+    switch: Option<&Switch>,
     services: &Services,
     cluster: &Cluster,
     disk: &Faults,
@@ -53,14 +53,20 @@ async fn answer(
         let words: Vec<&str> = line.split_whitespace().collect();
         let answer: &[u8] = match words.as_slice() {
             ["panic", "follower"] => {
-                switch.inject_follower_fault();
+                if let Some(switch) = switch {
+                    switch.inject_follower_fault();
+                }
                 b"done\n"
             }
             ["panic", "service", name] => {
                 services.inject_panic(name);
                 b"done\n"
             }
-            ["panic", call] if call.parse().is_ok_and(|call| switch.inject_fault(call)) => b"done\n",
+            ["panic", call]
+                if call.parse().is_ok_and(|call| switch.is_some_and(|switch| switch.inject_fault(call))) =>
+            {
+                b"done\n"
+            }
             ["panic", _] => b"no such call here\n",
             ["disk", command @ ..] if inject_disk_fault(command, disk) => b"done\n",
             ["power"] => power_cut(disk, 0),

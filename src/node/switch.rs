@@ -81,14 +81,25 @@ impl Switch {
             self.services.spawn(job.name, job.start);
         }
         #[cfg(feature = "faults")]
+        self.serve_faults(config, cluster, Some(running.clone()));
+        self.adapter.running.get_or_init(|| running);
+        Ok(())
+    }
+
+    /// Opens the test build's fault injection socket.
+    #[cfg(feature = "faults")]
+    pub(super) fn serve_faults(
+        &self,
+        config: &Config,
+        cluster: &Cluster,
+        running: Option<tandem_actors::Switch>,
+    ) {
         tokio::spawn(super::faults::serve(
             config.data.clone(),
-            running.clone(),
+            running,
             self.services.clone(),
             cluster.clone(),
         ));
-        self.adapter.running.get_or_init(|| running);
-        Ok(())
     }
 
     /// The API's handle to the switch.

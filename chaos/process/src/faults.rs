@@ -5,7 +5,7 @@ mod directory;
 
 use crate::api::ApiRequest;
 use crate::history::FaultRecord;
-use crate::script::{Direction, Fault, Site, Step, Target};
+use crate::script::{Direction, Fault, Step, Target};
 use crate::world::{World, signal};
 use anyhow::Context;
 use rustix::process::Signal;
@@ -59,8 +59,7 @@ pub(crate) fn prepare(world: &World, steps: &[Step]) -> anyhow::Result<()> {
 pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<ActiveFault> {
     let nodes = match (step.node, step.site) {
         (Some(target), _) => vec![resolve(world, target)?],
-        (None, Some(Site::East)) => vec![0, 1],
-        (None, Some(Site::West)) => vec![2],
+        (None, Some(site)) => world.layout().nodes_at(site),
         (None, None) => Vec::new(),
     };
     let node = nodes.first().copied().unwrap_or(0);
@@ -147,6 +146,7 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
                 world.network_mode().heal(node)?;
                 if world.worker(node).is_some() {
                     world.inject_fault(node, "heal")?;
+                    world.delay_other_sites(node)?;
                 }
             }
             Ok(())

@@ -148,6 +148,8 @@ pub(crate) struct ObservedEvent {
 pub(crate) struct FinalNodeState {
     /// The node's name.
     pub(crate) name: String,
+    /// A witness has no call and RTP metrics.
+    pub(crate) is_witness: bool,
     /// Extension and Contact of each registration.
     pub(crate) registrations: Vec<Value>,
     /// The ids of all tokens.

@@ -85,7 +85,7 @@ fn history(
     );
     let groups: Vec<Group> = script.workload.calls.iter().map(|group| group.value).collect();
     let size = (u64::try_from(largest)?, &groups[..]);
-    let world = World::create((network_mode.clone(), script.has_nat()), program, dir, size)?;
+    let world = World::create((network_mode.clone(), script), program, dir, size)?;
     faults::prepare(&world, &steps)?;
     let (clock, clients, observed) = (Instant::now(), ClientLog::default(), Observed::default());
     let hosts = (0..3).map(|index| network_mode.node(index)).collect();
@@ -96,6 +96,7 @@ fn history(
             scope.spawn(move || observed.poll_status(world, index, clock));
             scope.spawn(move || observed.follow_events(world, index, clock));
         }
+        scope.spawn(|| world.keep_site_delay(|| clients.is_stopped()));
         let running = Runner { scope, world: &world, script, clients: &clients, clock };
         let done = running.execute(&steps, &mut history);
         clients.stop();
@@ -216,7 +217,7 @@ fn await_idle(world: &World) {
         let calls =
             (0..3).all(|index| world.api(index).items("/v1/calls").is_some_and(|calls| calls.is_empty()));
         let is_idle = |index| nothing_left::leaks_in_metrics(&metrics(world, index)).is_empty();
-        if calls && (0..3).all(is_idle) {
+        if calls && (0..world.layout().full_nodes()).all(is_idle) {
             return;
         }
         std::thread::sleep(POLL_INTERVAL);
@@ -269,6 +270,7 @@ fn final_state(world: &World, index: usize, run_errors: &mut Vec<String>) -> Fin
         calls: items("/v1/calls"),
         metrics: metrics(world, index),
         memory_kb: memory_kb(world, index),
+        is_witness: world.layout().is_witness(index),
         name,
     }
 }

@@ -1,6 +1,7 @@
 //! The fault script format: a workload, fault steps, invariants and bounds. Validation errors give the file and line.
 
 mod expand;
+mod layout;
 #[cfg(test)]
 mod tests;
 
@@ -11,6 +12,8 @@ use serde_saphyr::Spanned;
 use std::path::Path;
 use std::time::Duration;
 
+pub(crate) use layout::{Layout, Site};
+
 /// A fault script.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -18,6 +21,12 @@ pub(crate) struct Script {
     /// The file name without its extension.
     #[serde(skip)]
     pub(crate) name: String,
+    /// The nodes' sites and roles.
+    #[serde(default)]
+    pub(crate) layout: Layout,
+    /// The one-way delay of cluster traffic between sites, for the whole run.
+    #[serde(default)]
+    pub(crate) site_delay_ms: u32,
     /// The load that runs during the faults.
     pub(crate) workload: Workload,
     /// The faults, in any order.
@@ -122,22 +131,12 @@ pub(crate) struct ShortCalls {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum NodeName {
-    /// The first node, in the site `east`.
+    /// The first node.
     N1,
-    /// The second node, in the site `east`.
+    /// The second node.
     N2,
-    /// The third node, in the site `west`.
+    /// The third node.
     N3,
-}
-
-/// The nodes of a site.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Site {
-    /// n1 and n2.
-    East,
-    /// n3.
-    West,
 }
 
 /// A node by name, or by its role when the step starts.
@@ -318,9 +317,20 @@ impl Script {
         name.clone_into(&mut script.name);
         for (number, group) in script.workload.calls.iter().enumerate() {
             check_group(number, group.value).map_err(|why| (group.referenced.line(), why))?;
+            let nodes = [group.value.from, group.value.to];
+            script.layout.check_phones(nodes).map_err(|why| (group.referenced.line(), why))?;
+        }
+        if let Some(short) = script.workload.short_calls {
+            script
+                .layout
+                .check_phones([short.from, short.to])
+                .map_err(|why| (1, format!("short_calls: {why}")))?;
         }
         for step in &script.steps {
             check_step(&step.value, script.workload.for_s).map_err(|why| (step.referenced.line(), why))?;
+            if step.value.site.is_some_and(|site| script.layout.nodes_at(site).is_empty()) {
+                return Err((step.referenced.line(), "the site north needs `layout: witness`".to_owned()));
+            }
         }
         if script.invariants.value.is_empty() {
             let line = script.invariants.referenced.line();

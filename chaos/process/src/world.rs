@@ -2,10 +2,11 @@
 
 pub(crate) mod content;
 mod process;
+mod site_delay;
 
 use crate::api::{Api, ApiRequest};
 use crate::network::NetworkMode;
-use crate::script::Group;
+use crate::script::{Group, Layout, Script};
 use crate::workload::PREPAID_HOST;
 use anyhow::{Context, bail};
 use process::Process;
@@ -27,6 +28,9 @@ pub(crate) struct World {
     token: String,
     /// Phones use service addresses instead of the nodes' own addresses.
     has_service: bool,
+    layout: Layout,
+    /// The one-way delay between sites.
+    site_delay_ms: u32,
     nodes: [Mutex<Node>; 3],
 }
 
@@ -54,7 +58,7 @@ pub(crate) fn rtp_port_pairs() -> f64 {
 impl World {
     /// Creates a cluster in an empty directory, with extensions for `calls` calls in each group.
     pub(crate) fn create(
-        (network_mode, has_service): (NetworkMode, bool),
+        (network_mode, script): (NetworkMode, &Script),
         program: &Path,
         dir: &Path,
         (calls, groups): (u64, &[Group]),
@@ -65,7 +69,10 @@ impl World {
         let program = program.canonicalize().with_context(|| program.display().to_string())?;
         let node = |number: usize| Mutex::new(Node { name: format!("n{number}"), processes: Vec::new() });
         let nodes = [node(1), node(2), node(3)];
-        let mut world = World { network_mode, program, dir, token: String::new(), has_service, nodes };
+        let (has_service, layout, site_delay_ms) = (script.has_nat(), script.layout, script.site_delay_ms);
+        let token = String::new();
+        let mut world =
+            World { network_mode, program, dir, token, has_service, layout, site_delay_ms, nodes };
         for index in 0..3 {
             world.write_config(index)?;
         }
@@ -90,7 +97,13 @@ impl World {
             let caught_up = world.api(index).get("/v1/tenants?consistent=true", CATCH_UP_TIMEOUT)?;
             anyhow::ensure!(caught_up.0 == 200, "{} has not caught up: {caught_up:?}", world.name(index));
         }
+        (0..3).try_for_each(|index| world.delay_other_sites(index))?;
         Ok(world)
+    }
+
+    /// The nodes' sites and roles.
+    pub(crate) fn layout(&self) -> Layout {
+        self.layout
     }
 
     /// The run's network.
@@ -142,7 +155,7 @@ impl World {
     /// Writes a node's `tandem.toml`.
     fn write_config(&self, index: usize) -> anyhow::Result<()> {
         let (name, host) = (self.name(index), self.network_mode.node(index));
-        let site = if index == 2 { "west" } else { "east" };
+        let site = self.layout.site(index).name();
         let (first, last) = RTP_PORTS;
         fs::create_dir_all(self.folder(index))?;
         let service = format!(
@@ -152,11 +165,14 @@ impl World {
         let text = format!(
             "[node]\nname = \"{name}\"\nsite = \"{site}\"\ndata = \"data\"\n\
              [cluster]\nlisten = \"{host}:7400\"\n\
-             [sip]\nudp = [\"{host}:5060\"]\ntcp = [\"{host}:5060\"]\n\
-             [rtp]\nlisten = \"{host}\"\nports = \"{first}-{last}\"\n\
              [api]\nlisten = \"{host}:8080\"\n"
         );
-        let text = if self.has_service { text + &service } else { text };
+        let telephony = format!(
+            "[sip]\nudp = [\"{host}:5060\"]\ntcp = [\"{host}:5060\"]\n\
+             [rtp]\nlisten = \"{host}\"\nports = \"{first}-{last}\"\n"
+        );
+        let telephony = if self.has_service { telephony + &service } else { telephony };
+        let text = if self.layout.is_witness(index) { text } else { text + &telephony };
         fs::write(self.config(index), text).with_context(|| self.config(index).display().to_string())
     }
 
@@ -197,10 +213,12 @@ impl World {
     /// Joins a node without data to the cluster, with an invitation from node `via`.
     fn join(&self, index: usize, via: usize) -> anyhow::Result<()> {
         let deadline = Instant::now() + FORMATION_TIMEOUT;
+        let role = if self.layout.is_witness(index) { "witness" } else { "full" };
+        let request_body = format!(r#"{{"role":"{role}","valid_s":300}}"#);
         let invite = ApiRequest {
             method: "POST",
             path: "/v1/cluster/invite",
-            body: r#"{"role":"full","valid_s":300}"#,
+            body: &request_body,
             idempotency_key: "",
         };
         let token = loop {
@@ -226,7 +244,7 @@ impl World {
 
     /// Replaces a permanently lost node with a new one, following `deploy/runbooks/node-lost.md`.
     pub(crate) fn replace(&self, index: usize) -> anyhow::Result<()> {
-        let via = (index + 1) % 3;
+        let via = (index + 1) % self.layout.full_nodes();
         let lost = self.name(index);
         self.cli(via, &["cluster", "remove", &lost])?;
         self.node(index).name = format!("{lost}b");
@@ -277,7 +295,7 @@ impl World {
         serde_json::from_str(&body).ok()
     }
 
-    /// Waits until all three nodes are up, are voters and are ready for calls.
+    /// Waits until all three nodes are up and are voters, and the full nodes are ready for calls.
     pub(crate) fn await_healthy(&self, wait: Duration) -> anyhow::Result<()> {
         let deadline = Instant::now() + wait;
         while !self.is_healthy() {
@@ -294,7 +312,7 @@ impl World {
     fn is_healthy(&self) -> bool {
         (0..3).all(|index| {
             let ready = self.api(index).get("/readyz", Duration::from_secs(1));
-            ready.is_ok_and(|(status, _)| status == 200)
+            ready.is_ok_and(|(status, _)| status == 200 || self.layout.is_witness(index))
                 && self.status(index).is_some_and(|status| shows_healthy(&status))
         })
     }

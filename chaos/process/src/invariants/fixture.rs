@@ -84,6 +84,7 @@ fn final_state(name: &str) -> FinalNodeState {
     ];
     FinalNodeState {
         name: name.into(),
+        is_witness: false,
         registrations: vec![json!({"number": "5000", "contact": "sip:c0@127.0.70.112:5060"})],
         tokens: (0..3).map(|n| format!("chaos-{n}")).collect(),
         audit: (0..3).map(|n| format!("put token chaos-{n}")).collect(),

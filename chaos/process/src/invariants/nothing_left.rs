@@ -46,7 +46,7 @@ pub(crate) fn leaks_in_metrics(metrics: &BTreeMap<String, f64>) -> Vec<String> {
 }
 
 fn leaks(node: &FinalNodeState) -> Vec<String> {
-    let mut leaks = leaks_in_metrics(&node.metrics);
+    let mut leaks = if node.is_witness { Vec::new() } else { leaks_in_metrics(&node.metrics) };
     if !node.calls.is_empty() {
         leaks.insert(0, format!("{} calls in the table", node.calls.len()));
     }

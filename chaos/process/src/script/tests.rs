@@ -127,3 +127,15 @@ fn random_faults_are_the_same_for_the_same_seed_and_do_not_overlap() {
         assert_eq!(check_step(step, 20.0), Ok(()));
     }
 }
+
+#[test]
+fn a_witness_takes_no_calls_and_only_its_layout_has_a_third_site() {
+    let witness = "layout: witness\nworkload:";
+    assert_eq!(refused("workload:", witness), (5, "n3 is a witness and takes no calls".to_owned()));
+    let north = "partition, site: north";
+    assert_eq!(refused("kill-worker, node: owner", north).1, "the site north needs `layout: witness`");
+    let text =
+        SCRIPT.replace("workload:", witness).replace("n3", "n2").replace("kill-worker, node: owner", north);
+    let layout = Script::parse("x", &text, 1).unwrap().layout;
+    assert_eq!([Site::East, Site::West, Site::North].map(|site| layout.nodes_at(site)), [[0], [1], [2]]);
+}

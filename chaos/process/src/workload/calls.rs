@@ -151,7 +151,7 @@ pub(super) fn prepaid_calls<'scope>(
         register: false,
         ..options(world, &parties)
     };
-    options.callers.targets = (0..3).map(|node| world.sip(node)).collect();
+    options.callers.targets = (0..world.layout().full_nodes()).map(|node| world.sip(node)).collect();
     options.callees.first = FIRST_PSTN_NUMBER;
     run(scope, ("prepaid calls".to_owned(), SHOP, false), options, clock)
 }

@@ -71,7 +71,7 @@ impl Phones<'_> {
         self.attempts.push(Attempt {
             number: number.clone(),
             contact: contact.clone(),
-            node: index % 3,
+            node: index % self.world.layout().full_nodes(),
             tag,
             cseq: 0,
             challenge: None,
