@@ -157,12 +157,12 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
     match command {
         ClusterCommand::Init { config, output } => cluster::init(&config, output),
         ClusterCommand::Join { token, config, output } => wait(cluster::join(&token, &config, output)),
-        ClusterCommand::Invite { role, remote } => {
-            with_client(&remote, |client| cluster::invite(client, None, role, remote.format()))
+        ClusterCommand::Invite { role, non_voting, remote } => {
+            with_client(&remote, |client| cluster::invite(client, None, role, non_voting, remote.format()))
         }
-        ClusterCommand::Add { node, role, remote } => {
-            with_client(&remote, |client| cluster::invite(client, Some(node), role, remote.format()))
-        }
+        ClusterCommand::Add { node, role, non_voting, remote } => with_client(&remote, |client| {
+            cluster::invite(client, Some(node), role, non_voting, remote.format())
+        }),
         ClusterCommand::Status { watch, remote } => {
             with_client(&remote, |client| cluster::status(client, watch, remote.format()))
         }

@@ -377,6 +377,7 @@ const RAFT: &[Metric] = &[
     gauge("tandem_raft_leader", "1 if this node is the Raft leader, otherwise 0."),
     gauge("tandem_raft_term", "The current Raft term on this node."),
     gauge("tandem_raft_voters", "Voting members in the Raft configuration."),
+    gauge("tandem_raft_learners", "Members without a vote: non-voting nodes, and nodes that are joining."),
     gauge("tandem_raft_last_log", "The index of the last entry in this node's Raft log."),
     gauge("tandem_raft_applied", "The index of the last Raft log entry that this node has applied."),
     gauge(

@@ -159,6 +159,9 @@ pub enum HashError {
     NoQuorum,
 }
 
+/// From this state machine version on, every member knows non-voting nodes.
+const NON_VOTING_SINCE: u16 = 4;
+
 /// Why a join token could not be created.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InviteError {
@@ -171,6 +174,9 @@ pub enum InviteError {
     /// A witness does not hold the CA's key.
     #[error("this node is a witness and cannot issue certificates: use a full node")]
     NoAuthority,
+    /// A leader of an older release would promote a non-voting node.
+    #[error("a non-voting node needs state machine version {}: upgrade every node first", NON_VOTING_SINCE)]
+    UpgradeFirst,
     /// The CA's certificate can't be read.
     #[error("{0}")]
     Certificate(String),
@@ -372,22 +378,26 @@ impl Cluster {
 
     /// Creates a single-use join token. It is valid for `ttl`, or until this process exits.
     pub async fn invite(&self, role: Role, ttl: Duration) -> Result<String, InviteError> {
-        self.invite_node(None, role, ttl).await
+        self.invite_node(None, role, false, ttl).await
     }
 
-    /// Like [`Cluster::invite`], and puts the new node's name into the token.
+    /// Like [`Cluster::invite`], and puts the new node's name into the token. A `non_voting` node stays a Raft learner.
     pub async fn invite_node(
         &self,
         node: Option<String>,
         role: Role,
+        non_voting: bool,
         ttl: Duration,
     ) -> Result<String, InviteError> {
+        if non_voting && self.node().shared.view.load().apply_version < NON_VOTING_SINCE {
+            return Err(InviteError::UpgradeFirst);
+        }
         let authority = self.node().secrets.current().authority;
         if authority.key.is_none() {
             return Err(InviteError::NoAuthority);
         }
         let pin = authority.pin().map_err(|e| InviteError::Certificate(e.to_string()))?;
-        let (invitation, secret) = self.node().invitations.invite(role, ttl)?;
+        let (invitation, secret) = self.node().invitations.invite(role, non_voting, ttl)?;
         let addresses = vec![self.node().record.cluster_address.clone()];
         let until_s = wall_s().saturating_add(ttl.as_secs());
         let cluster = self.cluster_id();
@@ -405,7 +415,7 @@ impl Cluster {
         self.node().change_membership(MemberRequest::Lead(node)).await
     }
 
-    /// Promotes a learner to voter. Nodes that join are promoted automatically.
+    /// Promotes a learner to voter. Nodes that join are promoted automatically, unless they are non-voting.
     pub async fn promote(&self, node: NodeId) -> Result<(), MemberError> {
         self.node().change_membership(MemberRequest::Promote(node)).await
     }

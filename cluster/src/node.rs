@@ -143,10 +143,11 @@ impl Node {
         Some(PeerProbe { pong, rtt, ahead_ms })
     }
 
-    /// Probes all other members, and returns the results of those that respond.
+    /// Probes the other voters, and returns the results of those that respond. A learner must neither delay the leader
+    /// nor count towards a quorum of clocks.
     pub(crate) async fn probe_peers(&self) -> Vec<(NodeId, PeerProbe)> {
-        let requests =
-            self.others().into_iter().map(|node| async move { Some((node, self.probe(node).await?)) });
+        let others: Vec<NodeId> = self.voters().filter(|id| *id != self.id()).collect();
+        let requests = others.into_iter().map(|node| async move { Some((node, self.probe(node).await?)) });
         futures_util::future::join_all(requests).await.into_iter().flatten().collect()
     }
 
@@ -246,6 +247,8 @@ impl Node {
         self.health.update_gauges();
         metrics::gauge!("tandem_cluster_other_forks").set(self.forks.running().len() as f64);
         metrics::gauge!("tandem_raft_voters").set(metrics.membership_config.voter_ids().count() as f64);
+        let learners = metrics.membership_config.membership().learner_ids().count();
+        metrics::gauge!("tandem_raft_learners").set(learners as f64);
     }
 
     /// See `Cluster::announced`.

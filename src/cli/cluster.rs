@@ -76,6 +76,9 @@ pub(crate) enum ClusterCommand {
         /// The new node's role. A `full` node votes and handles calls; a `witness` votes but handles no calls
         #[arg(long, value_enum, default_value_t = RoleArg::Full)]
         role: RoleArg,
+        /// The new full node handles calls but does not vote, so that no commit waits for it
+        #[arg(long)]
+        non_voting: bool,
         #[command(flatten)]
         remote: Remote,
     },
@@ -90,6 +93,9 @@ pub(crate) enum ClusterCommand {
         /// The new node's role. A `full` node votes and handles calls; a `witness` votes but handles no calls
         #[arg(long, value_enum, default_value_t = RoleArg::Full)]
         role: RoleArg,
+        /// The new full node handles calls but does not vote, so that no commit waits for it
+        #[arg(long)]
+        non_voting: bool,
         #[command(flatten)]
         remote: Remote,
     },
@@ -115,7 +121,7 @@ pub(crate) enum ClusterCommand {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Promote a Raft learner to voter (a new node is promoted automatically once it has caught up)
+    /// Promote a Raft learner to voter (a new node is promoted automatically, unless it is non-voting)
     #[command(after_help = "Example:\n  tandem cluster promote n4")]
     Promote {
         /// The node's name or ID

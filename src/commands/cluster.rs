@@ -105,14 +105,19 @@ pub(super) async fn invite(
     client: Client,
     node: Option<String>,
     role: RoleArg,
+    non_voting: bool,
     format: Format,
 ) -> anyhow::Result<()> {
     let role = match role {
         RoleArg::Full => "full",
         RoleArg::Witness => "witness",
     };
-    let made: JoinTokenView =
-        client.post("/v1/cluster/invite", &[], &json!({ "role": role, "node": node })).await?;
+    // A node of an older release refuses the field `non_voting`.
+    let body = match non_voting {
+        true => json!({ "role": role, "node": node, "non_voting": true }),
+        false => json!({ "role": role, "node": node }),
+    };
+    let made: JoinTokenView = client.post("/v1/cluster/invite", &[], &body).await?;
     if format == Format::Table {
         progress(&format!("join token for one {} node, valid for {} minutes:", made.role, made.valid_s / 60));
     }
@@ -232,6 +237,7 @@ fn notes(node: &MemberView) -> Vec<String> {
         let why = node.storage_error.as_ref().map_or_else(String::new, |why| format!(": {why}"));
         notes.push(format!("{name}: its disk is {}{why}", bold(&node.storage)));
     }
+    notes.extend((node.non_voting && node.joining.is_none()).then(|| format!("{name}: does not vote")));
     notes.extend(node.refused.as_ref().map(|why| format!("{name}: the cluster refuses it: {why}")));
     notes.extend(
         (!node.drain_reason.is_empty())

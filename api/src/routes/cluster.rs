@@ -31,6 +31,10 @@ pub(crate) struct JoinTokenBody {
     valid_s: Option<u64>,
     /// Node name. Only a node with this name can use the token. If omitted, any node can. Example: `"n2"`.
     node: Option<String>,
+    /// Non-voting. The node handles calls, but stays a Raft learner, so that no commit waits for it. Only for the role
+    /// `full`. If omitted, the node votes.
+    #[serde(default)]
+    non_voting: bool,
 }
 
 fn default_role() -> String {
@@ -88,6 +92,13 @@ pub(crate) async fn create_join_token(
         "witness" => Role::Witness,
         _ => return Err(Problem::invalid("role", "role must be full or witness")),
     };
+    let non_voting = change.body.non_voting;
+    if non_voting && role != Role::Full {
+        return Err(Problem::invalid(
+            "non_voting",
+            "a witness must vote: only a full node can be non-voting",
+        ));
+    }
     let valid_s = change.body.valid_s.unwrap_or(VALID_S);
     if !(1..=VALID_S_MAX).contains(&valid_s) {
         return Err(Problem::invalid("valid_s", format!("valid_s must be 1 to {VALID_S_MAX}")));
@@ -102,10 +113,11 @@ pub(crate) async fn create_join_token(
     {
         return Err(Problem::conflict(format!("node {name} already exists; if it is lost, remove it first")));
     }
-    let action = format!("invite a {} node{name_suffix} for {valid_s} s", change.body.role);
+    let voting = if non_voting { "non-voting " } else { "" };
+    let action = format!("invite a {voting}{} node{name_suffix} for {valid_s} s", change.body.role);
     // Audit first, so that no join token is issued without a record.
     write_audit_record(&api, &change.session, None, action).await?;
-    let token = api.cluster.invite_node(node, role, Duration::from_secs(valid_s)).await;
+    let token = api.cluster.invite_node(node, role, non_voting, Duration::from_secs(valid_s)).await;
     let token = token.map_err(|error| Problem::unavailable(error.to_string()))?;
     let invitation = JoinTokenView { token, role: change.body.role, valid_s };
     Ok(JsonResponse::created(change.session.view.position, invitation))

@@ -18,7 +18,8 @@ use crate::views::{DrainView, node_name};
 
 /// Promote a node to voter
 ///
-/// Makes a Raft learner a voter. A joining node is promoted automatically once it has caught up.
+/// Makes a Raft learner a voter. A joining node is promoted automatically once it has caught up, unless it was
+/// invited as non-voting.
 #[utoipa::path(post, path = "/v1/cluster/nodes/{node}/promote", tag = "cluster",
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is a voter")))]

@@ -123,6 +123,9 @@ pub struct MemberView {
     pub site: String,
     /// Role. `full` handles calls, and `witness` only replicates and votes. Example: `"full"`.
     pub role: String,
+    /// Non-voting. The node does not count towards the quorum: it was invited as non-voting, or is still joining.
+    #[serde(default)]
+    pub non_voting: bool,
     /// State. `joining`, `up`, `draining` or `down`. Example: `"up"`.
     pub state: String,
     /// Raft role. `leader`, `follower`, `candidate`, `learner` or `unreachable`. Example: `"follower"`.
@@ -244,6 +247,7 @@ impl From<NodeStatus> for MemberView {
             id: node.id.to_string(),
             site: node.site,
             role: variant_name(node.role),
+            non_voting: node.non_voting,
             state: variant_name(node.state),
             raft: variant_name(node.raft),
             term: node.term,

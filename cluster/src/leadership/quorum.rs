@@ -4,6 +4,7 @@
 //! uses the time of the last quorum acknowledgement, not the role. A follower uses the last append that it accepted.
 //! With more than three voters, a leader can lose its quorum and still reach this follower. The follower then reports a
 //! quorum until the leader steps down, and proposals fail at their deadline.
+//! The same can happen to a non-voting node in any cluster, so that node also requires its lease.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -77,6 +78,11 @@ impl Node {
         use openraft::async_runtime::WatchReceiver;
         let metrics = self.raft().metrics();
         let metrics = metrics.borrow_watched();
+        let is_non_voting =
+            self.identity.non_voting && !metrics.membership_config.voter_ids().any(|id| id == metrics.id);
+        if is_non_voting && !self.lease().holds() {
+            return false;
+        }
         is_alone(&metrics) || is_recent(max_age, [acknowledged(&metrics), self.last_contact.age()])
     }
 }

@@ -44,11 +44,13 @@ pub(crate) struct Identity {
     pub(crate) fork: Fork,
     pub(crate) node: NodeId,
     pub(crate) role: Role,
+    /// The leader does not promote this node by itself: it stays a Raft learner.
+    pub(crate) non_voting: bool,
     /// Created by `init`: this node bootstraps the cluster.
     pub(crate) is_bootstrap: bool,
     /// The members' addresses when this node joined.
     pub(crate) members: Vec<(NodeId, String)>,
-    /// The voters declared lost. Set only on the node on which the quorum was forced.
+    /// The members declared lost. Set only on the node on which the quorum was forced.
     pub(crate) lost: Vec<LostVoter>,
 }
 
@@ -71,6 +73,9 @@ struct IdentityFile {
     fork: Option<String>,
     node_id: String,
     role: Role,
+    /// Absent unless set, so that older releases can read the file.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    non_voting: bool,
     first: bool,
     members: Vec<(String, String)>,
     /// Id, name and address of each lost voter. Absent if no quorum was forced.
@@ -137,6 +142,7 @@ impl Identity {
             fork: (self.fork != Fork::default()).then(|| self.fork.to_string()),
             node_id: self.node.to_string(),
             role: self.role,
+            non_voting: self.non_voting,
             first: self.is_bootstrap,
             members: self.members.iter().map(|(node, address)| (node.to_string(), address.clone())).collect(),
             lost: self.lost.iter().map(LostVoter::to_tuple).collect(),
@@ -183,6 +189,7 @@ impl Identity {
             },
             node: written.node_id.parse().ok()?,
             role: written.role,
+            non_voting: written.non_voting,
             is_bootstrap: written.first,
             members: written.members.iter().map(member).collect::<Option<_>>()?,
             lost: written.lost.iter().map(LostVoter::from_tuple).collect::<Option<_>>()?,
@@ -280,6 +287,7 @@ mod tests {
             fork: Fork::default(),
             node: NodeId(6),
             role: Role::Witness,
+            non_voting: false,
             is_bootstrap: false,
             members: vec![(NodeId(7), "127.0.0.1:7400".into())],
             lost: Vec::new(),
@@ -301,6 +309,14 @@ mod tests {
         let forced = Identity { generation: 2, fork: Fork(0xab), lost: vec![lost], ..identity() };
         forced.store(dir.path()).unwrap();
         assert_eq!(Identity::load(dir.path()).unwrap(), forced);
+    }
+
+    #[test]
+    fn the_identity_file_records_that_a_node_does_not_vote() {
+        let dir = tempfile::tempdir().unwrap();
+        let non_voting = Identity { role: Role::Full, non_voting: true, ..identity() };
+        non_voting.store(dir.path()).unwrap();
+        assert_eq!(Identity::load(dir.path()).unwrap(), non_voting);
     }
 
     #[test]

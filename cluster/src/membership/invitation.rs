@@ -68,6 +68,7 @@ pub(crate) struct Invitations {
 struct Invitation {
     secret: Key,
     role: Role,
+    non_voting: bool,
     expires: Instant,
     used: bool,
 }
@@ -89,7 +90,12 @@ const STORED_MAX: usize = 256;
 
 impl Invitations {
     /// Creates an invitation. Returns its number and secret.
-    pub(crate) fn invite(&self, role: Role, ttl: Duration) -> Result<(u64, Key), InviteError> {
+    pub(crate) fn invite(
+        &self,
+        role: Role,
+        non_voting: bool,
+        ttl: Duration,
+    ) -> Result<(u64, Key), InviteError> {
         let secret = random().map_err(|_| InviteError::NoRandomness)?;
         let number = random_number().map_err(|_| InviteError::NoRandomness)?;
         let mut made = self.stored();
@@ -99,7 +105,10 @@ impl Invitations {
         if made.len() >= STORED_MAX {
             made.retain(|_, invitation| invitation.check().is_ok());
         }
-        made.insert(number, Invitation { secret, role, expires: Instant::now() + ttl, used: false });
+        made.insert(
+            number,
+            Invitation { secret, role, non_voting, expires: Instant::now() + ttl, used: false },
+        );
         Ok((number, secret))
     }
 
@@ -111,13 +120,13 @@ impl Invitations {
         Ok(invitation.secret)
     }
 
-    /// Marks an invitation as used.
-    pub(crate) fn take(&self, number: u64) -> Result<Role, Refused> {
+    /// Marks an invitation as used. Returns the node's role, and whether it is non-voting.
+    pub(crate) fn take(&self, number: u64) -> Result<(Role, bool), Refused> {
         let mut made = self.stored();
         let invitation = made.get_mut(&number).ok_or(Refused::InvitationUnknown)?;
         invitation.check()?;
         invitation.used = true;
-        Ok(invitation.role)
+        Ok((invitation.role, invitation.non_voting))
     }
 
     fn stored(&self) -> MutexGuard<'_, BTreeMap<u64, Invitation>> {
@@ -153,12 +162,12 @@ mod tests {
     #[test]
     fn an_invitation_works_once_and_not_after_its_time() {
         let invitations = Invitations::default();
-        let (number, secret) = invitations.invite(Role::Full, Duration::from_secs(60)).unwrap();
+        let (number, secret) = invitations.invite(Role::Full, false, Duration::from_secs(60)).unwrap();
         assert_eq!(invitations.secret(number), Ok(secret));
-        assert_eq!(invitations.take(number), Ok(Role::Full));
+        assert_eq!(invitations.take(number), Ok((Role::Full, false)));
         assert_eq!(invitations.secret(number), Err(Refused::InvitationUsed));
         assert_eq!(invitations.take(number), Err(Refused::InvitationUsed));
-        let (late, _) = invitations.invite(Role::Full, Duration::ZERO).unwrap();
+        let (late, _) = invitations.invite(Role::Full, false, Duration::ZERO).unwrap();
         assert_eq!(invitations.secret(late), Err(Refused::InvitationExpired));
         assert_eq!(invitations.take(late), Err(Refused::InvitationExpired));
         assert_eq!(invitations.secret(number ^ 1), Err(Refused::InvitationUnknown));
@@ -168,12 +177,12 @@ mod tests {
     fn open_invitations_and_remembered_ones_are_bounded() {
         let invitations = Invitations::default();
         for _ in 0..2 * STORED_MAX {
-            invitations.invite(Role::Full, Duration::ZERO).unwrap();
+            invitations.invite(Role::Full, false, Duration::ZERO).unwrap();
         }
         assert!(invitations.stored().len() <= STORED_MAX);
         for _ in 0..OPEN_MAX {
-            invitations.invite(Role::Full, Duration::from_secs(60)).unwrap();
+            invitations.invite(Role::Full, false, Duration::from_secs(60)).unwrap();
         }
-        assert_eq!(invitations.invite(Role::Full, Duration::from_secs(60)), Err(InviteError::TooMany));
+        assert_eq!(invitations.invite(Role::Full, false, Duration::from_secs(60)), Err(InviteError::TooMany));
     }
 }

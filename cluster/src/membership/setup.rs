@@ -128,6 +128,7 @@ pub(crate) fn create_first_node_secrets(data: &Path, keys: Vec<Key>) -> Result<I
         fork: Fork::default(),
         node,
         role: Role::Full,
+        non_voting: false,
         is_bootstrap: true,
         members: Vec::new(),
         lost: Vec::new(),
@@ -142,7 +143,7 @@ pub(crate) fn finish(data: &Path, identity: &Identity) -> Result<Initialised, In
 }
 
 /// Prepares `data` as an additional node called `name`, by contacting the node that issued `token`. Once started, the
-/// node becomes a learner and then a voter automatically.
+/// node becomes a learner and then, unless it was invited as non-voting, a voter automatically.
 pub async fn join(data: &Path, token: &str, name: &str) -> Result<Joined, JoinError> {
     let token = JoinToken::parse(token).ok_or(JoinError::BadToken)?;
     let _lock = claim(data)?;
@@ -158,6 +159,7 @@ pub async fn join(data: &Path, token: &str, name: &str) -> Result<Joined, JoinEr
         fork: grant.fork,
         node,
         role: grant.role,
+        non_voting: grant.non_voting,
         is_bootstrap: false,
         members: grant.members,
         lost: Vec::new(),

@@ -177,7 +177,11 @@ impl OfflineNode {
 
     /// All voters except this node. They are declared lost when the quorum is forced.
     fn lost(&self) -> Vec<LostVoter> {
-        let ids = self.membership.voter_ids().map(NodeId).filter(|id| *id != self.identity.node);
+        self.as_lost(self.membership.voter_ids())
+    }
+
+    fn as_lost(&self, members: impl Iterator<Item = u64>) -> Vec<LostVoter> {
+        let ids = members.map(NodeId).filter(|id| *id != self.identity.node);
         let address =
             |id: NodeId| self.state.nodes.records.get(&id).map(|record| record.cluster_address.clone());
         ids.map(|node| LostVoter {
@@ -188,11 +192,13 @@ impl OfflineNode {
         .collect()
     }
 
-    /// [`OfflineNode::lost`], plus the voters declared lost earlier that have not returned.
+    /// [`OfflineNode::lost`], plus the learners, which leave the membership too and must exit, and the members declared
+    /// lost earlier that have not returned.
     fn all_lost(&self) -> Vec<LostVoter> {
         let is_back = |old: &LostVoter| self.membership.get_node(&old.node.0).is_some();
         let earlier = self.identity.lost.iter().filter(|old| !is_back(old)).cloned();
-        self.lost().into_iter().chain(earlier).collect()
+        let learners = self.as_lost(self.membership.learner_ids());
+        self.lost().into_iter().chain(learners).chain(earlier).collect()
     }
 
     fn others(&self) -> Vec<OtherVoter> {

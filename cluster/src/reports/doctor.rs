@@ -15,6 +15,7 @@ use tandem_state::{Demotion, NodeRecord, State};
 use crate::leadership::clock::{wall_ms, wall_s};
 use crate::membership::identity::Fork;
 use crate::node::{Node, PeerProbe};
+use crate::reports::status::{MemberState, NodeStatus};
 use crate::version;
 
 /// The severity of a finding.
@@ -105,6 +106,7 @@ impl Node {
         found.push(cluster_time(self.shared.now().0, wall_ms()));
         found.push(versions(&self.record.version, &answers, view.apply_version));
         found.push(self.lease_finding());
+        found.extend(non_voting(&status.nodes));
         found.push(self.reconciliation.finding());
         found.push(carriers(&view));
         found.extend(calendars(&view));
@@ -160,6 +162,15 @@ fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool) -> Fin
             "start the nodes that are down, never on an empty data directory: deploy/runbooks/node-lost.md",
         ),
     }
+}
+
+/// Names the nodes that do not count towards the quorum. `None` if there are none.
+fn non_voting(nodes: &[NodeStatus]) -> Option<Finding> {
+    let voters = nodes.iter().filter(|node| !node.non_voting).count();
+    let others = nodes.iter().filter(|node| node.non_voting && node.state != MemberState::Joining);
+    let names: Vec<&str> = others.map(|node| node.name.as_str()).collect();
+    let what = format!("{voters} of {} nodes vote; non-voting: {}", nodes.len(), names.join(", "));
+    (!names.is_empty()).then(|| Finding::ok("voters", what))
 }
 
 /// `None` if no quorum was forced and no other fork is running.

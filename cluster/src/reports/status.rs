@@ -47,6 +47,8 @@ pub struct NodeStatus {
     pub site: String,
     /// Full node or witness.
     pub role: Role,
+    /// It is a Raft learner: it joins, or was invited as non-voting.
+    pub non_voting: bool,
     /// Its membership state.
     pub state: MemberState,
     /// Its Raft role.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tandem_encoding::encode;
-use tandem_state::{Command, NodeId, Principal, Role, State};
+use tandem_state::{Command, DiskProgress, NodeId, Principal, Role, State};
 use tokio::time::Instant;
 
 use crate::cluster::HashError;
@@ -64,7 +64,13 @@ impl Node {
             survives(config.iter().map(voter))
         };
         // During joint consensus, both voter sets need a majority.
-        let survives = configs.iter().map(of).reduce(Survives::and).unwrap_or_default();
+        let mut survives = configs.iter().map(of).reduce(Survives::and).unwrap_or_default();
+        // The loss of a site without voters leaves the quorum as it is.
+        for node in nodes.iter().filter(|node| node.non_voting && node.state != MemberState::Joining) {
+            if !node.site.is_empty() {
+                survives.site.entry(node.site.clone()).or_insert(quorum);
+            }
+        }
         Status {
             cluster_id: self.identity.cluster,
             generation: self.identity.generation,
@@ -86,8 +92,12 @@ impl Node {
     ) -> NodeStatus {
         let record = if id == self.id() { Some(&self.record) } else { view.nodes.records.get(&id) };
         let lease_ms = self.lease_ms(id, pong.as_ref());
+        // A non-voting node has joined once it has held a lease.
+        let has_renewed =
+            view.nodes.leases.get(&id).is_some_and(|lease| lease.mark != DiskProgress::default());
+        let has_joined = |pong: &Pong| pong.non_voting && (lease_ms > 0 || has_renewed);
         let state = match (lease_ms > 0, votes) {
-            (_, false) if pong.is_some() => MemberState::Joining,
+            (_, false) if pong.as_ref().is_some_and(|pong| !has_joined(pong)) => MemberState::Joining,
             (true, _) if view.nodes.records.get(&id).is_some_and(|record| record.draining) => {
                 MemberState::Draining
             }
@@ -99,6 +109,7 @@ impl Node {
             id,
             site: record.map_or_else(String::new, |record| record.site.clone()),
             role: record.map_or(Role::Full, |record| record.role),
+            non_voting: !votes,
             state,
             raft: pong.as_ref().map_or(RaftRole::Unreachable, |pong| leadership.role(id, pong)),
             term: pong.as_ref().map_or(0, |pong| pong.term),
@@ -293,6 +304,7 @@ mod tests {
             lease_ms: None,
             is_slowing: false,
             missing_addresses: Vec::new(),
+            non_voting: false,
         })
     }
 

@@ -155,6 +155,9 @@ pub(crate) struct Grant {
     pub(crate) members: Vec<(NodeId, String)>,
     #[n(8)]
     pub(crate) fork: Fork,
+    /// The node stays a Raft learner.
+    #[n(9)]
+    pub(crate) non_voting: bool,
 }
 
 /// Why a node refuses a connection. Both sides show the same text.

@@ -68,6 +68,9 @@ pub(crate) struct Pong {
     /// Service addresses that the Raft log gives it, and that are on none of its interfaces.
     #[n(16)]
     pub(crate) missing_addresses: Vec<IpAddr>,
+    /// It was invited as non-voting, so the leader does not promote it by itself.
+    #[n(17)]
+    pub(crate) non_voting: bool,
 }
 
 impl Pong {
@@ -139,7 +142,7 @@ impl Admission for Node {
         }
         let held = self.secrets.current();
         let (certificate, until_s) = self.certify(hello.node, request).map_err(Refused::NoCertificate)?;
-        let role = self.invitations.take(*invitation)?;
+        let (role, non_voting) = self.invitations.take(*invitation)?;
         let authority = if role == Role::Full { held.authority } else { held.authority.without_key() };
         Ok(Grant {
             certificate,
@@ -150,6 +153,7 @@ impl Admission for Node {
             role,
             members: self.member_addresses(),
             fork: self.identity.fork,
+            non_voting,
         })
     }
 }
@@ -292,6 +296,7 @@ impl Node {
             lease_ms: self.shared.leases.remaining_ms(self.id()),
             is_slowing: self.health.is_slowing(),
             missing_addresses: self.missing_addresses(),
+            non_voting: self.identity.non_voting,
         }
     }
 

@@ -173,8 +173,8 @@ impl Node {
     }
 
     /// Does one step of the leader's housekeeping: deletes the state of a node that left the Raft membership, finishes
-    /// a joint consensus that an earlier leader left behind, or promotes a learner that has caught up. Returns false if
-    /// a step failed and the caller should back off.
+    /// a joint consensus that an earlier leader left behind, or promotes a learner that has caught up, unless it is
+    /// non-voting. Returns false if a step failed and the caller should back off.
     pub(crate) async fn reconcile_members(&self) -> bool {
         let membership = self.metrics().membership_config;
         let membership = membership.membership();
@@ -195,7 +195,7 @@ impl Node {
         }
         let mut all_ok = true;
         for learner in membership.learner_ids().map(NodeId) {
-            if self.check_can_vote(learner).await.is_ok() {
+            if self.check_can_vote(learner).await.is_ok_and(|pong| !pong.non_voting) {
                 if let Some(why) = self.archive_defect(learner).await {
                     tracing::warn!(node = %learner, why, "cannot promote a learner: its archive is incomplete");
                     all_ok = false;

@@ -59,6 +59,7 @@ impl Admission for TestServer {
             role: Role::Full,
             members: Vec::new(),
             fork: self.fork,
+            non_voting: false,
         })
     }
 }

@@ -43,6 +43,7 @@ function NodeCard({ node, cluster, children }: Props & { node: Member }) {
           {node.name}
         </Text>
         {node.raft === "leader" && <StatusBadge tone="info">Leader</StatusBadge>}
+        {node.non_voting && !node.joining && <StatusBadge tone="info">Non-voting</StatusBadge>}
         <NodeState node={node} cluster={cluster} />
       </Group>
       <Text size="xs" c="dimmed">
