@@ -4,6 +4,7 @@
 
 mod callflows;
 mod multiple_faults;
+mod non_voting;
 mod pjsip;
 #[path = "../support/mod.rs"]
 mod support;
