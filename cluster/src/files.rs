@@ -154,9 +154,9 @@ impl Node {
 
     /// See `Cluster::fetch_missing_files`.
     pub(crate) async fn fetch_missing_files(self: &Arc<Self>) -> Result<(), FileHash> {
-        let needed: BTreeSet<FileHash> = self.shared.view.load_full().files().collect();
+        let needed = witness::kept_files(&self.shared.view.load_full(), self.record.role);
         for hash in needed.into_iter().filter(|hash| !self.files.has(*hash)) {
-            if self.is_witness() || !self.fetch_file(hash, self.replica_nodes()).await {
+            if !self.fetch_file(hash, self.replica_nodes()).await {
                 return Err(hash);
             }
         }

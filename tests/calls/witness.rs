@@ -14,6 +14,19 @@ fn stored_files(demo: &Demo, node: u8) -> usize {
     entries.flatten().filter(|entry| entry.path().extension().is_none()).count()
 }
 
+/// Takes a backup at this node, and returns its bytes.
+fn backup_size(demo: &Demo, node: u8) -> u64 {
+    let file = demo.dir.join("backup");
+    let settings = [
+        format!("TANDEM_API=http://127.0.{}.{node}:8080", demo.net),
+        format!("TANDEM_TOKEN={}", demo.token()),
+        "TANDEM_PASSPHRASE=open-sesame-please".to_owned(),
+    ];
+    let (code, _, error) = demo.cli_with_env(&settings, &["backup", &file.to_string_lossy()]);
+    assert_eq!(code, 0, "{error}");
+    std::fs::metadata(file).expect("the backup").len()
+}
+
 fn await_site(demo: &Demo, via: u8, site: &str, level: &str) {
     eventually(SOON * 3, &format!("doctor says {level} for the site {site}"), || {
         demo.doctor_finding(via, via, &format!("site {site}")).filter(|(found, _)| found == level)
@@ -61,6 +74,7 @@ fn voicemail_works_while_a_site_is_lost_and_never_reaches_the_witness() {
     caller.hang_up();
     let stored = message(&demo, 3);
     assert!(audio(&demo, 3, &stored).energy_share(TONE) > 0.8, "the witness serves the audio from west");
+    assert!(backup_size(&demo, 3) > 4 * 8_000, "the witness's backup has the audio");
     assert!(demo.metric(2, "tandem_files_single_copy_total").is_some_and(|count| count >= 1.0));
 
     demo.restart(1);

@@ -53,13 +53,7 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
     let busy =
         |_| Problem::too_many("this node is busy with other backups; wait, or use another node", RETRY_S);
     let permit = Arc::clone(&api.backups).try_acquire_owned().map_err(busy)?;
-    let is_witness = api.cluster.role() == tandem_state::Role::Witness;
     let missing = |file| {
-        if is_witness {
-            return Problem::unavailable(
-                "this node is a witness and stores no audio: take the backup at a full node",
-            );
-        }
         Problem::unavailable(format!(
             "file {file} is not on this node yet, and no other node could supply it; try again"
         ))

@@ -23,7 +23,7 @@ pub(super) fn kept_files(state: &State, role: Role) -> BTreeSet<FileHash> {
 
 impl Node {
     /// Reads a whole file from the first peer that has an intact copy.
-    pub(super) async fn read_from_peers(&self, hash: FileHash) -> Option<Vec<u8>> {
+    pub(crate) async fn read_from_peers(&self, hash: FileHash) -> Option<Vec<u8>> {
         let _permit = self.files.fetches.acquire().await.ok()?;
         for source in self.replica_nodes() {
             if let Some(bytes) = self.fetch_from(hash, source).await.filter(|bytes| hash_of(bytes) == hash) {

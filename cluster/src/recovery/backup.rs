@@ -1,4 +1,4 @@
-//! Takes an online backup of the whole cluster from a full node, and restores one as a new cluster.
+//! Takes an online backup of the whole cluster from any node, and restores one as a new cluster.
 //!
 //! A backup holds the state at one log position, the archive up to that position, prompts and messages, and the cluster
 //! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]).
@@ -156,7 +156,7 @@ impl Node {
         let mut offset = 0;
         loop {
             let Some((length, chunk)) = self.files.part(hash, offset, PART_BYTES)? else {
-                return Err(BackupError::File(hash));
+                return if offset == 0 { self.put_peers_file(to, hash) } else { Err(BackupError::File(hash)) };
             };
             offset += chunk.len() as u64;
             put(to, &BackupPart::File(hash, chunk, offset >= length))?;
@@ -164,6 +164,19 @@ impl Node {
                 return Ok(());
             }
         }
+    }
+
+    /// A witness stores no audio, so it reads each such file from a full node.
+    fn put_peers_file(&self, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
+        let runtime = tokio::runtime::Handle::try_current().ok().filter(|_| self.is_witness());
+        let bytes = runtime.and_then(|runtime| runtime.block_on(self.read_from_peers(hash)));
+        let bytes = bytes.ok_or(BackupError::File(hash))?;
+        let mut chunks = bytes.chunks(PART_BYTES);
+        let last = chunks.next_back().unwrap_or_default();
+        for chunk in chunks {
+            put(to, &BackupPart::File(hash, chunk.to_vec(), false))?;
+        }
+        put(to, &BackupPart::File(hash, last.to_vec(), true))
     }
 
     fn put_records(&self, to: &mut impl Write, stream: Stream, count: u64) -> Result<(), BackupError> {
