@@ -377,6 +377,7 @@ const RAFT: &[Metric] = &[
     gauge("tandem_raft_leader", "1 if this node is the Raft leader, otherwise 0."),
     gauge("tandem_raft_term", "The current Raft term on this node."),
     gauge("tandem_raft_voters", "Voting members in the Raft configuration."),
+    gauge("tandem_raft_learners", "Members without a vote: non-voting nodes, and nodes that are joining."),
     gauge("tandem_raft_last_log", "The index of the last entry in this node's Raft log."),
     gauge("tandem_raft_applied", "The index of the last Raft log entry that this node has applied."),
     gauge(
@@ -399,8 +400,8 @@ const RAFT: &[Metric] = &[
     ),
     counter(
         "tandem_leader_handovers_total",
-        "Attempts by this node to transfer leadership because it was unhealthy. `why` is `disk` (slow, full \
-         or failing) or `clock` (too far from the quorum's median).",
+        "Attempts by this node to transfer leadership because it should not lead. `why` is `disk` (slow, full \
+         or failing), `clock` (too far from the quorum's median) or `witness`.",
     )
     .by(&["why"]),
     histogram(
@@ -482,6 +483,11 @@ const STORAGE: &[Metric] = &[
     gauge(
         "tandem_files",
         "Replicated files on this node, such as prompts, voicemail, call recordings and rate decks.",
+    ),
+    counter(
+        "tandem_files_single_copy_total",
+        "Files that were confirmed with one copy, because a witness kept the quorum and no second full node was in \
+         service. The other full nodes fetch them when they return.",
     ),
 ];
 

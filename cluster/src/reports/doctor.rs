@@ -15,6 +15,8 @@ use tandem_state::{Demotion, NodeRecord, State};
 use crate::leadership::clock::{wall_ms, wall_s};
 use crate::membership::identity::Fork;
 use crate::node::{Node, PeerProbe};
+use crate::reports::sites;
+use crate::reports::status::{MemberState, NodeStatus};
 use crate::version;
 
 /// The severity of a finding.
@@ -100,11 +102,13 @@ impl Node {
         let answers = futures_util::future::join_all(probes).await;
         let status = self.status().await;
         let mut found = vec![quorum(status.quorum, status.leader.as_deref(), status.survives.any_one_node)];
+        found.extend(sites::findings(&status));
         found.extend(answers.iter().map(|(peer, answer)| reachability(peer, answer.as_ref())));
         found.push(clock(&clock_offsets(&answers)));
         found.push(cluster_time(self.shared.now().0, wall_ms()));
         found.push(versions(&self.record.version, &answers, view.apply_version));
         found.push(self.lease_finding());
+        found.extend(non_voting(&status.nodes));
         found.push(self.reconciliation.finding());
         found.push(carriers(&view));
         found.extend(calendars(&view));
@@ -119,8 +123,10 @@ impl Node {
         for record in peers.iter().chain([&self.record]) {
             found.push(resolves(&record.name, &record.cluster_address).await);
         }
-        found.push(resolves("phones", &format!("{}:5060", self.record.sip_advertise)).await);
-        found.push(advertised(&self.record, &peers));
+        if !self.is_witness() {
+            found.push(resolves("phones", &format!("{}:5060", self.record.sip_advertise)).await);
+            found.push(advertised(&self.record, &peers));
+        }
         let data = self.data.clone();
         let measured =
             tokio::task::spawn_blocking(move || [flush(&measure_flush(&data)), space(&data), files()]);
@@ -160,6 +166,15 @@ fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool) -> Fin
             "start the nodes that are down, never on an empty data directory: deploy/runbooks/node-lost.md",
         ),
     }
+}
+
+/// Names the nodes that do not count towards the quorum. `None` if there are none.
+fn non_voting(nodes: &[NodeStatus]) -> Option<Finding> {
+    let voters = nodes.iter().filter(|node| !node.non_voting).count();
+    let others = nodes.iter().filter(|node| node.non_voting && node.state != MemberState::Joining);
+    let names: Vec<&str> = others.map(|node| node.name.as_str()).collect();
+    let what = format!("{voters} of {} nodes vote; non-voting: {}", nodes.len(), names.join(", "));
+    (!names.is_empty()).then(|| Finding::ok("voters", what))
 }
 
 /// `None` if no quorum was forced and no other fork is running.

@@ -43,6 +43,7 @@ function NodeCard({ node, cluster, children }: Props & { node: Member }) {
           {node.name}
         </Text>
         {node.raft === "leader" && <StatusBadge tone="info">Leader</StatusBadge>}
+        {node.non_voting && !node.joining && <StatusBadge tone="info">Non-voting</StatusBadge>}
         <NodeState node={node} cluster={cluster} />
       </Group>
       <Text size="xs" c="dimmed">
@@ -56,6 +57,12 @@ function NodeCard({ node, cluster, children }: Props & { node: Member }) {
       {children?.(node)}
     </Stack>
   );
+}
+
+function siteLoss({ survives, nodes }: Cluster, site: string): string {
+  if (!survives.site[site]) return "The quorum needs this site";
+  const hasOther = nodes.some((node) => node.site !== site && node.role !== "witness");
+  return hasOther ? "The cluster survives its loss" : "No other site takes calls";
 }
 
 export function ClusterMap({ cluster, children }: Props) {
@@ -73,7 +80,7 @@ export function ClusterMap({ cluster, children }: Props) {
                 {site}
               </Text>
               <Text size="xs" c="dimmed">
-                {cluster.survives.site[site] ? "The cluster survives its loss" : "The quorum needs this site"}
+                {siteLoss(cluster, site)}
               </Text>
             </Group>
             <div className={classes.nodes}>
