@@ -33,9 +33,10 @@ static SORTS: Semaphore = Semaphore::const_new(4);
 
 pub(crate) async fn middleware(request: Request, next: Next) -> Response {
     let path = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
-    let route = path.and_then(routes::find).filter(|_| request.method() == Method::GET);
-    let Some(route) = route.filter(|route| route.is_asked_for(request.uri().query().unwrap_or_default()))
-    else {
+    let query = request.uri().query().unwrap_or_default();
+    // The first lookup builds the OpenAPI document, so other requests skip it.
+    let path = path.filter(|_| request.method() == Method::GET && routes::has_list_parameter(query));
+    let Some(route) = path.and_then(routes::find).filter(|route| route.is_asked_for(query)) else {
         return next.run(request).await;
     };
     match respond(route, Pages::new(route, request.into_parts().0, next)).await {

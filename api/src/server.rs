@@ -4,6 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use axum::{Extension, Router};
+use futures_util::future::BoxFuture;
 use hyper::Request;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
@@ -27,7 +28,12 @@ const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
 const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
 /// Serves the API until [`Api::stop`]. With a certificate it requires HTTPS, except from this host.
-pub async fn serve(api: Api, listener: TcpListener, certificate: Option<Certificate>) {
+pub fn serve(api: Api, listener: TcpListener, certificate: Option<Certificate>) -> BoxFuture<'static, ()> {
+    // A public `async fn` would make the crate's unit tests compile every route.
+    Box::pin(accept(api, listener, certificate))
+}
+
+async fn accept(api: Api, listener: TcpListener, certificate: Option<Certificate>) {
     let pools = ConnectionPools::new(api.limits.connections_max);
     let service = router(api.clone());
     let mut open = JoinSet::new();

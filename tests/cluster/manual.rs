@@ -28,21 +28,47 @@ fn manual() -> Vec<Page> {
     markdown::pages().into_iter().filter(is_manual).collect()
 }
 
-/// Each page gets a new cluster, so that its examples can build only on earlier ones of the same page.
+fn apply(demo: &Demo, yaml: &str, flags: &[&str]) -> Result<(), String> {
+    let file = demo.dir.join("example.yaml");
+    std::fs::write(&file, yaml).expect("the example's file");
+    match demo.cli(1, &[&["apply", "-f", &file.to_string_lossy()], flags].concat()) {
+        (0, ..) => Ok(()),
+        (_, _, error) => Err(error),
+    }
+}
+
+fn export(demo: &Demo) -> String {
+    demo.get(1, "/v1/config").expect("the node answers").1
+}
+
+/// Returns a cluster that has only [`ACME`]: this one if pruning gets it there, which is faster than a new one.
+fn reset(demo: Demo, pristine: &str) -> Demo {
+    let pruned = apply(&demo, "tenants: []", &["--prune"]).and_then(|()| apply(&demo, ACME, &[]));
+    if pruned.is_ok() && export(&demo) == pristine {
+        return demo;
+    }
+    demo.stop();
+    Demo::start_with(ACME)
+}
+
+/// Each page starts from the same configuration, so that its examples can build only on earlier ones of the same page.
 #[test]
 fn every_yaml_example_applies() {
     let (mut applied, mut failures) = (0, Vec::new());
+    let mut demo = Demo::start_with(ACME);
+    let pristine = export(&demo);
     for page in manual().iter().filter(|page| page.blocks_in("yaml").next().is_some()) {
-        let demo = Demo::start_with(ACME);
-        let file = demo.dir.join("example.yaml");
         for example in page.blocks_in("yaml") {
-            std::fs::write(&file, example).expect("the example's file");
-            match demo.cli(1, &["apply", "-f", &file.to_string_lossy()]) {
-                (0, ..) => applied += 1,
-                (_, _, error) => failures.push(format!("{}:\n{example}{error}", page.path.display())),
+            match apply(&demo, example, &[]) {
+                Ok(()) => applied += 1,
+                Err(error) => failures.push(format!(
+                    "{}:
+{example}{error}",
+                    page.path.display()
+                )),
             }
         }
-        demo.stop();
+        demo = reset(demo, &pristine);
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
     assert!(applied >= 30, "only {applied} examples were found");

@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 use std::hash::Hash;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
-use tandem_callflow::{Language, prompt};
+use tandem_callflow::Language;
 use tandem_cluster::Cluster;
 use tandem_integrations::speech::prompt_sets::{self, PromptAudio};
 use tandem_media::audio::Audio;
@@ -98,13 +98,6 @@ fn built_in(state: &State, tenant: TenantId, name: &str) -> PromptSource {
     }
 }
 
-/// Loads the English prompts before any call needs them.
-pub(crate) async fn preload(cache: Arc<PromptCache>) {
-    let shipped =
-        prompt::all_shipped().map(|(name, _)| PromptSource::BuiltIn(Language::ENGLISH, name.to_owned()));
-    load(&cache, shipped.collect()).await;
-}
-
 /// Loads and decodes files into the cache. A file that cannot be loaded plays as an empty one.
 pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
     for file in files {
@@ -140,7 +133,7 @@ mod tests {
 
     #[test]
     fn every_built_in_prompt_can_be_decoded() {
-        for (name, file) in prompt::all_shipped() {
+        for (name, file) in tandem_callflow::prompt::all_shipped() {
             assert!(Audio::from_wav(file).is_ok_and(|audio| audio.samples.len() > 2_000), "{name}");
         }
     }

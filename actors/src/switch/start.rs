@@ -28,7 +28,7 @@ use crate::environment::Environment;
 use crate::follower::Followers;
 use crate::media::Media;
 use crate::media::fax::Faxes;
-use crate::media::prompts::{self, PromptCache};
+use crate::media::prompts::PromptCache;
 use crate::media::recordings::{self, Recordings};
 use crate::node::LocalNode;
 use crate::peers::Peers;
@@ -299,7 +299,6 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
     );
     services.spawn("subscriptions", with(&dispatch.subscriptions, subscriptions::serve));
     services.spawn("instant-messages", with(&dispatch.client, instant_messages::serve));
-    services.spawn("prompts", with(&media.prompts, prompts::preload));
 }
 
 /// Forwards media events to the root actor. The receiver and its queued events survive a panic.

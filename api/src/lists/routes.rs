@@ -33,6 +33,11 @@ pub(crate) struct ListRoute {
     fields: Vec<String>,
 }
 
+/// Whether a query has a parameter that the middleware handles for some list.
+pub(super) fn has_list_parameter(query: &str) -> bool {
+    query.split('&').any(|pair| PARAMETERS.iter().any(|(name, _)| pair.split('=').next() == Some(name)))
+}
+
 pub(super) fn find(path: &str) -> Option<&'static ListRoute> {
     routes().get(path)
 }

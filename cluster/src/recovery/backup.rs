@@ -156,7 +156,11 @@ impl Node {
         let mut offset = 0;
         loop {
             let Some((length, chunk)) = self.files.part(hash, offset, PART_BYTES)? else {
-                return if offset == 0 { self.put_peers_file(to, hash) } else { Err(BackupError::File(hash)) };
+                return if offset == 0 {
+                    self.put_peers_file(to, hash)
+                } else {
+                    Err(BackupError::File(hash))
+                };
             };
             offset += chunk.len() as u64;
             put(to, &BackupPart::File(hash, chunk, offset >= length))?;
