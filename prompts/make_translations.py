@@ -11,9 +11,9 @@ Each line becomes NAME.wav in the archive: mu-law, 8 kHz, one channel.
 import sys
 import zipfile
 
-import numpy as np
+import numpy as np  # type: ignore[import-not-found]
 from make import HERE, PAUSE_S, WORD_PAUSE_S, trimmed, wav
-from py_nanotts import NanoTTS
+from py_nanotts import NanoTTS  # type: ignore[import-not-found]
 
 VOICES = {"es": "es-ES", "fr": "fr-FR", "de": "de-DE"}
 
@@ -28,7 +28,8 @@ def prompt(voice: str, name: str, text: str) -> bytes:
     """Speaks one prompt as a WAV file."""
     pcm = NanoTTS().speak(text, voice=voice, speed=0.95, volume=0.7)
     sound = np.frombuffer(pcm, dtype="<i2") / 32_768
-    return wav(narrowband(trimmed(sound, WORD_PAUSE_S if name.startswith("say-") else PAUSE_S)), 8_000)
+    sound = trimmed(sound, WORD_PAUSE_S if name.startswith("say-") else PAUSE_S)  # type: ignore[no-untyped-call]
+    return bytes(wav(narrowband(sound), 8_000))  # type: ignore[no-untyped-call]
 
 
 def main() -> None:

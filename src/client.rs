@@ -19,6 +19,8 @@ use crate::output::escape_controls;
 
 /// The timeout for a response, and for each chunk of a streamed response.
 const TIMEOUT: Duration = Duration::from_secs(40);
+/// A node closes a connection that has been idle for 10 s. A request that is sent at that moment would be lost.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 /// The timeout for a status request. A healthy node responds well within it.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(8);
 /// The timeout for establishing a connection.
@@ -58,7 +60,8 @@ impl Client {
         let http = reqwest::Client::builder()
             .timeout(TIMEOUT)
             .read_timeout(TIMEOUT)
-            .connect_timeout(CONNECT_TIMEOUT);
+            .connect_timeout(CONNECT_TIMEOUT)
+            .pool_idle_timeout(IDLE_TIMEOUT);
         let http = http.redirect(redirect::policy(Follow::SameRequest, |_| true));
         // Plain HTTP must work on a machine that has no CA certificates.
         let http = if bases.iter().any(is_secure) { http } else { http.tls_certs_only([]) };

@@ -32,6 +32,7 @@ mod refusal_text;
 mod resale;
 mod response;
 mod rights;
+mod route_table;
 mod router;
 mod routes;
 mod server;

@@ -25,7 +25,7 @@ use crate::routes::resources;
 pub fn openapi() -> &'static OpenApi {
     // A `LazyLock` would make the crate's unit tests compile every route, because each static is compiled.
     static DOCUMENT: OnceLock<OpenApi> = OnceLock::new();
-    DOCUMENT.get_or_init(|| complete(crate::router::documented().split_for_parts().1))
+    DOCUMENT.get_or_init(|| complete(crate::router::documented().describe()))
 }
 
 /// The OpenAPI 3.1 document as `/v1/openapi.json` serves it: [`openapi`] with titles, examples and roles.

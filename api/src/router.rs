@@ -10,12 +10,11 @@ use axum::response::{IntoResponse, Response};
 use tower::ServiceBuilder;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::cors::{AllowOrigin, CorsLayer};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::api::Api;
 use crate::console;
 use crate::problem::Problem;
+use crate::route_table::{RouteTable, routes};
 use crate::routes::{
     account, agents, alerts, audit, backup, bans, brand, call_handling, calls, catalog, cdrs, cluster,
     conferences, config, credentials, deck_rates, devices, events, explain, flow_simulation, health,
@@ -34,8 +33,7 @@ pub(crate) fn router(api: Api) -> Router {
         .timeout(api.limits.request_timeout)
         .layer(cors_layer(&api));
     documented()
-        .split_for_parts()
-        .0
+        .router
         .layer(axum::middleware::from_fn(crate::lists::middleware))
         .fallback(console::serve)
         .method_not_allowed_fallback(|method: Method| async move {
@@ -66,7 +64,7 @@ const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// All routes with their OpenAPI descriptions.
-pub(crate) fn documented() -> OpenApiRouter<Api> {
+pub(crate) fn documented() -> RouteTable<Api> {
     let groups = [
         resources::add_to,
         inventory::add_to,
@@ -89,7 +87,7 @@ pub(crate) fn documented() -> OpenApiRouter<Api> {
         crate::routes::webhooks::add_to,
         crate::routes::sso::add_to,
     ];
-    (groups.into_iter().fold(OpenApiRouter::new(), |router, add_to| add_to(router)))
+    (groups.into_iter().fold(RouteTable::new(), |router, add_to| add_to(router)))
         .routes(routes!(cluster::status))
         .routes(routes!(cluster::hash))
         .routes(routes!(cluster::doctor))

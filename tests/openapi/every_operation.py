@@ -9,15 +9,15 @@ from pathlib import Path
 
 import calls
 import chat
-import crm
 import commerce
+import crm
 import logins
 import nodes
 import resources
 import sms
 import speech
-import webhooks
 import streams
+import webhooks
 from client import Api
 
 # The scenarios that read the sample data come before those that change it.

@@ -7,8 +7,6 @@ mod parties;
 
 use tandem_state::calls::{ControlAction, Playback};
 use tandem_state::config::{Object, UserRole};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use self::bodies::{DtmfBody, HandoverBody, HandoverTarget, OptionalJson, PartyBody, PlayBody, TransferBody};
 use self::order::{Controlled, ControlledCall};
@@ -18,11 +16,12 @@ use crate::api::Api;
 use crate::change::JsonRequest;
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::route_table::{RouteTable, routes};
 use crate::views::CallView;
 
 type CallPath = Path<(String, String)>;
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(originate::originate))
         .routes(routes!(hold))

@@ -5,21 +5,20 @@ use tandem_state::billing::{FeeKind, Meter, MeterKey};
 use tandem_state::commerce::Standing;
 use tandem_state::config::{Addon, Extension, Number, Plan, Pricing, Product, Resource, Tenant, UserRole};
 use tandem_state::{State, TenantId};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::catalog::{
     CatalogPlanView, CatalogProductView, CatalogView, SubscriptionKind, SubscriptionView, SubscriptionsView,
     price_text,
 };
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router.routes(routes!(catalog)).routes(routes!(subscriptions))
 }
 

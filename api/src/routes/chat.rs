@@ -12,8 +12,6 @@ use axum::response::Response;
 use tandem_state::config::{Extension, Kind, Reference};
 use tandem_state::messaging::chat::{ConversationKey, MessageId};
 use tandem_state::{LegDirection, State, TenantId};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::Shared;
 use super::events::{self, ResumeQuery, Scope};
@@ -23,11 +21,12 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::EventView;
 use crate::views::chat::{ChatPersonView, ChatView, ConversationView};
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     messages::add_to(router)
         .routes(routes!(show))
         .routes(routes!(people))

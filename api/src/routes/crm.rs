@@ -11,10 +11,9 @@ use std::time::Instant;
 use tandem_integrations::crm::{self, Connection};
 use tandem_state::config::{AnyResource, ConfigChange, Crm, CrmTemplate, ValidationError};
 use tandem_state::{State, TenantId};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::Shared;
+use super::provision::phone_book::{__path_download, download};
 use crate::api::Api;
 use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
@@ -22,17 +21,18 @@ use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::crm::{CrmOffer, CrmRecord, LookupResult, TestLookup};
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(offers))
         .routes(routes!(built_in))
         .routes(routes!(test_lookup))
         .routes(routes!(screen_pops::list))
         .routes(routes!(phone_book::export, phone_book::import))
-        .routes(routes!(super::provision::phone_book::download))
+        .routes(routes!(download))
 }
 
 /// List the CRMs that a tenant can connect

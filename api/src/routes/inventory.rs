@@ -9,8 +9,6 @@ use tandem_state::commerce::{Action, InventoryEntry, InventoryQuery, NumberState
 use tandem_state::config::check_e164;
 use tandem_state::{Command, State};
 use utoipa::IntoParams;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use self::available::{Buyer, NumberQuery};
 use super::{Shared, blocking};
@@ -21,12 +19,13 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::inventory::{
     AvailableNumbersView, InventoryNumberView, InventoryShareView, NumberRequirementsView,
 };
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(list))
         .routes(routes!(report))

@@ -15,8 +15,6 @@ use axum::response::{IntoResponse, Response};
 use tandem_billing::invoice::{Printer, Statement, StoredDocument};
 use tandem_state::config::Invoice;
 use tandem_state::{FileHash, State, TenantId};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{Shared, blocking};
 use crate::api::Api;
@@ -25,12 +23,13 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::{InvoiceDocumentView, InvoiceView};
 
 type Invoices = Result<JsonResponse<List<InvoiceView>>, Problem>;
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(list_all))
         .routes(routes!(list))

@@ -7,8 +7,6 @@ use tandem_state::commerce::{ItemKind, Order, OrderState, TenantAction};
 use tandem_state::config::{Callflow, Conference, Extension, NumberTarget, Queue};
 use tandem_state::{State, TenantId};
 use utoipa::IntoParams;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::Shared;
 use super::commerce::{act, provider_page, record_id, tenant_page};
@@ -20,10 +18,11 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::order::{OrderBody, OrderItemBody, OrderView};
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(list_all))
         .routes(routes!(list, place))

@@ -16,8 +16,6 @@ use tandem_state::commerce::{Action, NewPayment, Payment, PaymentMethod, Payment
 use tandem_state::config::SignupPage;
 use tandem_state::{Reply, State, TenantId};
 use tokio::time::Instant;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::Shared;
 use crate::api::Api;
@@ -27,6 +25,7 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::payment::{PaymentBody, PaymentView};
 
@@ -36,7 +35,7 @@ const GATEWAY_WAIT: Duration = Duration::from_secs(10);
 type PaymentResult = Result<JsonResponse<PaymentView>, Problem>;
 type PaymentList = Result<JsonResponse<List<PaymentView>>, Problem>;
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(list, create))
         .routes(routes!(show))

@@ -6,8 +6,6 @@ mod form;
 use tandem_state::TenantId;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{PortComment, PortOrder, PortParty, TenantAction};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use self::form::{check_direction, port_form, port_updates};
 use super::Shared;
@@ -19,12 +17,13 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::port::{PortCommentBody, PortOrderBody, PortOrderView, PortProgressBody};
 
 type PortResponse = Result<JsonResponse<PortOrderView>, Problem>;
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(list_all))
         .routes(routes!(list, create))

@@ -9,8 +9,6 @@ use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, SystemPrompt};
 use tandem_state::integrations::speech::Language;
 use tandem_state::{Command, TenantId};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{Shared, blocking, objects};
 use crate::api::Api;
@@ -21,6 +19,7 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::speech::{PromptSetView, PromptUploadView, languages};
 
@@ -30,7 +29,7 @@ const AUDIO_BYTES_MAX: usize = 128 << 20;
 /// WAV files by the name of their prompt.
 type WavFiles = BTreeMap<String, Vec<u8>>;
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(list))
         .routes(routes!(show, put, remove))

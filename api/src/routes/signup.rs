@@ -19,8 +19,6 @@ use serde::Deserialize;
 use tandem_state::State;
 use tandem_state::config::{Kind, SignupPage, Token};
 use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use self::account::{FIRST_EXTENSION, NewAccount};
 use self::limits::Quota;
@@ -35,10 +33,11 @@ use crate::connections::ConnectionSlot;
 use crate::password_link::send_mail;
 use crate::problem::Problem;
 use crate::query::Query;
+use crate::route_table::{RouteTable, routes};
 use crate::server::OverTls;
 use crate::views::signup::{SignupOfferView, SignupQuoteView, SignupRequest, SignupResultView};
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     (router.routes(routes!(show, sign_up)))
         .routes(routes!(numbers::search))
         .routes(routes!(quote))

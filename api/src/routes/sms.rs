@@ -9,8 +9,6 @@ use tandem_state::integrations::sms::{NewSms, SmsAction};
 use tandem_state::messaging::chat::MessageId;
 use tandem_state::{Principal, Refusal, Reply, TenantId, e164};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::Shared;
 use crate::api::Api;
@@ -20,12 +18,13 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::sms::SmsView;
 
 const WEBHOOK_BYTES_MAX: usize = 64 * 1024;
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router.routes(routes!(list, send)).routes(routes!(show)).routes(routes!(receive))
 }
 

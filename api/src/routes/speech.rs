@@ -10,8 +10,6 @@ use tandem_state::integrations::speech::Language;
 use tandem_state::{Command, TenantId};
 use tokio::sync::Semaphore;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{Shared, objects};
 use crate::api::Api;
@@ -21,6 +19,7 @@ use crate::media_file::references;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::ObjectView;
 use crate::views::speech::{SpeechTestView, TenantSpeechView};
@@ -30,7 +29,7 @@ const TEXT_CHARACTERS_MAX: usize = 4_096;
 /// Limits this node's concurrent text-to-speech requests for prompts.
 static REQUESTS: Semaphore = Semaphore::const_new(16);
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(show, put))
         .routes(routes!(preview))

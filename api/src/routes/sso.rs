@@ -13,8 +13,6 @@ use tandem_integrations::oidc::{Client, LoginError, Ticket, origin_of};
 use tandem_state::config::{IdentityProvider, Kind};
 use tandem_state::{State, TenantId};
 use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::Shared;
 use super::session::{NO_STORE, check_backoff};
@@ -24,11 +22,12 @@ use crate::connections::ConnectionSlot;
 use crate::login::ThrottleKey;
 use crate::problem::Problem;
 use crate::query::Query;
+use crate::route_table::{RouteTable, routes};
 use crate::server::OverTls;
 use crate::views::SessionView;
 use crate::views::sso::{SsoChoiceView, SsoChoicesView, SsoStartView};
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     admin::add_to(router).routes(routes!(choices, start)).routes(routes!(finish))
 }
 

@@ -3,8 +3,6 @@
 use axum::body::HttpBody as _;
 use axum::extract::{FromRequest, Request};
 use tandem_state::commerce::{Standing, TenantAction};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::Shared;
 use super::commerce::{act, parse_time};
@@ -14,12 +12,13 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::standing::{PostponementBody, StandingBody, StandingView};
 
 type StandingResponse = Result<JsonResponse<StandingView>, Problem>;
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router
         .routes(routes!(show))
         .routes(routes!(restrict))

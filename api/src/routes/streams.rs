@@ -4,8 +4,6 @@ mod twilio;
 
 use tandem_state::integrations::streams::{StreamAction, StreamCause, StreamKey};
 use tandem_state::{CallId, Reply};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{Shared, calls};
 use crate::api::Api;
@@ -15,10 +13,11 @@ use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::stream::{ForkBody, StreamView};
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router.routes(routes!(list, fork)).routes(routes!(stop)).routes(routes!(twilio::update_call))
 }
 

@@ -3,8 +3,6 @@
 use tandem_state::commerce::{Work, WorkStatus};
 use tandem_state::config::Handset;
 use tandem_state::{State, TenantId};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
@@ -12,11 +10,12 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::time::rfc3339;
 use crate::views::task::{TaskKind, TaskView};
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router.routes(routes!(list))
 }
 

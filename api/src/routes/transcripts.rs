@@ -6,8 +6,6 @@ use tandem_state::Party;
 use tandem_state::config::{Recording, VoicemailMessage};
 use tandem_state::integrations::IntegrationAction;
 use tandem_state::integrations::speech::{AudioKey, AudioKind, SpeechAction};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::{Shared, resources};
 use crate::api::Api;
@@ -16,10 +14,11 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::transcript::{TranscriptStatus, TranscriptSummaryView, TranscriptView};
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router.routes(routes!(of_message, transcribe_message)).routes(routes!(of_recording, transcribe_recording))
 }
 

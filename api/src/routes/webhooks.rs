@@ -6,8 +6,6 @@ mod secret;
 
 use axum::response::{IntoResponse, Response};
 use tandem_state::integrations::webhook::{EVENT_NAMES, WebhookChange};
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::Shared;
 use super::owned::OwnedPath;
@@ -19,6 +17,7 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{RouteTable, routes};
 use crate::session::Session;
 use crate::views::webhook::{EventTypesView, WebhookDeliveryView, WebhookSecretView, WebhookStatusView};
 use deliveries::WebhookSkipBody;
@@ -30,7 +29,7 @@ macro_rules! paths {
         mod $scope {
             use super::*;
 
-            pub(super) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+            pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
                 (router.routes(routes!(status)).routes(routes!(list)).routes(routes!(send_test)))
                     .routes(routes!(start_replay))
                     .routes(routes!(retry))
@@ -135,7 +134,7 @@ paths!(
 );
 paths!(of_provider, "/v1/webhooks/{key}", "a webhook of the provider", ("key" = String, Path));
 
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     of_provider::add_to(of_tenant::add_to(router)).routes(routes!(event_types))
 }
 

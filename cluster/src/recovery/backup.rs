@@ -180,7 +180,7 @@ impl Node {
         for chunk in chunks {
             put(to, &BackupPart::File(hash, chunk.to_vec(), false))?;
         }
-        put(to, &BackupPart::File(hash, last.to_vec(), true))
+        Ok(put(to, &BackupPart::File(hash, last.to_vec(), true))?)
     }
 
     fn put_records(&self, to: &mut impl Write, stream: Stream, count: u64) -> Result<(), BackupError> {

@@ -6,8 +6,6 @@ use tandem_state::messaging::chat::{
 };
 use tandem_state::{Refusal, Reply, State, TenantId, e164};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use super::chat_member;
 use crate::api::Api;
@@ -17,11 +15,12 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{RouteTable, routes};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::chat::{ChatMessageView, SentChatView};
 
-pub(super) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router.routes(routes!(history)).routes(routes!(send)).routes(routes!(mark_read))
 }
 

@@ -8,8 +8,6 @@ use futures_util::future::BoxFuture;
 use serde_json::Value;
 use tandem_state::config::*;
 use utoipa::__dev::{SchemaReferences, Tags};
-use utoipa::openapi::{Paths, RefOr, Schema};
-use utoipa_axum::router::OpenApiRouter;
 
 use super::{Fields, PROVIDER};
 use crate::api::Api;
@@ -19,6 +17,7 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Operation, RouteTable};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::warnings::Warned;
@@ -51,10 +50,10 @@ impl Operations {
 
     fn add_for_tenants(
         self,
-        router: OpenApiRouter<Api>,
-        all: Described,
-        one: Described,
-    ) -> OpenApiRouter<Api> {
+        router: RouteTable<Api>,
+        all: Vec<Operation>,
+        one: Vec<Operation>,
+    ) -> RouteTable<Api> {
         let list = move |session: Session, Path(tenant): Path<String>, Query(page): Query<PageQuery>| async move {
             (self.list)(&session, &tenant, &page)
         };
@@ -67,16 +66,16 @@ impl Operations {
         let remove = move |api: Shared, Path(place): Path<Place>, change: WriteRequest| {
             (self.remove)(api, place, change)
         };
-        let router = router.routes((all.schemas, all.paths, get(list)));
-        router.routes((one.schemas, one.paths, get(show).put(put).delete(remove)))
+        let router = router.routes((all, get(list)));
+        router.routes((one, get(show).put(put).delete(remove)))
     }
 
     fn add_for_provider(
         self,
-        router: OpenApiRouter<Api>,
-        all: Described,
-        one: Described,
-    ) -> OpenApiRouter<Api> {
+        router: RouteTable<Api>,
+        all: Vec<Operation>,
+        one: Vec<Operation>,
+    ) -> RouteTable<Api> {
         let list = move |session: Session, Query(page): Query<PageQuery>| async move {
             (self.list)(&session, PROVIDER, &page)
         };
@@ -89,27 +88,16 @@ impl Operations {
         let remove = move |api: Shared, Path(key): Path<String>, change: WriteRequest| {
             (self.remove)(api, (PROVIDER.to_owned(), key), change)
         };
-        let router = router.routes((all.schemas, all.paths, get(list)));
-        router.routes((one.schemas, one.paths, get(show).put(put).delete(remove)))
+        let router = router.routes((all, get(list)));
+        router.routes((one, get(show).put(put).delete(remove)))
     }
 }
 
-/// The OpenAPI descriptions of one path's operations.
-#[derive(Default)]
-struct Described {
-    schemas: Vec<(String, RefOr<Schema>)>,
-    paths: Paths,
-}
-
-impl Described {
-    /// Adds the operation that `#[utoipa::path]` describes. A list's name has dashes in its path: `/v1/rate-decks`.
-    fn with<P: utoipa::Path + SchemaReferences + Tags<'static>>(mut self) -> Described {
-        let mut operation = P::operation();
-        operation.tags.get_or_insert_default().extend(P::tags().into_iter().map(str::to_owned));
-        P::schemas(&mut self.schemas);
-        self.paths.add_path_operation(P::path().replace('_', "-"), P::methods(), operation);
-        self
-    }
+/// A generic operation. A list's name has dashes in its path: `/v1/rate-decks`.
+fn operation<P: utoipa::Path + SchemaReferences + Tags<'static>>() -> Operation {
+    let mut operation = Operation::of::<P>();
+    operation.path = operation.path.replace('_', "-");
+    operation
 }
 
 /// A resource type's schema name, and its read-only fields: counters and live state.
@@ -124,11 +112,14 @@ macro_rules! routes_of {
     ($add:ident, $root:literal, $owner:literal, $params:tt; $($list:ident $type:ident,)*) => {
         $(describe!($root, $owner, $params; $list $type);)*
 
-        pub(super) fn add_to(mut router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+        pub(super) fn add_to(mut router: RouteTable<Api>) -> RouteTable<Api> {
             $(
-                let all = Described::default().with::<$list::__path_list>();
-                let one = Described::default().with::<$list::__path_show>();
-                let one = one.with::<$list::__path_put>().with::<$list::__path_remove>();
+                let all = vec![operation::<$list::__path_list>()];
+                let one = vec![
+                    operation::<$list::__path_show>(),
+                    operation::<$list::__path_put>(),
+                    operation::<$list::__path_remove>(),
+                ];
                 router = Operations::of::<$type>().$add(router, all, one);
             )*
             router
@@ -200,7 +191,7 @@ mod of_provider {
 }
 
 /// Adds the routes of all resource types.
-pub(crate) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     of_provider::add_to(of_tenants::add_to(router))
 }
 

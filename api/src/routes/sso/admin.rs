@@ -4,8 +4,6 @@ use tandem_integrations::oidc::Client;
 use tandem_state::config::IdentityProvider;
 use tandem_state::integrations::IntegrationAction;
 use tandem_state::integrations::identity::IdentityAction;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use crate::api::Api;
 use crate::change::{WriteRequest, execute};
@@ -14,6 +12,7 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{RouteTable, routes};
 use crate::routes::Shared;
 use crate::routes::owned::OwnedPath;
 use crate::session::Session;
@@ -24,7 +23,7 @@ macro_rules! paths {
         mod $scope {
             use super::*;
 
-            pub(super) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+            pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
                 router.routes(routes!(check)).routes(routes!(list)).routes(routes!(unlink))
             }
 
@@ -74,7 +73,7 @@ paths!(
 );
 paths!(of_provider, "/v1/identity-providers/{key}", "a top-level identity provider", ("key" = String, Path));
 
-pub(super) fn add_to(router: OpenApiRouter<Api>) -> OpenApiRouter<Api> {
+pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     of_provider::add_to(of_tenant::add_to(router))
 }
 
