@@ -41,10 +41,10 @@ async function openPhone(): Promise<unknown> {
   return page ? page.focus() : self.clients.openWindow("/");
 }
 
-self.addEventListener("push", (event) => event.waitUntil(showCall(event.data?.json() ?? {})));
-self.addEventListener("notificationclick", (event) => {
-  event.notification.close();
-  event.waitUntil(openPhone());
-});
-
-export {};
+export function listenForPush(): void {
+  self.addEventListener("push", (event) => event.waitUntil(showCall(event.data?.json() ?? {})));
+  self.addEventListener("notificationclick", (event) => {
+    event.notification.close();
+    event.waitUntil(openPhone());
+  });
+}

@@ -1,7 +1,7 @@
 // The service worker that keeps the console loadable when the node in the address bar is down or frozen: it fetches
 // the page and its scripts from another node. It caches no files, so it never serves an outdated console.
 
-import "./notifications";
+import { listenForPush } from "./notifications";
 
 /** The parts of the service worker API in use. TypeScript cannot load its worker types together with the DOM's. */
 interface WorkerEvent extends MessageEvent<string[]> {
@@ -76,3 +76,5 @@ self.addEventListener("fetch", (event) => {
   if (method !== "GET" || origin !== location.origin || isServerRoute || !isConsoleFile) return;
   event.respondWith(fromAnyNode(event.request, mode === "navigate" ? "/" : pathname));
 });
+
+listenForPush();
