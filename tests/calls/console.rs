@@ -291,6 +291,7 @@ fn a_moderator_invites_mutes_and_removes_a_participant_and_plays_the_recording()
     demo.await_registrations(1, &b, 1);
     let mut browser = Browser::start("conference", BROWSER_TONE);
     browser.log_in_as(&demo, 1, &json!({"user": "ann@acme.example", "once": true}));
+    browser.await_text("Ready");
     browser.command(&json!({"do": "visit", "path": "/t/acme/conferences/board"}));
     browser.type_in("Invite a participant", &b.number);
     browser.click("Invite");
