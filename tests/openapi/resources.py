@@ -61,7 +61,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("spend_caps_key", ("GBP",), example("SpendCap", "currency")),
         *commerce_resources(api),
         ("users_key", ("bob@example.com",), {"name": "Bob", "role": "operator"}),
-        ("tenants_tenant", (tenant,), example("Tenant", "name reseller")),
+        ("tenants_tenant", (tenant,), example("Tenant", "name reseller speech")),
         ("tenants_tenant_extensions_key", (tenant, "102"), {"password": "plum-kettle-47"}),
         ("tenants_tenant_extensions_key", (tenant, "103"), {"password": "plum-kettle-47"}),
         ("tenants_tenant_extensions_key", (tenant, "101"), example("Extension", "number password_digest pbx guest")),

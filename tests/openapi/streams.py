@@ -17,5 +17,5 @@ def fork(api: Api) -> None:
     assert api.items("get_tenants_tenant_calls_id_streams", TENANT, call)[0]["id"] == stream
     api.call("delete_tenants_tenant_calls_id_streams_stream", TENANT, call, stream)
     hang_up = next(name for name, operation in api.operations.items() if operation["path"].startswith("/2010-04-01/"))
-    api.call(hang_up, TENANT, f"{call}.json", body={"Status": "completed"}, refused=401)
+    api.call(hang_up, TENANT, f"{call}.json", body=b"Status=completed", refused=401)
     api.call("delete_calls_id", call)

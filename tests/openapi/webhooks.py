@@ -13,7 +13,7 @@ def webhooks(api: Api) -> None:
 
 
 def webhook(api: Api, name: str, path: tuple[str, ...]) -> None:
-    api.call(f"put_{name}", *path, body=api.example("Webhook", "name", url=CLOSED, events=["*"]))
+    api.call(f"put_{name}", *path, body=api.example("Webhook", "name", url=CLOSED, events=["*"], paused=False))
     assert api.call(f"get_{name}", *path)["url"] == CLOSED
     assert api.call(f"post_{name}_test", *path)["state"] == "failed"
     secret = api.call(f"post_{name}_secret", *path, body=api.example("WebhookRotationBody"))
