@@ -4,6 +4,7 @@ pub mod nat_keepalive;
 mod outbound;
 pub(crate) mod push;
 pub mod registration;
+mod second_site;
 
 use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
@@ -19,6 +20,7 @@ use crate::machine::Now;
 use crate::requests::authentication::{User, claimed_device, has_sha256_credentials};
 pub use outbound::accepted_headers;
 use registration::BindingId;
+use second_site::Registration;
 
 /// Limits for registrations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -199,11 +201,13 @@ fn changes(
             continue;
         }
         seen.push(key.clone());
+        let (call_id, is_removal) = (request.call_id(), requested_s == 0);
+        let key = Registration { key, call_id, flow: source.flow, is_removal }.resolve(state, bound);
         let existing = bound.iter().find(|binding| binding.spec.key == key).copied();
         if existing.is_some_and(|binding| out_of_order(binding, request)) {
             return refused(500);
         }
-        if requested_s == 0 {
+        if is_removal {
             planned.extend(push::unregister(state, source.user, &key, contact.uri));
             planned.extend(existing.map(|binding| unbind(binding, source)));
             continue;
@@ -398,15 +402,20 @@ fn truncated(text: &str, bytes_max: usize) -> String {
 
 /// The `Contact` values of the 200: every binding with its remaining lifetime.
 pub fn contact_values(bindings: &[(Binding, ClusterTime)], now: ClusterTime) -> Vec<String> {
+    let is_outlived = |(binding, expires): &(Binding, ClusterTime)| {
+        let is_later = |other: &Binding, until: ClusterTime| (until, other.revision) > (*expires, binding.revision);
+        bindings.iter().any(|(other, until)| is_later(other, *until) && second_site::are_twins(binding, other))
+    };
     bindings
         .iter()
+        .filter(|one| !is_outlived(one))
         .map(|(binding, expires)| contact_value(binding, expires.since_ms(now).div_ceil(1_000)))
         .collect()
 }
 
 fn contact_value(binding: &Binding, left_s: u64) -> String {
     let instance = match &binding.spec.key {
-        BindingKey::Instance(urn, 0) => format!(";+sip.instance=\"<{urn}>\""),
+        BindingKey::Instance(urn, 0 | second_site::REG_ID) => format!(";+sip.instance=\"<{urn}>\""),
         BindingKey::Instance(urn, reg_id) => format!(";+sip.instance=\"<{urn}>\";reg-id={reg_id}"),
         BindingKey::Contact(_) => String::new(),
     };

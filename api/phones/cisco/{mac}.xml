@@ -10,6 +10,7 @@
   <Outbound_Proxy_1_>{{ servers[0].address }}</Outbound_Proxy_1_>
   <Alternate_Proxy_1_>{{ domain if servers[1] else "" }}</Alternate_Proxy_1_>
   <Alternate_Outbound_Proxy_1_>{{ servers[1].address if servers[1] else "" }}</Alternate_Outbound_Proxy_1_>
+  <Dual_Registration_1_>{{ "Yes" if two_sites else "No" }}</Dual_Registration_1_>
   <Use_OB_Proxy_In_Dialog_1_>Yes</Use_OB_Proxy_In_Dialog_1_>
   <SIP_Transport_1_>{{ transport | upper }}</SIP_Transport_1_>
   <Register_1_>Yes</Register_1_>

@@ -16,6 +16,12 @@
     <P48>{{ servers[0].address }}</P48>
     <P2333>{{ servers[1].address if servers[1] else "" }}</P2333>
     <P130>{{ {"udp": 0, "tcp": 1, "tls": 2}[transport] }}</P130>
+    {% if two_sites %}
+    {# The phone registers again, then through the backup, after three unanswered OPTIONS at intervals of 6 s. #}
+    <P2397>1</P2397>
+    <P2398>6</P2398>
+    <P2399>3</P2399>
+    {% endif %}
     {# Star codes go to the switch: no local call features, an open dial plan, and the BLF pickup prefix. #}
     <P191>0</P191>
     <P290>{ [*x]+ | \+x+ }</P290>

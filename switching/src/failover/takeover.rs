@@ -294,7 +294,11 @@ fn resume_ringing(
 
 /// The leg's trunk, if its peer is a carrier.
 fn trunk_line(ctx: &NodeContext<'_>, leg: &LegRecord) -> Option<Arc<TrunkLine>> {
-    trunks::restored_trunk_line(ctx.view, &leg.trunk).filter(|_| !leg.trunk.is_empty())
+    let mut line = trunks::restored_trunk_line(ctx.view, &leg.trunk).filter(|_| !leg.trunk.is_empty())?;
+    if let Some(stir) = routing::stir::restored(ctx.view, leg) {
+        Arc::make_mut(&mut line).stir = stir;
+    }
+    Some(line)
 }
 
 fn phone(record: &LegRecord) -> Phone<'_> {
@@ -326,8 +330,18 @@ fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'_>) 
 /// The inputs for a call when a node is lost: each leg whose flow was on that node gets other paths.
 pub fn on_flow_node_lost(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Vec<Input> {
     let legs = call.legs_in_use().filter(|leg| ctx.view.holder_of(leg.phone().flow) == node);
-    legs.map(|leg| Input::FlowLost { leg: leg.id, paths: signalling_paths(ctx, call.tenant(), &leg.phone()) })
-        .collect()
+    legs.map(|leg| {
+        let phone = with_other_flow(ctx.view, leg.id, leg.phone());
+        Input::FlowLost { leg: leg.id, paths: signalling_paths(ctx, call.tenant(), &phone) }
+    })
+    .collect()
+}
+
+/// When a connection is lost with its node, the replicated leg moves to the phone's other flow, if there is one.
+fn with_other_flow<'a>(view: &'a state::State, leg: LegId, phone: Phone<'a>) -> Phone<'a> {
+    let replicated = view.calls.legs.get(&leg).map(|record| &record.flow);
+    let other = replicated.filter(|flow| phone.flow.is_connection() && view.is_flow_up(flow));
+    Phone { flow: other.unwrap_or(phone.flow), ..phone }
 }
 
 /// The inputs for a call when a lost node's sockets are open again. A NAT admits only packets from the address that the

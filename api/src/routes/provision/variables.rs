@@ -1,6 +1,6 @@
 //! The variables of the provisioning templates, which are the same for all vendors.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::Serialize;
@@ -34,6 +34,8 @@ pub(super) struct DeviceVariables<'a> {
     transport: Transport,
     /// The SIP servers that have this transport. The first ones are in different sites.
     servers: Vec<Server<'a>>,
+    /// The first two servers are in different sites, and the phone must be ready for the loss of either.
+    two_sites: bool,
     /// The number of nodes that may send the phone a request.
     node_count: usize,
     /// The phone's permanent provisioning URL, with a trailing slash.
@@ -68,6 +70,12 @@ impl<'a> DeviceVariables<'a> {
         let nodes = nodes_for(view, &device.mac);
         let first = *nodes.first()?;
         let (transport, _) = listener(first);
+        let mut servers: Vec<&NodeRecord> =
+            nodes.iter().copied().filter(|node| listener(node).0 == transport).collect();
+        // The sites alternate only among all nodes, and some may have another transport.
+        if let Some(backup) = servers.iter().position(|node| node.site != first.site) {
+            servers.swap(1, backup);
+        }
         let now = i64::try_from(view.time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         let (side_keys, line_keys) = blf_keys(view, owner, device);
         Some(DeviceVariables {
@@ -79,7 +87,8 @@ impl<'a> DeviceVariables<'a> {
             user: &device.mac,
             password: HostEnv.derive_secret(&device.secret.0),
             transport,
-            servers: nodes.iter().copied().filter(|node| listener(node).0 == transport).map(server).collect(),
+            two_sites: has_third_site(view) && servers.get(1).is_some_and(|backup| backup.site != first.site),
+            servers: servers.into_iter().map(server).collect(),
             node_count: nodes.len(),
             url: permanent_url(view, device)?,
             side_keys,
@@ -109,7 +118,13 @@ fn blf_keys<'a>(view: &'a State, owner: TenantId, device: &'a Device) -> (Vec<Bl
     (side_keys, (2..=layout.line_keys).map(next_key).collect())
 }
 
-fn listener(node: &NodeRecord) -> (Transport, u16) {
+/// Whether the cluster spans three sites. With fewer, its quorum depends on one of them.
+pub(crate) fn has_third_site(view: &State) -> bool {
+    view.nodes.records.values().map(|node| &node.site).collect::<BTreeSet<_>>().len() >= 3
+}
+
+/// The transport and port at which provisioned phones reach a node.
+pub(crate) fn listener(node: &NodeRecord) -> (Transport, u16) {
     node.phone_access.as_ref().map_or(DEFAULT_LISTENER, |access| (access.transport, access.sip_port))
 }
 
@@ -124,15 +139,18 @@ pub(crate) fn sip_address(node: &NodeRecord) -> String {
     server(node).address
 }
 
-/// The full nodes, alternating between sites, so that a phone's backup server is in another site. The MAC address
-/// rotates the list, which spreads phones over the nodes.
+/// A phone's nodes. The MAC address rotates the list, which spreads phones over the nodes.
 fn nodes_for<'a>(view: &'a State, mac: &str) -> Vec<&'a NodeRecord> {
+    let rotation = u64::from_str_radix(mac, 16).ok().and_then(|mac| usize::try_from(mac).ok());
+    nodes_across_sites(view, rotation.unwrap_or_default())
+}
+
+/// The full nodes, alternating between sites, so that a phone's backup server is in another site.
+pub(crate) fn nodes_across_sites(view: &State, rotation: usize) -> Vec<&NodeRecord> {
     let mut sites: BTreeMap<&str, Vec<&NodeRecord>> = BTreeMap::new();
     for node in view.nodes.records.values().filter(|node| node.role == Role::Full) {
         sites.entry(&node.site).or_default().push(node);
     }
-    let rotation =
-        u64::from_str_radix(mac, 16).ok().and_then(|mac| usize::try_from(mac).ok()).unwrap_or_default();
     let mut sites: Vec<_> = sites.into_values().collect();
     let by = rotation % sites.len().max(1);
     sites.rotate_left(by);

@@ -1,0 +1,69 @@
+//! Plain registrations of one phone at two sites. Without a `reg-id`, both have the same key, and each would replace
+//! the other. The one at the second site therefore gets a key of its own.
+
+use tandem_state::{Binding, BindingKey, Flow, State};
+
+/// Stands for the missing `reg-id`. RFC 5626 allows only lower values.
+pub(super) const REG_ID: u32 = u32::MAX;
+/// Follows the contact URI. A contact has no spaces.
+const SUFFIX: &str = " 2";
+
+/// The key of a phone's second registration. An RFC 5626 flow has none.
+fn second(key: &BindingKey) -> Option<BindingKey> {
+    match key {
+        BindingKey::Instance(urn, 0) => Some(BindingKey::Instance(urn.clone(), REG_ID)),
+        BindingKey::Instance(..) => None,
+        BindingKey::Contact(uri) => Some(BindingKey::Contact(format!("{uri}{SUFFIX}"))),
+    }
+}
+
+/// A REGISTER's contact, as far as it selects a binding.
+pub(super) struct Registration<'a> {
+    pub(super) key: BindingKey,
+    pub(super) call_id: &'a str,
+    pub(super) flow: &'a Flow,
+    pub(super) is_removal: bool,
+}
+
+impl Registration<'_> {
+    /// The key of the binding that the contact creates, updates or removes.
+    pub(super) fn resolve(self, state: &State, bound: &[&Binding]) -> BindingKey {
+        let find = |key: &BindingKey| bound.iter().copied().find(|binding| binding.spec.key == *key);
+        let first = find(&self.key);
+        if bound.is_empty() || first.is_some_and(|first| first.spec.call_id == self.call_id) {
+            return self.key;
+        }
+        let Some(second_key) = second(&self.key) else { return self.key };
+        let is_here = |binding: &Binding| state.site_of(&binding.spec.flow) == state.site_of(self.flow);
+        let is_second = match find(&second_key) {
+            Some(second) if second.spec.call_id == self.call_id => true,
+            _ if first.is_some_and(is_here) => false,
+            Some(second) if is_here(second) => true,
+            _ => first.is_some_and(|first| self.complements(state, first)),
+        };
+        if is_second { second_key } else { self.key }
+    }
+
+    /// Whether a binding at another site stays beside this one: it identifies its phone, which has not changed its
+    /// network, and its node is up.
+    fn complements(&self, state: &State, first: &Binding) -> bool {
+        let spec = &first.spec;
+        let is_identified = matches!(spec.key, BindingKey::Instance(..)) || !spec.device.is_empty();
+        is_identified
+            && !self.is_removal
+            && spec.flow.remote.ip() == self.flow.remote.ip()
+            && state.is_flow_up(&spec.flow)
+    }
+}
+
+/// Whether these are a phone's two registrations with one contact URI, which a 200 lists once.
+pub(super) fn are_twins(one: &Binding, other: &Binding) -> bool {
+    let (one, other) = (&one.spec, &other.spec);
+    let follows = |first: &BindingKey, key: &BindingKey| second(first).as_ref() == Some(key);
+    one.key != other.key
+        && one.contact == other.contact
+        && (follows(&one.key, &other.key) || follows(&other.key, &one.key))
+}
+
+#[cfg(test)]
+mod tests;

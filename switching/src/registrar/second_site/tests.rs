@@ -1,0 +1,78 @@
+//! Tests of a phone that is registered at two sites: its bindings, and the paths on which calls reach it.
+
+use tandem_state::{ClusterTime, NewBinding, NodeId, NodeRecord, Revision, TenantId};
+
+use super::*;
+use crate::fixture::{self, here};
+use crate::registrar::contact_values;
+use crate::routing::{Phone, signalling_paths};
+
+const EAST: u64 = 1;
+const WEST: u64 = 2;
+const MAC: &str = "001565aabbcc";
+
+fn two_sites() -> State {
+    let mut state = fixture::state();
+    let west = NodeRecord { id: NodeId(WEST), site: "far".into(), ..state.nodes.records[&NodeId(EAST)].clone() };
+    state.nodes.records.insert(west.id, west);
+    state.nodes.leases.insert(NodeId(WEST), state.nodes.leases[&NodeId(EAST)]);
+    state
+}
+
+/// A flow through a NAT that has another port for each node.
+fn flow(node: u64) -> Flow {
+    let remote = ([192, 0, 2, 1], 40_000 + u16::try_from(node).unwrap()).into();
+    Flow { node: NodeId(node), remote, ..fixture::flow(0) }
+}
+
+/// Registers 101 at a node, and returns the nodes of its bindings.
+fn register(state: &mut State, node: u64, call_id: &str, key: &BindingKey, device: &str) -> Vec<u64> {
+    let (flow, bound) = (flow(node), state.bindings_of(TenantId(1), "101").collect::<Vec<_>>());
+    let key = Registration { key: key.clone(), call_id, flow: &flow, is_removal: false }.resolve(state, &bound);
+    state.position += 1;
+    let (call_id, device) = (call_id.to_owned(), device.to_owned());
+    let spec = NewBinding { key: key.clone(), call_id, flow, device, ..fixture::binding() };
+    let binding = Binding { spec, revision: Revision(state.position), since: ClusterTime(0) };
+    state.registrations.bindings.insert((TenantId(1), "101".into(), key), binding);
+    state.bindings_of(TenantId(1), "101").map(|binding| binding.spec.flow.node.0).collect()
+}
+
+fn identified() -> [(BindingKey, &'static str); 2] {
+    [(BindingKey::Instance("urn:uuid:1".into(), 0), ""), (fixture::binding().key, MAC)]
+}
+
+#[test]
+fn a_phone_with_an_instance_or_a_device_keeps_one_binding_at_each_site() {
+    for (key, device) in identified() {
+        let mut state = two_sites();
+        register(&mut state, EAST, "a", &key, device);
+        for (node, call_id) in [(WEST, "b"), (EAST, "a"), (WEST, "b"), (WEST, "rebooted"), (EAST, "too")] {
+            assert_eq!(register(&mut state, node, call_id, &key, device), [EAST, WEST], "{call_id}");
+        }
+        let expiring = state.bindings_of(TenantId(1), "101").cloned().zip([9_000, 60_000].map(ClusterTime));
+        let listed = contact_values(&expiring.collect::<Vec<_>>(), ClusterTime(0));
+        assert!(matches!(&listed[..], [one] if one.contains("expires=60") && !one.contains("reg-id")), "{listed:?}");
+    }
+}
+
+#[test]
+fn a_phone_that_moves_replaces_its_binding() {
+    let (key, mut state) = (fixture::binding().key, two_sites());
+    register(&mut state, EAST, "a", &key, "");
+    assert_eq!(register(&mut state, WEST, "b", &key, MAC), [WEST], "nothing identified the phone");
+    assert_eq!(register(&mut state, EAST, "b", &key, MAC), [EAST], "the registration is the same");
+    state.nodes.leases.remove(&NodeId(EAST));
+    assert_eq!(register(&mut state, WEST, "c", &key, MAC), [WEST], "its site is lost");
+}
+
+#[test]
+fn after_the_loss_of_a_site_a_leg_goes_to_the_other_flow_first() {
+    for (key, device) in identified() {
+        let mut state = two_sites();
+        register(&mut state, WEST, "b", &key, device);
+        register(&mut state, EAST, "a", &key, device);
+        state.nodes.leases.remove(&NodeId(EAST));
+        let phone = Phone { number: "101", contact: "sip:another@10.0.0.1", flow: &flow(EAST), trunk: "" };
+        assert_eq!(signalling_paths(&state, &here(), TenantId(1), &phone)[0].flow, flow(WEST));
+    }
+}
