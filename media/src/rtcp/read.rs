@@ -1,6 +1,10 @@
 //! Parses compound RTCP without copying. Every length is checked against the datagram before it is used.
 
-use super::{APPLICATION, BYE, PAYLOAD_FEEDBACK, RECEIVER_REPORT, SDES, SENDER_REPORT, TRANSPORT_FEEDBACK};
+use super::extended::{self, VoipMetrics};
+use super::{
+    APPLICATION, BYE, EXTENDED_REPORT, PAYLOAD_FEEDBACK, RECEIVER_REPORT, SDES, SENDER_REPORT,
+    TRANSPORT_FEEDBACK,
+};
 
 /// Why a datagram is not RTCP (RFC 3550 appendix A.2).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -63,6 +67,11 @@ pub enum Packet<'a> {
         /// Feedback control information.
         control: &'a [u8],
     },
+    /// RFC 3611 section 2.
+    Extended {
+        /// Report blocks of any type.
+        blocks: &'a [u8],
+    },
     /// An unknown packet type.
     Unknown(u8),
 }
@@ -116,9 +125,15 @@ impl<'a> Packet<'a> {
         let blocks = match *self {
             Self::SenderReport { blocks, .. } | Self::ReceiverReport { blocks, .. } => blocks,
             Self::SourceDescription | Self::Bye { .. } | Self::Application => &[],
-            Self::Feedback { .. } | Self::Unknown(_) => &[],
+            Self::Feedback { .. } | Self::Extended { .. } | Self::Unknown(_) => &[],
         };
         report_blocks(blocks)
+    }
+
+    /// The VoIP metrics, if this is an extended report that has them.
+    pub fn voip_metrics(&self) -> Option<VoipMetrics> {
+        let Self::Extended { blocks } = self else { return None };
+        extended::voip_metrics(blocks)
     }
 }
 
@@ -193,6 +208,7 @@ fn decode(count: u8, kind: u8, body: &[u8]) -> Option<Packet<'_>> {
             media: word(body, 1)?,
             control: body.get(8..)?,
         },
+        EXTENDED_REPORT => Packet::Extended { blocks: body.get(4..).unwrap_or_default() },
         other => Packet::Unknown(other),
     })
 }
@@ -250,6 +266,8 @@ mod tests {
             bytes.extend(&noise);
             for datagram in [&bytes, &noise] {
                 if let Ok(compound) = read(datagram) {
+                    let reports = compound.clone().filter_map(|packet| packet.voip_metrics()).count();
+                    prop_assert!(reports * 44 <= datagram.len());
                     let blocks: usize = compound.map(|packet| packet.blocks().count()).sum();
                     prop_assert!(blocks * ReportBlock::LEN <= datagram.len());
                 }

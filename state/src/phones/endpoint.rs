@@ -1,0 +1,170 @@
+//! The endpoints of a call: the phone or carrier at the far end of each answered leg, as its CDR records them.
+
+use std::net::IpAddr;
+
+use tandem_encoding::Record;
+
+use super::PhoneMetrics;
+use crate::calls::{Call, Cdr, LegDirection, LegRecord, StreamQuality};
+use crate::ids::{CallId, LegId, TenantId};
+use crate::registrations::Flow;
+use crate::tables::State;
+
+/// Audio with a lower MOS counts as poor. This is an R-factor of 70, below which many users are dissatisfied (ITU-T
+/// G.109).
+pub const POOR_MOS_X100: u16 = 360;
+/// The most endpoints that a call remembers after they have left it.
+const FORMER_MAX: usize = 8;
+/// The state machine version from which calls record their endpoints.
+const SINCE: u16 = 4;
+
+/// A hash (FNV-1a) of a dialog's Call-ID, which is shorter and names no host.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
+pub struct DialogKey(pub u64);
+
+impl DialogKey {
+    pub fn of(call_id: &str) -> DialogKey {
+        let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3);
+        DialogKey(call_id.bytes().fold(0xcbf2_9ce4_8422_2325, step))
+    }
+}
+
+/// An endpoint's part in its call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub enum EndpointRole {
+    #[n(1)]
+    Caller,
+    /// The last party that answered.
+    #[n(2)]
+    Callee,
+    /// A party that was replaced, such as a transferor. The CDR has no measurements of its own for it.
+    #[n(3)]
+    Former,
+}
+
+/// The phone or carrier at the far end of an answered leg.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Endpoint {
+    #[n(1)]
+    pub role: EndpointRole,
+    /// The trunk of a carrier. The other fields are then empty.
+    #[n(2)]
+    pub trunk: String,
+    #[n(3)]
+    pub user_agent: String,
+    /// The customer's site: the source address of the phone's signalling, or its /64 network for IPv6.
+    #[n(4)]
+    pub address: Option<IpAddr>,
+    /// Joins the phone's [reports](super::PhoneReport) with the call.
+    #[n(5)]
+    pub dialog: DialogKey,
+}
+
+impl Cdr {
+    /// The audio that arrived from an endpoint, if any did.
+    pub fn audio_from(&self, endpoint: &Endpoint) -> Option<StreamQuality> {
+        match endpoint.role {
+            EndpointRole::Caller => self.quality.as_ref()?.from_caller,
+            EndpointRole::Callee => self.quality.as_ref()?.from_callee,
+            EndpointRole::Former => None,
+        }
+    }
+
+    /// An endpoint's last RTCP-XR report.
+    pub fn xr_from(&self, endpoint: &Endpoint) -> Option<PhoneMetrics> {
+        match endpoint.role {
+            EndpointRole::Caller => self.quality.as_ref()?.caller_xr,
+            EndpointRole::Callee => self.quality.as_ref()?.callee_xr,
+            EndpointRole::Former => None,
+        }
+    }
+}
+
+impl Call {
+    /// The number of the attempt whose CDR gets the endpoints: the measured one, or else the last answered one.
+    pub(crate) fn attempt_with_endpoints(&self) -> Option<u32> {
+        let answered = self.attempts.values().filter(|attempt| attempt.answer.is_some() && !attempt.is_stream());
+        answered.max_by_key(|attempt| attempt.quality.is_some()).map(|attempt| attempt.number)
+    }
+
+    /// Whether this is the caller's leg, unless one of the `known` endpoints is the caller.
+    fn is_callers(&self, leg: &LegRecord, known: &[Endpoint]) -> bool {
+        leg.party.number == self.from.number && known.iter().all(|one| one.role != EndpointRole::Caller)
+    }
+}
+
+impl State {
+    /// Remembers the endpoints of the answered legs that leave an active call.
+    pub(crate) fn remember_endpoints(&self, call: &mut Call, leaving: &[LegId]) {
+        if self.apply_version < SINCE || call.answer.is_none() {
+            return;
+        }
+        for leg in leaving.iter().filter_map(|id| self.calls.legs.get(id)).filter(|leg| is_answered(leg)) {
+            let is_caller = call.is_callers(leg, &call.former_endpoints);
+            let role = if is_caller { EndpointRole::Caller } else { EndpointRole::Former };
+            if call.former_endpoints.len() < FORMER_MAX {
+                call.former_endpoints.extend(self.endpoint(call.tenant, leg, role));
+            }
+        }
+    }
+
+    /// The endpoints that have taken part in an active call.
+    pub(crate) fn endpoints(&self, id: CallId) -> Vec<Endpoint> {
+        let call = self.calls.active.get(&id).filter(|call| self.apply_version >= SINCE && call.answer.is_some());
+        let Some(call) = call else { return Vec::new() };
+        let legs = call.legs.iter().filter_map(|id| self.calls.legs.get(id));
+        let mut legs: Vec<&LegRecord> = legs.filter(|leg| is_answered(leg)).collect();
+        legs.sort_by_key(|leg| (leg.direction == LegDirection::Out, leg.answered));
+        let mut endpoints = call.former_endpoints.clone();
+        let caller = legs.iter().find(|leg| call.is_callers(leg, &endpoints)).map(|leg| leg.id);
+        let others = legs.iter().filter(|leg| Some(leg.id) != caller);
+        let callee = others.max_by_key(|leg| (call.bridge.contains_key(&leg.id), leg.answered)).map(|leg| leg.id);
+        for leg in legs {
+            let role = match Some(leg.id) {
+                id if id == caller => EndpointRole::Caller,
+                id if id == callee => EndpointRole::Callee,
+                _ => EndpointRole::Former,
+            };
+            endpoints.extend(self.endpoint(call.tenant, leg, role));
+        }
+        endpoints
+    }
+
+    /// `None` for a leg that only links two of the cluster's own calls.
+    fn endpoint(&self, tenant: TenantId, leg: &LegRecord, role: EndpointRole) -> Option<Endpoint> {
+        if is_loopback(&leg.flow) {
+            return None;
+        }
+        let trunk = leg.trunk.clone();
+        let carrier = Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0) };
+        if !leg.trunk.is_empty() {
+            return Some(carrier);
+        }
+        let site = tandem_fair_slots::network(leg.flow.remote.ip());
+        Some(Endpoint {
+            user_agent: self.user_agent(tenant, leg).to_owned(),
+            address: (role != EndpointRole::Former).then_some(site),
+            dialog: DialogKey::of(&leg.dialog.call_id),
+            ..carrier
+        })
+    }
+
+    /// Some phones name themselves only in requests, so a callee's name may come from its registration.
+    fn user_agent<'a>(&'a self, tenant: TenantId, leg: &'a LegRecord) -> &'a str {
+        if !leg.user_agent.is_empty() {
+            return &leg.user_agent;
+        }
+        let mut bindings = self.bindings_of(tenant, &leg.party.number).map(|binding| &binding.spec);
+        bindings.find(|spec| spec.flow.remote == leg.flow.remote).map_or("", |spec| &spec.user_agent)
+    }
+}
+
+/// The caller's leg is stored before it gets its 200, so it has no time of answer.
+fn is_answered(leg: &LegRecord) -> bool {
+    leg.answered.is_some() || leg.direction == LegDirection::In
+}
+
+fn is_loopback(flow: &Flow) -> bool {
+    let (local, remote) = (flow.local, flow.remote);
+    remote == local || (local.ip().is_unspecified() && remote.ip().is_loopback() && remote.port() == local.port())
+}
