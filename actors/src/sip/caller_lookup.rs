@@ -1,5 +1,6 @@
-//! Holds an inbound INVITE while the tenant's CRMs look the caller up, so that the first INVITE to a phone has the
-//! name. A name that arrives later still reaches the CDR, and the phones that ring after a menu or a queue.
+//! Holds an inbound INVITE while the tenant's CRMs look the caller up and its STIR/SHAKEN signature is verified, so
+//! that the first INVITE to a phone has the name and `verstat`. Both share one time limit. A name that arrives later
+//! still reaches the CDR, and the phones that ring after a menu or a queue.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -7,13 +8,16 @@ use std::time::Duration;
 
 use tandem_integrations::crm::Lookup;
 use tandem_state::integrations::crm::CrmAction;
+use tandem_state::integrations::stir::{Verification, VerificationResult};
 use tandem_state::{CallDirection, CallId, State};
 use tandem_switching::call;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::requests::NewCall;
+use tokio::time::{Instant, timeout_at};
 
 use crate::calls::Calls;
 use crate::sip::mailboxes::EndpointCommand;
+use crate::sip::stir::Unverified;
 
 /// The longest hold. It leaves a margin to the promised 500 ms.
 const HOLD: Duration = Duration::from_millis(400);
@@ -24,43 +28,56 @@ const COMMIT_POLLS: (u32, Duration) = (40, Duration::from_millis(50));
 
 /// The progress of a lookup, for the endpoint that holds its INVITE.
 pub(crate) enum LookupNews {
-    /// The call may begin.
-    Release(DialogId),
+    /// The call may begin, with the result of its verification if that has ended.
+    Release(DialogId, Option<Verification>),
     /// The CRM responded after the release.
     LateName(CallId, String),
 }
 
 /// The INVITEs that one endpoint holds, each under a provisional dialog ID that receives its CANCEL.
 #[derive(Default)]
-pub(crate) struct HeldCalls(HashMap<DialogId, (NewCall, Lookup)>);
+pub(crate) struct HeldCalls(HashMap<DialogId, (NewCall, Option<Lookup>)>);
 
 impl HeldCalls {
-    /// Starts the lookup of a call. Returns the call if it need not wait.
+    /// Starts the lookup and the verification of a call. Returns the call if it need not wait.
     pub(crate) fn hold(
         &mut self,
         calls: &Arc<Calls>,
         view: &State,
         id: DialogId,
-        new: NewCall,
+        mut new: NewCall,
     ) -> Option<NewCall> {
-        let lookup = Lookup::start(&calls.outside, view, new.user.tenant, &new.user.party.number);
-        if lookup.is_settled() || self.0.len() >= HELD_MAX {
-            return Some(named(new, &lookup));
+        let start = || Lookup::start(&calls.outside, view, new.user.tenant, &new.user.party.number);
+        let lookup = asks_crm(view, &new).then(start);
+        let unverified = Unverified::of(view, &new);
+        if unverified.is_some() {
+            // This result stands if the hold ends first.
+            set_verification(&mut new, VerificationResult::CertificateLate.into());
+        }
+        if (unverified.is_none() && lookup.as_ref().is_none_or(Lookup::is_settled)) || self.0.len() >= HELD_MAX {
+            return Some(named(new, lookup.as_ref()));
         }
         let sip_call_id = new.request.message.call_id().to_owned();
-        tokio::spawn(follow(Arc::clone(calls), lookup.clone(), sip_call_id, (id, new.id)));
+        tokio::spawn(follow(Arc::clone(calls), (lookup.clone(), unverified), sip_call_id, (id, new.id)));
         self.0.insert(id, (new, lookup));
         None
     }
 
     /// Ends a hold. The call has the name that is known by now.
-    pub(crate) fn release(&mut self, id: DialogId) -> Option<NewCall> {
-        self.0.remove(&id).map(|(new, lookup)| named(new, &lookup))
+    pub(crate) fn release(&mut self, id: DialogId, verification: Option<Verification>) -> Option<NewCall> {
+        let (mut new, lookup) = self.0.remove(&id)?;
+        verification.into_iter().for_each(|verification| set_verification(&mut new, verification));
+        Some(named(new, lookup.as_ref()))
     }
 }
 
-/// Whether a CRM is asked about this caller. The phone book comes first, and an emergency call never waits.
+/// Whether the call may have to wait.
 pub(crate) fn is_wanted(view: &State, new: &NewCall) -> bool {
+    asks_crm(view, new) || Unverified::of(view, new).is_some()
+}
+
+/// Whether a CRM is asked about this caller. The phone book comes first, and an emergency call never waits.
+fn asks_crm(view: &State, new: &NewCall) -> bool {
     let tenant = new.user.tenant;
     !view.config.crms.is_empty()
         && new.route.direction == CallDirection::Inbound
@@ -69,23 +86,38 @@ pub(crate) fn is_wanted(view: &State, new: &NewCall) -> bool {
         && view.contact_with_number(tenant, &new.user.party.number).is_none()
 }
 
-fn named(mut new: NewCall, lookup: &Lookup) -> NewCall {
-    if let Some(record) = lookup.record() {
+fn named(mut new: NewCall, lookup: Option<&Lookup>) -> NewCall {
+    if let Some(record) = lookup.and_then(Lookup::record) {
         new.user.party.name = record.name;
     }
     new
 }
 
+fn set_verification(new: &mut NewCall, verification: Verification) {
+    if let Some(line) = &mut new.trunk_line {
+        Arc::make_mut(line).stir.verification = Some(verification);
+    }
+}
+
 async fn follow(
     calls: Arc<Calls>,
-    mut lookup: Lookup,
+    (mut lookup, unverified): (Option<Lookup>, Option<Unverified>),
     sip_call_id: String,
     (held, call): (DialogId, CallId),
 ) {
     let tell = |news| calls.endpoints.command(&sip_call_id, EndpointCommand::Lookup(news));
-    let is_late = tokio::time::timeout(HOLD, lookup.settle()).await.is_err();
-    tell(LookupNews::Release(held));
-    if is_late {
+    let deadline = Instant::now() + HOLD;
+    let verification = match unverified {
+        Some(unverified) => timeout_at(deadline, unverified.verify(&calls)).await.ok(),
+        None => None,
+    };
+    // The lookup has been running meanwhile.
+    let is_late = match &mut lookup {
+        Some(lookup) => timeout_at(deadline, lookup.settle()).await.is_err(),
+        None => false,
+    };
+    tell(LookupNews::Release(held, verification));
+    if let Some(mut lookup) = lookup.filter(|_| is_late) {
         metrics::counter!("tandem_crm_lookups_late_total").increment(1);
         lookup.settle().await;
         lookup.record().into_iter().for_each(|record| tell(LookupNews::LateName(call, record.name)));
