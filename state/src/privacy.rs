@@ -1,0 +1,109 @@
+//! Retention, and the erasure of one person's data (decision 0068).
+//!
+//! The state says which archive records are expired or blanked. Readers obey that at once, and each node changes its
+//! disk later.
+
+mod blank;
+mod erasure;
+mod expiry;
+mod holdings;
+mod person;
+pub(crate) mod retention;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use tandem_encoding::Record;
+
+use crate::apply::ApplyStep;
+use crate::archive::Stream;
+use crate::billing::money::Money;
+use crate::command::Command;
+use crate::ids::TenantId;
+use crate::outcome::Outcome;
+use crate::tables::State;
+
+pub use erasure::Erasure;
+pub use expiry::{Expiry, Floor};
+pub use holdings::Holdings;
+pub use person::Person;
+pub use retention::{RetainedData, Retention};
+
+/// A hash over a stream's blanked records, each with the chain hashes before and after it. Zeros if there are none.
+pub type Digest = [u8; 32];
+
+/// The replicated tables of retention and erasure.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PrivacyTables {
+    /// The open erasures and the latest completed ones, by ID.
+    pub erasures: OrdMap<u64, Arc<Erasure>>,
+    pub streams: OrdMap<Stream, StreamEdits>,
+    /// The cost of the expired CDRs, by payer. Reconciliation starts from these sums.
+    pub expired_costs: OrdMap<TenantId, Money>,
+}
+
+/// The effect of retention and erasure on one stream.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+pub struct StreamEdits {
+    #[n(1)]
+    pub floor: Floor,
+    /// The digest after the latest erasure that a node has reported.
+    #[n(2)]
+    pub digest: Digest,
+}
+
+/// A command about retention or erasure.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum PrivacyAction {
+    /// Erases the data of the person with this number, as a user wrote it.
+    #[n(1)]
+    Erase(#[n(1)] TenantId, #[n(2)] String),
+    /// The proposing node's disk has nothing left of the erasures up to this ID. Its streams have these digests.
+    #[n(2)]
+    Report(#[n(1)] u64, #[n(2)] Vec<(Stream, Digest)>),
+    /// All members have reported this erasure, so the state forgets the person.
+    #[n(3)]
+    Complete(#[n(1)] u64),
+    #[n(4)]
+    Expire(#[n(1)] Expiry),
+}
+
+impl From<PrivacyAction> for Command {
+    fn from(action: PrivacyAction) -> Command {
+        Command::Privacy(Box::new(action))
+    }
+}
+
+impl PrivacyTables {
+    pub fn edits(&self, stream: Stream) -> StreamEdits {
+        self.streams.get(&stream).copied().unwrap_or_default()
+    }
+
+    /// The sequence number of the stream's oldest retained record.
+    pub fn first_retained(&self, stream: Stream) -> u64 {
+        self.edits(stream).floor.head.count
+    }
+
+    /// The ID of the latest erasure; 0 if there has been none.
+    pub fn last_erasure(&self) -> u64 {
+        self.erasures.get_max().map_or(0, |(id, _)| *id)
+    }
+
+    /// The erasures that some member has not completed, newest first.
+    pub fn open_erasures(&self) -> impl Iterator<Item = (u64, &Arc<Erasure>)> {
+        self.erasures.iter().rev().take_while(|(_, one)| one.person.is_some()).map(|(id, one)| (*id, one))
+    }
+}
+
+impl State {
+    pub(crate) fn privacy_action(&mut self, step: &mut ApplyStep<'_>, action: &PrivacyAction) -> Outcome {
+        match action {
+            PrivacyAction::Erase(tenant, number) => self.erase(step, *tenant, number),
+            PrivacyAction::Report(id, digests) => self.report_erasure(step, *id, digests),
+            PrivacyAction::Complete(id) => self.complete_erasure(step, *id),
+            PrivacyAction::Expire(expiry) => self.expire_records(step, expiry),
+        }
+    }
+}

@@ -1,0 +1,213 @@
+//! Blanks a person's data in archive records.
+//!
+//! Every node must produce the same bytes, so these rules change only with the state machine version. A rule only
+//! removes data: the record becomes shorter, and a second pass changes nothing. Amounts and times stay.
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use super::Person;
+use crate::archive::{ArchivePayload, ArchiveRecord, AuditRecord};
+use crate::calls::{CallDirection, Cdr, ControlEventKind, Party};
+use crate::command::Principal;
+use crate::event::{CallInfo, EventKind, QueueEventKind};
+use crate::messaging::chat::{ChatMessage, ChatRecord, ConversationKey};
+use crate::numbers::class::country;
+use crate::queues::Absence;
+use crate::registrations::{BindingKey, NewBinding};
+
+impl Cdr {
+    /// Whether an erasure has removed the called number, so that the CDR cannot be rated again.
+    pub fn lacks_destination(&self) -> bool {
+        let number = &self.to.number;
+        !self.is_stream() && (number.is_empty() || (number.starts_with('+') && country(number) == number))
+    }
+}
+
+impl Person {
+    /// Removes the person's data from a record. Returns whether the record had any.
+    pub fn blank(&self, record: &mut ArchiveRecord) -> bool {
+        let mut blanker = Blanker { person: self, has_changed: false };
+        match &mut record.payload {
+            ArchivePayload::Cdr(cdr) if cdr.tenant == self.tenant => blanker.cdr(cdr),
+            ArchivePayload::Event(event) => {
+                let claimed = if let EventKind::AuthFailed(report) = &event.kind { report.tenant } else { None };
+                if event.tenant.or(claimed) == Some(self.tenant) {
+                    blanker.event(&mut event.kind);
+                }
+            }
+            ArchivePayload::Audit(audit) => blanker.audit(audit),
+            ArchivePayload::Chat(chat) => blanker.chat(chat),
+            ArchivePayload::Cdr(_) | ArchivePayload::Entry(_) => {}
+        }
+        blanker.has_changed
+    }
+
+    /// Whether a word of an audit record, such as `acme/101` after `extension`, names the person.
+    fn is_named_by(&self, noun: &str, word: &str) -> bool {
+        let key = word.strip_prefix(self.tenant_name.as_str()).and_then(|rest| rest.strip_prefix('/'));
+        let is_key = key.is_some_and(|key| match noun {
+            "contact" => self.contacts.iter().any(|id| id == key),
+            "extension" | "number" => self.is_in(key),
+            _ => false,
+        });
+        is_key || self.emails.iter().any(|email| email == key.unwrap_or(word))
+    }
+}
+
+struct Blanker<'a> {
+    person: &'a Person,
+    has_changed: bool,
+}
+
+impl Blanker<'_> {
+    fn clear(&mut self, text: &mut String) {
+        self.has_changed |= !text.is_empty();
+        text.clear();
+    }
+
+    /// Clears a text that has the person's number. Returns whether it had.
+    fn number(&mut self, text: &mut String) -> bool {
+        let is_own = self.person.is_in(text);
+        if is_own {
+            self.clear(text);
+        }
+        is_own
+    }
+
+    /// An originated call has the number of its destination as the caller's name.
+    fn party(&mut self, party: &mut Party) -> bool {
+        let is_own = self.number(&mut party.number);
+        if is_own || self.person.is_in(&party.name) {
+            self.clear(&mut party.name);
+        }
+        is_own
+    }
+
+    /// An outbound call keeps its country code, so that traffic reports stay the same.
+    fn cdr(&mut self, cdr: &mut Cdr) {
+        let is_pstn = cdr.direction == CallDirection::Outbound && cdr.to.number.starts_with('+');
+        let code = Some(country(&cdr.to.number)).filter(|code| is_pstn && *code != cdr.to.number).map(str::to_owned);
+        self.party(&mut cdr.from);
+        if self.party(&mut cdr.to) {
+            cdr.to.number = code.unwrap_or_default();
+        }
+        let mut level = cdr.charge.as_mut();
+        while let Some(charge) = level {
+            if charge.prefix.starts_with('+') {
+                self.number(&mut charge.prefix);
+            }
+            level = charge.reseller_charge.as_mut().map(|above| &mut above.charge);
+        }
+    }
+
+    fn call(&mut self, call: &mut CallInfo) {
+        let connected = call.connected.iter_mut().flat_map(|both| [&mut both.from, &mut both.to]);
+        for party in [&mut call.from, &mut call.to].into_iter().chain(connected) {
+            self.party(party);
+        }
+    }
+
+    fn event(&mut self, kind: &mut EventKind) {
+        if let Some(call) = kind.call_mut() {
+            self.call(call);
+        }
+        for number in numbers_in(kind) {
+            self.number(number);
+        }
+        match kind {
+            EventKind::RegistrationAdded(binding)
+            | EventKind::RegistrationChanged(binding)
+            | EventKind::RegistrationRemoved(binding, _) => self.binding(&mut binding.spec),
+            EventKind::AuthFailed(report) if self.person.is_in(&report.user) => {
+                self.clear(&mut report.user);
+                (report.from, report.user_agent) = (Ipv4Addr::UNSPECIFIED.into(), String::new());
+            }
+            EventKind::Agent(extension, absence) => {
+                if let (true, Some(Absence::Paused(reason))) = (self.number(extension), absence) {
+                    reason.clear();
+                }
+            }
+            EventKind::Chat(event) => self.conversation(&mut event.conversation),
+            EventKind::Sms(event) if self.person.is_in(&event.remote) => {
+                self.clear(&mut event.remote);
+                (event.text, event.details.error) = Default::default();
+            }
+            _ => {}
+        }
+    }
+
+    fn binding(&mut self, binding: &mut NewBinding) {
+        if self.number(&mut binding.number) {
+            (binding.contact, binding.path, binding.call_id, binding.user_agent, binding.device) = Default::default();
+            binding.key = BindingKey::Contact(String::new());
+            binding.flow.remote = SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), 0);
+        }
+    }
+
+    fn conversation(&mut self, key: &mut ConversationKey) {
+        if let ConversationKey::Direct(one, other) | ConversationKey::Sms { did: one, remote: other } = key {
+            self.number(one);
+            self.number(other);
+        }
+    }
+
+    fn chat(&mut self, record: &mut ChatRecord) {
+        match record {
+            ChatRecord::Message(message) if message.tenant == self.person.tenant => self.message(message),
+            ChatRecord::Update(update) if self.person.threads.contains(&update.id.thread) => {
+                self.clear(&mut update.sms.error);
+            }
+            ChatRecord::Message(_) | ChatRecord::Update(_) => {}
+        }
+    }
+
+    /// The person's own messages go, and both sides of a conversation with one other party.
+    fn message(&mut self, message: &mut ChatMessage) {
+        let is_author = self.number(&mut message.from);
+        if is_author {
+            self.clear(&mut message.from_name);
+        }
+        if is_author || self.person.is_side_of(&message.conversation) {
+            self.clear(&mut message.text);
+        }
+        self.conversation(&mut message.conversation);
+    }
+
+    fn audit(&mut self, audit: &mut AuditRecord) {
+        if let Principal::Token(email) = &mut audit.principal
+            && self.person.emails.contains(email)
+        {
+            self.clear(email);
+        }
+        let nouns = std::iter::once("").chain(audit.action.split(' '));
+        let shown = |(noun, word)| if self.person.is_named_by(noun, word) { "*" } else { word };
+        let action = nouns.zip(audit.action.split(' ')).map(shown).collect::<Vec<&str>>().join(" ");
+        self.has_changed |= action != audit.action;
+        audit.action = action;
+    }
+}
+
+/// The fields of an event that hold a number alone, besides the parties of its call.
+fn numbers_in(kind: &mut EventKind) -> Vec<&mut String> {
+    match kind {
+        EventKind::ExtensionSuspected(number, _)
+        | EventKind::ExtensionBlocked(number, _)
+        | EventKind::ExtensionUnblocked(number)
+        | EventKind::ScheduledCallMissed(number)
+        | EventKind::ScheduledCallDue { id: number, .. }
+        | EventKind::VoicemailReceived { extension: number, .. } => vec![number],
+        EventKind::Queue(event) => match &mut event.kind {
+            QueueEventKind::Offered { to: agents, .. } | QueueEventKind::Missed(agents) => agents.iter_mut().collect(),
+            QueueEventKind::Answered { by, .. } | QueueEventKind::Served { by, .. } => vec![by],
+            _ => Vec::new(),
+        },
+        EventKind::Monitor(event) => vec![&mut event.agent],
+        EventKind::Control(event) => match &mut event.kind {
+            ControlEventKind::Move(moved) => vec![&mut event.party, &mut moved.to],
+            ControlEventKind::Muted(_) | ControlEventKind::Playing(_) => vec![&mut event.party],
+        },
+        EventKind::Chat(event) => vec![&mut event.extension],
+        EventKind::Sms(event) => vec![&mut event.did],
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,108 @@
+//! The life of an erasure: its start, the reports of the nodes, and its completion.
+
+use std::sync::Arc;
+
+use tandem_encoding::Record;
+
+use super::{Digest, Person};
+use crate::apply::{ApplyStep, Publication};
+use crate::archive::{ArchiveRecord, Stream};
+use crate::ids::{ClusterTime, FileHash, NodeId, TenantId};
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+/// The most rows. The oldest completed erasure makes way for a new one.
+const ERASURES_MAX: u32 = 1_000;
+
+/// One erasure. Once it is complete, nothing in it identifies the person.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Erasure {
+    #[n(1)]
+    pub tenant: TenantId,
+    #[n(2)]
+    pub at: ClusterTime,
+    /// The log position of the start. Later records are not affected, because the number may have a new owner.
+    #[n(3)]
+    pub position: u64,
+    /// `None` once the erasure is complete.
+    #[n(4)]
+    pub person: Option<Person>,
+    /// The audio, faxes and transcripts that each node must delete.
+    #[n(5)]
+    pub files: Vec<FileHash>,
+    /// The nodes that have cleaned their disks, and when.
+    #[n(6)]
+    pub reports: Vec<(NodeId, ClusterTime)>,
+    /// The log position and the time of the completion.
+    #[n(7)]
+    pub completed: Option<(u64, ClusterTime)>,
+}
+
+impl Erasure {
+    /// Blanks the person's data in a record. Returns whether the record changed.
+    pub fn blank(&self, record: &mut ArchiveRecord) -> bool {
+        record.position <= self.position && self.person.as_ref().is_some_and(|person| person.blank(record))
+    }
+
+    pub fn reported_at(&self, node: NodeId) -> Option<ClusterTime> {
+        self.reports.iter().find(|(by, _)| *by == node).map(|(_, at)| *at)
+    }
+}
+
+impl State {
+    pub(super) fn erase(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) -> Outcome {
+        let person = self.person(tenant, number)?;
+        if self.is_in_call(&person) {
+            return Err(Refusal::Busy("the person".to_owned()));
+        }
+        if self.privacy.open_erasures().count() >= ERASURES_MAX as usize {
+            return Err(Refusal::LimitReached { name: "open erasures".to_owned(), limit: ERASURES_MAX });
+        }
+        let files = self.remove_holdings(step, &person)?;
+        let id = self.privacy.last_erasure().saturating_add(1);
+        step.effects.push(Publication::Audit(format!("start erasure {id} in tenant {}", person.tenant_name)));
+        let (at, position, person) = (step.now, step.position, Some(person));
+        let erasure = Erasure { tenant, at, position, person, files, reports: Vec::new(), completed: None };
+        self.privacy.erasures.insert(id, Arc::new(erasure));
+        self.privacy.erasures.remove(&id.saturating_sub(ERASURES_MAX.into()));
+        Ok(Reply::Placed(id))
+    }
+
+    /// The first report of the latest erasure sets the digests. A report of an earlier one cannot, because its node may
+    /// have fetched records that a peer had already blanked for the latest.
+    pub(super) fn report_erasure(&mut self, step: &ApplyStep<'_>, id: u64, digests: &[(Stream, Digest)]) -> Outcome {
+        let erasure = self.privacy.erasures.get(&id).ok_or_else(|| Refusal::NoSuch(format!("erasure {id}")))?;
+        if erasure.reports.is_empty() && id == self.privacy.last_erasure() {
+            for (stream, digest) in digests {
+                self.privacy.streams.entry(*stream).or_default().digest = *digest;
+            }
+        }
+        let node = step.origin.node;
+        self.change_open_erasures(id, &|erasure| {
+            if erasure.reported_at(node).is_none() {
+                erasure.reports.push((node, step.now));
+            }
+        });
+        Ok(Reply::Done)
+    }
+
+    /// The leader knows the Raft membership, which includes learners that the state does not list yet.
+    pub(super) fn complete_erasure(&mut self, step: &ApplyStep<'_>, id: u64) -> Outcome {
+        let erasure = self.privacy.erasures.get(&id).filter(|erasure| !erasure.reports.is_empty());
+        erasure.ok_or_else(|| Refusal::NoSuch(format!("report of erasure {id}")))?;
+        self.change_open_erasures(id, &|erasure| {
+            (erasure.person, erasure.files) = (None, Vec::new());
+            erasure.completed = Some((step.position, step.now));
+        });
+        Ok(Reply::Done)
+    }
+
+    fn change_open_erasures(&mut self, last: u64, change: &dyn Fn(&mut Erasure)) {
+        let open: Vec<u64> = self.privacy.open_erasures().map(|(id, _)| id).filter(|id| *id <= last).collect();
+        for id in open {
+            if let Some(erasure) = self.privacy.erasures.get_mut(&id) {
+                change(Arc::make_mut(erasure));
+            }
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! Raises the floor of an archive stream, below which its records are expired.
+
+use tandem_encoding::Record;
+
+use super::{Digest, RetainedData};
+use crate::apply::ApplyStep;
+use crate::archive::{ArchivePayload, ArchiveRecord, Stream, StreamHead};
+use crate::billing::money::Money;
+use crate::bounds::{DAY_MS, invalid};
+use crate::calls::Cdr;
+use crate::config::CdrFeed;
+use crate::event::EventId;
+use crate::ids::{ClusterTime, TenantId};
+use crate::outcome::{Outcome, Reply};
+use crate::tables::State;
+
+/// The time for which a webhook or a CRM that lags can hold back expired records.
+const GRACE_MS: u64 = 7 * DAY_MS;
+
+/// The end of a stream's expired records.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+pub struct Floor {
+    /// Their number, and the chain hash of the last one.
+    #[n(1)]
+    pub head: StreamHead,
+    /// The digest of those that were blanked.
+    #[n(2)]
+    pub digest: Digest,
+    /// The time of the newest one.
+    #[n(3)]
+    pub until: ClusterTime,
+    /// The last expired event.
+    #[n(4)]
+    pub last_event: EventId,
+}
+
+/// A new floor, which the leader has read from its archive.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Expiry {
+    #[n(1)]
+    pub stream: Stream,
+    /// The number of records that had expired before.
+    #[n(2)]
+    pub from: u64,
+    /// The latest erasure, on which the floor's digest depends.
+    #[n(3)]
+    pub erasure: u64,
+    #[n(4)]
+    pub floor: Floor,
+    /// The cost of the CDRs that expire, by payer.
+    #[n(5)]
+    pub costs: Vec<(TenantId, Money)>,
+}
+
+impl ArchiveRecord {
+    /// The time from which the record's age counts. `None` in a stream that never expires.
+    pub fn retained_since(&self) -> Option<ClusterTime> {
+        match &self.payload {
+            ArchivePayload::Cdr(cdr) => Some(cdr.end),
+            ArchivePayload::Event(event) => Some(event.at),
+            ArchivePayload::Audit(audit) => Some(audit.at),
+            ArchivePayload::Entry(_) | ArchivePayload::Chat(_) => None,
+        }
+    }
+}
+
+impl Cdr {
+    /// The tenant and its resellers, each with its cost.
+    pub fn payers(&self) -> impl Iterator<Item = (TenantId, Option<Money>)> {
+        let resellers = self.charge.iter().flat_map(|charge| charge.reseller_charges());
+        std::iter::once((self.tenant, self.cost)).chain(resellers.map(|level| (level.reseller, level.cost)))
+    }
+}
+
+impl State {
+    /// Returns a test of whether a record of the stream may expire: it is old enough, and no invoice, feed, CRM or
+    /// webhook still needs it.
+    pub fn expiry_test(&self, stream: Stream) -> impl Fn(&ArchiveRecord) -> bool {
+        let keep_ms = self.stream_retention_ms(stream).unwrap_or(u64::MAX);
+        let unfed = self.first_unfed_cdr();
+        let unlogged = self.integrations.crm.cursors.values().map(|cursor| cursor.next).min();
+        let delivered = self.integrations.webhook_backlogs.values().map(|backlog| backlog.after).min();
+        move |record: &ArchiveRecord| {
+            let age_ms = record.retained_since().map_or(0, |since| self.time.since_ms(since));
+            let is_overdue = age_ms > keep_ms.saturating_add(GRACE_MS);
+            let is_needed = match &record.payload {
+                ArchivePayload::Cdr(cdr) => {
+                    let awaits_crm = !is_overdue && unlogged.is_some_and(|next| record.seq >= next);
+                    record.seq >= unfed || awaits_crm || self.awaits_invoice(cdr)
+                }
+                ArchivePayload::Event(event) => !is_overdue && delivered.is_some_and(|last| event.id > last),
+                _ => false,
+            };
+            age_ms > keep_ms && !is_needed
+        }
+    }
+
+    fn stream_retention_ms(&self, stream: Stream) -> Option<u64> {
+        self.retention_ms(RetainedData::ALL.into_iter().find(|data| data.stream() == Some(stream))?)
+    }
+
+    /// The lowest position of the feeds that the leader delivers.
+    fn first_unfed_cdr(&self) -> u64 {
+        let delivered = self.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.writes_files());
+        delivered.filter_map(|feed| self.billing.feed_positions.get(&feed.name).copied()).min().unwrap_or(u64::MAX)
+    }
+
+    fn awaits_invoice(&self, cdr: &Cdr) -> bool {
+        let is_open = |payer: TenantId| {
+            let account = self.billing.accounts.get(&payer).filter(|_| self.tenant(payer).is_some());
+            account.is_some_and(|own| cdr.start >= own.closed_months.first().map_or(own.month_start, |one| one.from))
+        };
+        cdr.payers().any(|(payer, cost)| cost.is_some() && is_open(payer))
+    }
+
+    pub(super) fn expire_records(&mut self, step: &ApplyStep<'_>, expiry: &Expiry) -> Outcome {
+        let Expiry { stream, from, erasure, floor, costs } = expiry;
+        let (first, end) = (floor.head.count, self.streams.get(stream).map_or(0, |head| head.count));
+        let is_current = *from == self.privacy.first_retained(*stream) && *erasure == self.privacy.last_erasure();
+        if !is_current || first <= *from || first > end {
+            return Err(invalid("floor", "does not continue the expired records"));
+        }
+        let is_old = self.stream_retention_ms(*stream).is_some_and(|keep| step.now.since_ms(floor.until) > keep);
+        if !is_old || (*stream == Stream::Cdrs && first > self.first_unfed_cdr()) {
+            return Err(invalid("floor", "includes records that must be kept"));
+        }
+        self.privacy.streams.entry(*stream).or_default().floor = *floor;
+        for (payer, cost) in costs {
+            let sum = self.privacy.expired_costs.entry(*payer).or_default();
+            *sum = Money(sum.0.saturating_add(cost.0));
+        }
+        if *stream == Stream::Cdrs {
+            self.skip_expired_cdrs(first);
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Moves the starts of file feeds, and the cursors of CRMs whose grace has ended, to the floor.
+    fn skip_expired_cdrs(&mut self, first: u64) {
+        let feeds = self.billing.feed_positions.iter().map(|(name, next)| (name.clone(), first.max(*next)));
+        self.billing.feed_positions = feeds.collect();
+        for ((tenant, crm), cursor) in &self.integrations.crm.cursors.clone() {
+            if cursor.next < first {
+                let _ = self.advance_crm_log(*tenant, crm, first, None);
+            }
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Finds and removes one person's rows in the state.
+
+use super::Person;
+use crate::apply::{ApplyStep, Publication};
+use crate::calls::{Call, Party};
+use crate::config::{
+    ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall, ScheduledTarget,
+    User, VoicemailMessage,
+};
+use crate::ids::{FileHash, TenantId};
+use crate::integrations::speech::{AudioKey, AudioKind};
+use crate::messaging::chat::{Conversation, ConversationKey};
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// The resources that an erasure removes or blanks.
+#[derive(Debug)]
+pub struct Holdings<'a> {
+    pub extension: Option<&'a Extension>,
+    pub users: Vec<&'a User>,
+    pub contacts: Vec<&'a Contact>,
+    /// Voicemail and faxes, in the person's mailbox or from the person.
+    pub messages: Vec<&'a VoicemailMessage>,
+    pub recordings: Vec<&'a Recording>,
+    pub scheduled_calls: Vec<&'a ScheduledCall>,
+    /// The instant messages that wait for a phone.
+    pub texts: Vec<&'a InstantMessage>,
+}
+
+impl Person {
+    pub(super) fn is_party(&self, party: &Party) -> bool {
+        self.is_in(&party.number)
+    }
+
+    /// Whether the conversation is between the person and one other party.
+    pub(super) fn is_side_of(&self, key: &ConversationKey) -> bool {
+        match key {
+            ConversationKey::Direct(one, other) => self.is_in(one) || self.is_in(other),
+            ConversationKey::Sms { remote, .. } => self.is_in(remote),
+            ConversationKey::Group(_) => false,
+        }
+    }
+
+    fn is_scheduled_in(&self, call: &ScheduledCall) -> bool {
+        let is_target = matches!(&call.to, ScheduledTarget::Number(number) if self.is_in(number));
+        is_target || self.is_in(&call.calls) || call.callback.as_ref().is_some_and(|back| self.is_party(&back.party))
+    }
+}
+
+impl Holdings<'_> {
+    fn changes(&self, tenant: &str) -> Vec<ConfigChange> {
+        let mut changes: Vec<ConfigChange> = Vec::new();
+        changes.extend(self.extension.map(|extension| ConfigChange::put(tenant, without_person(extension))));
+        changes.extend(removals(tenant, &self.users).chain(removals(tenant, &self.contacts)));
+        changes.extend(removals(tenant, &self.messages).chain(removals(tenant, &self.recordings)));
+        changes.extend(removals(tenant, &self.scheduled_calls).chain(removals(tenant, &self.texts)));
+        changes
+    }
+}
+
+fn removals<T: ResourceTable>(tenant: &str, rows: &[&T]) -> impl Iterator<Item = ConfigChange> {
+    rows.iter().map(move |one| ConfigChange::remove::<T>(tenant, one.key()))
+}
+
+/// The extension stays in service, because DIDs, queues and phones refer to it.
+fn without_person(extension: &Extension) -> Extension {
+    let (name, email, mobile, teams_number, forward, calendar, speed_dials, refuses) = Default::default();
+    Extension { name, email, mobile, teams_number, forward, calendar, speed_dials, refuses, ..extension.clone() }
+}
+
+impl State {
+    pub fn holdings(&self, person: &Person) -> Holdings<'_> {
+        let tenant = person.tenant;
+        let (messages, recordings) = (self.all_of::<VoicemailMessage>(tenant), self.all_of::<Recording>(tenant));
+        let (scheduled_calls, texts) = (self.all_of::<ScheduledCall>(tenant), self.all_of::<InstantMessage>(tenant));
+        Holdings {
+            extension: self.extension(tenant, person.number()),
+            users: self.users_of(person).collect(),
+            contacts: self.contacts_of(person).collect(),
+            messages: messages.filter(|one| person.is_in(&one.extension) || person.is_in(&one.from)).collect(),
+            recordings: recordings.filter(|one| one.parties.iter().any(|party| person.is_party(party))).collect(),
+            scheduled_calls: scheduled_calls.filter(|one| person.is_scheduled_in(one)).collect(),
+            texts: texts.filter(|one| person.is_in(&one.from) || person.is_in(&one.to)).collect(),
+        }
+    }
+
+    pub(super) fn users_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a User> {
+        self.all_of::<User>(person.tenant).filter(move |user| user.extension.as_deref() == Some(person.number()))
+    }
+
+    pub(super) fn contacts_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a Contact> {
+        let all = self.all_of::<Contact>(person.tenant);
+        all.filter(move |contact| contact.numbers.iter().any(|one| person.is_in(&one.number)))
+    }
+
+    pub(super) fn conversations_with<'a>(
+        &'a self,
+        person: &Person,
+    ) -> impl Iterator<Item = (&'a ConversationKey, &'a Conversation)> {
+        self.tenant_conversations(person.tenant).filter(move |(key, _)| person.is_side_of(key))
+    }
+
+    /// Whether the person is in an active call, whose CDR and recording would come after an erasure.
+    pub fn is_in_call(&self, person: &Person) -> bool {
+        let has_person = |call: &Call| {
+            let attempts = call.attempts.values().flat_map(|attempt| attempt.by.iter().chain([&attempt.to]));
+            let legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg)).map(|leg| &leg.party);
+            [&call.from, &call.to].into_iter().chain(attempts).chain(legs).any(|party| person.is_party(party))
+        };
+        self.calls.active.values().any(|call| call.tenant == person.tenant && has_person(call))
+    }
+
+    /// Removes all of the person's rows, or none. Returns the files that they referred to.
+    pub(super) fn remove_holdings(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        person: &Person,
+    ) -> Result<Vec<FileHash>, Refusal> {
+        let before = self.clone();
+        let holdings = before.holdings(person);
+        if let Err(refusal) = self.change_all(step, holdings.changes(&person.tenant_name).iter()) {
+            *self = before.clone();
+            step.effects.clear();
+            return Err(refusal);
+        }
+        // The erasure has one audit record, which names nothing that it removed.
+        step.effects.retain(|effect| !matches!(effect, Publication::Audit(_)));
+        self.drop_sms_of(step, person.tenant, &|number| person.is_in(number));
+        for (key, _) in before.conversations_with(person) {
+            self.close_conversation(person.tenant, key);
+        }
+        Ok(before.files_of(person.tenant, &holdings))
+    }
+
+    fn files_of(&self, tenant: TenantId, holdings: &Holdings<'_>) -> Vec<FileHash> {
+        let messages = holdings.messages.iter().map(|one| (AudioKind::Voicemail, &one.id, one.sound));
+        let recordings = holdings.recordings.iter().map(|one| (AudioKind::Recording, &one.id, one.sound));
+        let mut files = Vec::new();
+        for (kind, id, sound) in messages.chain(recordings) {
+            let transcript = self.integrations.transcripts.get(&AudioKey::new(tenant, kind, id));
+            files.extend(transcript.and_then(|transcript| transcript.file).into_iter().chain([sound]));
+        }
+        files
+    }
+}

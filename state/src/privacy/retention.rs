@@ -1,0 +1,104 @@
+//! The retention times of the provider's data.
+
+use serde::{Deserialize, Serialize};
+use tandem_callflow::Span;
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use crate::archive::Stream;
+use crate::bounds::DAY_MS;
+use crate::config::{Resource, ValidationError};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The time for which one kind of data is kept, for all tenants. Data without such a rule is kept indefinitely.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Retention {
+    /// Kind of data. One of `cdrs`, `events`, `audit`, `voicemail`, `faxes` and `feed_files`. Example: `"cdrs"`.
+    #[n(1)]
+    pub name: String,
+    /// Retention time. Tandem deletes older data for good. Write months and years in days. Example: `"730d"`.
+    #[n(2)]
+    #[schema(value_type = String)]
+    pub keep: Span,
+    /// Allow less than a day. Without it, such a time is refused, because `6m` means six minutes and not six months.
+    #[n(3)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub allow_short: bool,
+}
+
+/// The kinds of data that can have a [`Retention`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum RetainedData {
+    Cdrs,
+    Events,
+    Audit,
+    Voicemail,
+    Faxes,
+    FeedFiles,
+}
+
+impl RetainedData {
+    pub const ALL: [RetainedData; 6] =
+        [Self::Cdrs, Self::Events, Self::Audit, Self::Voicemail, Self::Faxes, Self::FeedFiles];
+
+    /// The name of its [`Retention`].
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Cdrs => "cdrs",
+            Self::Events => "events",
+            Self::Audit => "audit",
+            Self::Voicemail => "voicemail",
+            Self::Faxes => "faxes",
+            Self::FeedFiles => "feed_files",
+        }
+    }
+
+    /// The archive stream that holds the data, if one does.
+    pub fn stream(self) -> Option<Stream> {
+        match self {
+            Self::Cdrs => Some(Stream::Cdrs),
+            Self::Events => Some(Stream::Events),
+            Self::Audit => Some(Stream::Audit),
+            Self::Voicemail | Self::Faxes | Self::FeedFiles => None,
+        }
+    }
+}
+
+impl Resource for Retention {
+    const NOUN: &'static str = "retention rule";
+    const KEY: &'static str = "name";
+    const PROVIDER_OWNED: bool = true;
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn is_operator_managed(_: &str) -> bool {
+        true
+    }
+
+    fn check(&self) -> Result<(), ValidationError> {
+        let names = RetainedData::ALL.map(RetainedData::name);
+        if !names.contains(&self.name.as_str()) {
+            return Err(ValidationError::new("name", format!("is not one of {}", names.join(", "))));
+        }
+        if self.keep < Span::seconds(1) {
+            let why = "needs a duration such as 730d; to keep everything, delete the rule";
+            return Err(ValidationError::new("keep", why));
+        }
+        if self.keep.0 < DAY_MS && !self.allow_short {
+            let why = "is less than a day (`m` means minutes): write days, such as 180d, or set `allow_short`";
+            return Err(ValidationError::new("keep", why));
+        }
+        Ok(())
+    }
+}
+
+impl State {
+    /// The retention time in milliseconds, or `None` if the data is kept indefinitely.
+    pub fn retention_ms(&self, data: RetainedData) -> Option<u64> {
+        self.find::<Retention>(TenantId::PROVIDER, data.name()).map(|rule| rule.keep.0)
+    }
+}
