@@ -10,13 +10,17 @@
 
 mod dtmf;
 mod end;
+mod evidence;
 mod keepalive;
 mod packetizer;
 mod payloads;
 mod processors;
+mod reception;
 mod report;
 #[cfg(test)]
 mod tests;
+mod transit;
+mod watch;
 #[cfg(test)]
 mod wideband_tests;
 
@@ -31,6 +35,7 @@ use crate::plan::{EndId, MediaKind, MediaPlan, ProcessorPlan};
 use crate::processor::{self, Processor};
 use crate::stream::{Received, Sent, SequenceStatus, Source, StreamSeed};
 use end::End;
+pub use evidence::{BadSeconds, Drift, Evidence, Expected, Path, Unconfirmed};
 use payloads::{PayloadMap, Payloads};
 
 /// Maximum number of ends in a session.
@@ -112,6 +117,10 @@ pub struct EndCounters {
     pub unmapped: u64,
     /// Packets that arrived while the party was not allowed to send, as on hold.
     pub held: u64,
+    /// The evidence of media faults.
+    pub evidence: Evidence,
+    /// The party's last VoIP metrics (RFC 3611).
+    pub voip_metrics: Option<crate::rtcp::VoipMetrics>,
 }
 
 impl Relay {
@@ -140,6 +149,8 @@ impl Relay {
     pub fn apply(&mut self, now_us: u64, plan: &MediaPlan) {
         for (id, end) in (0..).map(EndId).zip(&mut self.ends) {
             end.apply(now_us, plan.end(id));
+            let reading = end.reading(now_us);
+            end.watch.apply(plan.end(id), plan.detect_media_timeout, reading);
             plan.first_sequence.into_iter().for_each(|first| end.outgoing.begin_at(first));
         }
         let payloads: Vec<Payloads> = self.ends.iter().map(|end| end.payloads.clone()).collect();
@@ -167,6 +178,9 @@ impl Relay {
             end_state.dropped.invalid += 1;
             return None;
         };
+        if end_state.watch.is_foreign(header.payload_type) {
+            end_state.note_foreign(from, header, packet);
+        }
         let was_latched = end_state.latch.latched().is_some();
         let clock_rate = end_state.admit(now_us, from, header);
         if !was_latched && end_state.latch.latched().is_some() && !end_state.latch.is_known(from.ip()) {
@@ -179,6 +193,7 @@ impl Relay {
             SequenceStatus::Restarted => true,
             SequenceStatus::First | SequenceStatus::Next | SequenceStatus::Late => false,
         };
+        end_state.watch.note_packet(now_us, header, clock_rate, packet);
         (end_state.last_received_us, end_state.last_rtp_us) = (Some(now_us), Some(now_us));
         let digit = end_state.new_dtmf_digit(header, packet);
         self.last_received_us = Some(now_us);
@@ -243,10 +258,13 @@ impl Relay {
     pub fn unprotect(&mut self, end: EndId, packet: &mut [u8]) -> Option<usize> {
         let state = self.end_mut(end)?;
         let Some(srtp) = &mut state.srtp else { return Some(packet.len()) };
-        let decrypted =
-            if packet::is_rtcp(packet) { srtp.unprotect_rtcp(packet) } else { srtp.unprotect(packet) };
+        let is_rtcp = packet::is_rtcp(packet);
+        let decrypted = if is_rtcp { srtp.unprotect_rtcp(packet) } else { srtp.unprotect(packet) };
         if decrypted.is_none() {
             state.dropped.invalid += 1;
+            if !is_rtcp && packet::is_media(packet) {
+                state.watch.note_undecryptable();
+            }
         }
         decrypted
     }

@@ -6,7 +6,9 @@ use super::dtmf::DtmfSender;
 use super::keepalive::Keepalive;
 use super::packetizer::Packetizer;
 use super::payloads::{PayloadMap, Payloads};
+use super::reception::Outgoing;
 use super::report::RtcpState;
+use super::watch::{self, Reading, Watch};
 use super::{EndCounters, FanOut};
 use crate::codec::{Decoder, Encoder};
 use crate::ice::Credentials;
@@ -33,6 +35,7 @@ pub(super) struct End {
     pub(super) latch: Latch,
     pub(super) reports: RtcpState,
     pub(super) dropped: DropCounters,
+    pub(super) watch: Watch,
     /// Clock rate of the last packet sent.
     pub(super) sent_clock_rate: u32,
     pub(super) rtcp_mux: bool,
@@ -80,6 +83,7 @@ impl End {
             latch: Latch::default(),
             reports: RtcpState::default(),
             dropped: DropCounters::default(),
+            watch: Watch::default(),
             sent_clock_rate: 8000,
             rtcp_mux: false,
             last_received_us: None,
@@ -156,11 +160,36 @@ impl End {
             self.dropped.strays += 1;
             return None;
         }
+        self.watch.note_arrival();
         if !self.may_send {
             self.dropped.held += 1;
             return None;
         }
-        Some(clock_rate)
+        Some(self.watch.clock_rate(header.payload_type).unwrap_or(clock_rate))
+    }
+
+    /// Counts a packet whose payload type was not negotiated, if it is audio from the party.
+    pub(super) fn note_foreign(&mut self, from: SocketAddr, header: Header, packet: &[u8]) {
+        let is_from_party = self.latch.latched() == Some(from) || self.latch.is_known(from.ip());
+        if is_from_party && watch::is_voice(packet) {
+            self.watch.note_foreign(header.payload_type);
+        }
+    }
+
+    pub(super) fn reading(&self, now_us: u64) -> Reading {
+        let received = self.incoming.counters(now_us);
+        Reading {
+            at_us: now_us,
+            received: received.packets,
+            lost: received.lost,
+            source: self.latch.latched().zip(self.incoming.ssrc()),
+            sent: Outgoing {
+                ssrc: self.outgoing.ssrc(),
+                packets: self.outgoing.counters().packets,
+                gaps: self.outgoing.gaps(),
+                clock_rate: self.sent_clock_rate,
+            },
+        }
     }
 
     /// Whether a UDPTL datagram comes from the remote party. It starts with a sequence number (T.38 section 9.1).
@@ -235,6 +264,8 @@ impl End {
             strays: self.dropped.strays,
             unmapped: self.dropped.unmapped,
             held: self.dropped.held,
+            evidence: self.watch.evidence(self.latch.latched()),
+            voip_metrics: self.reports.voip_metrics,
         }
     }
 }

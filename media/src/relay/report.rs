@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use super::end::End;
 use super::{Relay, Rtcp};
-use crate::plan::EndId;
+use crate::plan::{EndId, MediaKind};
 use crate::rtcp::{self, Feedback, Packet, Report, ReportBlock, Request, SenderInfo};
 
 /// The mean interval between reports (RFC 3550 section 6.2: 5 s for a session with few members).
@@ -26,6 +26,7 @@ pub(super) struct RtcpState {
     prior: (u64, u64),
     rtt_us: u64,
     fir_sequence: u8,
+    pub(super) voip_metrics: Option<rtcp::VoipMetrics>,
 }
 
 impl Relay {
@@ -40,6 +41,7 @@ impl Relay {
         datagram: &[u8],
         out: &mut [u8],
     ) -> Option<Rtcp> {
+        let upstream_us = self.upstream_jitter_us(now_us, end);
         let state = self.end_mut(end)?;
         let Ok(compound) = rtcp::read(datagram) else {
             state.dropped.invalid += 1;
@@ -53,6 +55,7 @@ impl Relay {
         if state.latch.is_known(from.ip()) {
             state.latch.note_known_host(now_us);
         }
+        state.watch_reports(now_us, &compound, upstream_us);
         let mut request = None;
         for packet in compound {
             state.on_rtcp_packet(now_us, ntp, packet);
@@ -64,10 +67,20 @@ impl Relay {
         self.forward_feedback(end, request?, out)
     }
 
-    /// Writes the report that is due at `end` into `out`. Call about once per second.
+    /// The jitter that the stream to `sink` has before it leaves this node; `None` if it is unknown.
+    fn upstream_jitter_us(&self, now_us: u64, sink: EndId) -> Option<u64> {
+        let mut others = (0..).map(EndId).zip(&self.ends).filter(|(id, end)| {
+            *id != sink && end.carries == MediaKind::Audio
+        });
+        others.try_fold(0, |most: u64, (_, end)| Some(most.max(end.watch.recent_jitter_us(now_us)?)))
+    }
+
+    /// Samples the evidence of `end`, and writes the report that is due there into `out`. Call about once per second.
     pub fn poll_rtcp(&mut self, now_us: u64, ntp: u64, end: EndId, out: &mut [u8]) -> Option<Rtcp> {
         let cname = self.cname;
         let state = self.end_mut(end)?;
+        let reading = state.reading(now_us);
+        state.watch.sample(reading);
         if !state.uses_rtcp() || state.reports.next_us.is_none_or(|next| now_us < next) {
             return None;
         }
@@ -147,7 +160,26 @@ impl End {
         })
     }
 
+    fn watch_reports(&mut self, now_us: u64, compound: &rtcp::Compound<'_>, upstream_us: Option<u64>) {
+        let mut has_report = false;
+        for packet in compound.clone() {
+            has_report |= matches!(packet, Packet::SenderReport { .. } | Packet::ReceiverReport { .. });
+            if let Packet::SenderReport { packets, .. } = packet {
+                self.watch.note_claim(now_us, packets);
+            }
+        }
+        if has_report {
+            let blocks = || compound.clone().flat_map(|packet| packet.blocks());
+            let block = blocks().find(|block| block.ssrc == self.outgoing.ssrc()).or_else(|| blocks().next());
+            let reading = self.reading(now_us);
+            self.watch.note_report(block, reading, upstream_us);
+        }
+    }
+
     fn on_rtcp_packet(&mut self, now_us: u64, ntp: u64, packet: Packet<'_>) {
+        if self.carries == MediaKind::Audio {
+            self.reports.voip_metrics = packet.voip_metrics().or(self.reports.voip_metrics);
+        }
         if let Packet::SenderReport { ssrc, ntp: theirs, .. } = packet
             && self.incoming.ssrc() == Some(ssrc)
         {

@@ -67,6 +67,8 @@ pub struct OutgoingStream {
     sent_us: Option<u64>,
     /// The timestamp step between the last two in-order packets, which is the packet duration.
     spacing: u32,
+    /// The sequence numbers that were passed over, even if their packets came later.
+    gaps: u64,
     counters: Sent,
 }
 
@@ -82,6 +84,7 @@ impl OutgoingStream {
             timestamp: seed.timestamp,
             sent_us: None,
             spacing: 0,
+            gaps: 0,
             counters: Sent::default(),
         }
     }
@@ -101,6 +104,11 @@ impl OutgoingStream {
     /// The send statistics.
     pub fn counters(&self) -> Sent {
         self.counters
+    }
+
+    /// The packets that the receiver may count as lost although the path to it lost none.
+    pub fn gaps(&self) -> u64 {
+        self.gaps
     }
 
     /// When the last packet was sent.
@@ -174,6 +182,7 @@ impl OutgoingStream {
         if ahead <= 0 && !switched {
             return;
         }
+        self.gaps += u64::from(ahead.unsigned_abs().saturating_sub(1));
         let step = timestamp.wrapping_sub(self.timestamp);
         if ahead == 1 && !switched && step != 0 && step.cast_signed() > 0 {
             self.spacing = step;
