@@ -29,7 +29,7 @@ use super::counters::{Counters, Tally};
 use super::dtls::DtlsQueue;
 use super::io::{DATAGRAM_MAX, OneByOne, PacketIo};
 use super::ports::PortPool;
-use super::{Event, Sessions};
+use super::{Event, RtcpTap, Sessions};
 use crate::clock::Clock;
 use conferences::Mixing;
 use freeze::StallDetector;
@@ -66,6 +66,7 @@ pub(super) struct WorkerContext {
     pub(super) events: tokio::sync::mpsc::Sender<Event>,
     pub(super) media_timeout_us: u64,
     pub(super) handshakes: DtlsQueue,
+    pub(super) rtcp_tap: Arc<RtcpTap>,
 }
 
 struct Worker {
@@ -103,6 +104,7 @@ pub(super) fn start(number: usize, context: WorkerContext) -> io::Result<WorkerH
         encrypted: vec![0; DATAGRAM_MAX + OVERHEAD],
         tally: Tally::default(),
         handshakes: context.handshakes.clone(),
+        rtcp_tap: Arc::clone(&context.rtcp_tap),
     };
     let mut worker = Worker {
         next_round_us: context.clock.monotonic_us(),
@@ -168,7 +170,20 @@ impl Worker {
         self.context.counters.add(&mut self.resources.tally);
         let now_us = self.resources.io.awake_us();
         if now_us >= self.next_round_us {
+            // After a wait without sessions, the round is overdue on purpose.
+            if timeout.is_some() {
+                self.count_round(now_us);
+            }
             self.run_round(now_us);
+        }
+    }
+
+    /// Counts this round, and each whole period by which it is late, for the audio alarm.
+    fn count_round(&self, now_us: u64) {
+        let late = now_us.saturating_sub(self.next_round_us) / ROUND_US;
+        self.context.counters.rounds.fetch_add(late.max(1), Ordering::Relaxed);
+        if late > 0 {
+            self.context.counters.late_rounds.fetch_add(late, Ordering::Relaxed);
         }
     }
 
