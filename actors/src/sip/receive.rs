@@ -38,6 +38,7 @@ pub(crate) async fn receive_loop(
             Incoming::Message { path, bytes } => {
                 let flow = client.sockets.flow(&path);
                 client.sockets.trace.capture(client.node.cluster.now(), false, &flow, &bytes);
+                client.sockets.hep.capture(false, &flow, &bytes);
                 incoming(&client, flow, bytes);
             }
             Incoming::Closed { path, .. } => {

@@ -1,11 +1,13 @@
-//! Liveness and readiness probes, and the Prometheus endpoint. None needs a token.
+//! Liveness and readiness probes, and the Prometheus endpoint.
 
 use axum::http::header;
+use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::Shared;
+use crate::metrics_access::without_tenants;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
 
@@ -42,11 +44,15 @@ pub(crate) async fn readyz(api: Shared) -> Result<JsonResponse<Health>, Problem>
 
 /// Get Prometheus metrics
 ///
-/// Returns this node's metrics in the Prometheus text format. No token is required.
+/// Returns this node's metrics in the Prometheus text format. No token is required, unless the node has
+/// `api.metrics_token_file`: then send that token, or an operator's, as a bearer token. The series that name tenants
+/// need one of those tokens, unless the API listens on a loopback address.
 #[utoipa::path(get, path = "/metrics", tag = "health", security(()),
     responses((status = 200, body = String, content_type = "text/plain")))]
-pub(crate) async fn metrics(api: Shared) -> Response {
+pub(crate) async fn metrics(api: Shared, request: Parts) -> Result<Response, Problem> {
+    let shows_tenants = api.metrics_access.shows_tenants(&api.cluster.view(), &request)?;
     crate::metrics::refresh(&api).await;
-    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], api.prometheus.render())
-        .into_response()
+    let page = api.prometheus.render();
+    let page = if shows_tenants { page } else { without_tenants(&page) };
+    Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], page).into_response())
 }
