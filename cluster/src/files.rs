@@ -1,10 +1,11 @@
 //! File replication. Each full node holds every file that the state references, and a [`witness`] holds no audio. A
 //! write is confirmed once a second full node has the file, at another site if there is one. Missing files are fetched
-//! from peers.
+//! from peers. A file that has moved to an object store is on no node, and is read from there ([`remote`]).
 
+mod remote;
+mod upkeep;
 mod witness;
 
-use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,14 +13,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use tandem_encoding::{Record, encode};
 use tandem_state::bounds::FILE_MAX;
-use tandem_state::config::{Invoice, Object, RateTable, Recording, Resources, Rows, VoicemailMessage};
-use tandem_state::{FileHash, NodeId, Role, State};
-use tokio::time::Instant;
+use tandem_state::{FileHash, NodeId, Role};
 
 use crate::node::Node;
 use crate::rpc::Method;
 use crate::storage::files::hash_of;
 use crate::version::read_message;
+pub use remote::RemoteFiles;
+pub(crate) use upkeep::run;
 
 /// A file replication request.
 #[derive(Debug, Clone, Record)]
@@ -60,12 +61,6 @@ const PART: usize = 128 * 1024;
 const PART_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long another node may take to fetch a file.
 const REPLICATE_TIMEOUT: Duration = Duration::from_secs(30);
-/// How often the state is checked for changed references.
-const SCAN_INTERVAL: Duration = Duration::from_secs(1);
-/// The retry interval for missing files.
-const RETRY_INTERVAL: Duration = Duration::from_secs(30);
-/// How long an unreferenced file is kept. A file can arrive before the entry that references it.
-const UNREFERENCED_TTL: Duration = Duration::from_secs(3_600);
 
 impl Node {
     /// Handles a peer's request.
@@ -137,13 +132,21 @@ impl Node {
 
     /// See `Cluster::file`.
     pub(crate) async fn file(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
-        let local = self.read_file(hash).await?;
-        if local.is_none() && self.is_witness() {
+        let mut found = self.read_file(hash).await?;
+        if found.is_none() && !self.is_replaced(hash) {
+            found = self.file_of_peers(hash).await?;
+        }
+        if found.is_none() && self.is_moved(hash) {
+            found = self.read_moved(hash).await.map(Arc::unwrap_or_clone);
+        }
+        Ok(found)
+    }
+
+    async fn file_of_peers(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
+        if self.is_witness() {
             return Ok(self.read_from_peers(hash).await);
         }
-        if local.is_some() || !self.fetch_file(hash, self.replica_nodes()).await {
-            return Ok(local);
-        }
+        self.fetch_file(hash, self.replica_nodes()).await;
         self.read_file(hash).await
     }
 
@@ -156,7 +159,7 @@ impl Node {
     pub(crate) async fn fetch_missing_files(self: &Arc<Self>) -> Result<(), FileHash> {
         let needed = witness::kept_files(&self.shared.view.load_full(), self.record.role);
         for hash in needed.into_iter().filter(|hash| !self.files.has(*hash)) {
-            if !self.fetch_file(hash, self.replica_nodes()).await {
+            if !self.fetch_file(hash, self.replica_nodes()).await && !self.is_moved(hash) {
                 return Err(hash);
             }
         }
@@ -169,11 +172,19 @@ impl Node {
         hash: FileHash,
         offset: u64,
     ) -> io::Result<Option<(u64, Vec<u8>)>> {
-        if !self.files.has(hash) && self.is_witness() {
-            return Ok(self.part_from_peers(hash, offset).await);
+        let found = self.part_of_nodes(hash, offset).await?;
+        if found.is_none() && self.is_moved(hash) {
+            return Ok(self.moved_part(hash, offset).await);
         }
-        if !self.files.has(hash) && !self.fetch_file(hash, self.replica_nodes()).await {
-            return Ok(None);
+        Ok(found)
+    }
+
+    async fn part_of_nodes(self: &Arc<Self>, hash: FileHash, offset: u64) -> io::Result<Option<(u64, Vec<u8>)>> {
+        if !self.files.has(hash) && !self.is_replaced(hash) {
+            if self.is_witness() {
+                return Ok(self.part_from_peers(hash, offset).await);
+            }
+            self.fetch_file(hash, self.replica_nodes()).await;
         }
         let node = Arc::clone(self);
         blocking(move || node.files.part(hash, offset, PART)).await
@@ -243,86 +254,4 @@ impl Node {
 
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> io::Result<T> {
     tokio::task::spawn_blocking(work).await.unwrap_or_else(|error| Err(io::Error::other(error)))
-}
-
-/// The tables that reference files, as of the last scan.
-#[derive(PartialEq)]
-struct ScannedTables(
-    Rows<Object>,
-    Rows<VoicemailMessage>,
-    Rows<Recording>,
-    Rows<RateTable>,
-    Rows<Invoice>,
-    Rows<tandem_state::config::SystemPrompt>,
-    tandem_state::integrations::speech::Transcripts,
-);
-
-impl ScannedTables {
-    fn of(state: &State) -> ScannedTables {
-        let Resources { objects, messages, recordings, rate_tables, invoices, .. } = &state.config;
-        ScannedTables(
-            objects.clone(),
-            messages.clone(),
-            recordings.clone(),
-            rate_tables.clone(),
-            invoices.clone(),
-            state.config.system_prompts.clone(),
-            state.integrations.transcripts.clone(),
-        )
-    }
-
-    fn matches(&self, state: &State) -> bool {
-        let Resources { objects, messages, recordings, rate_tables, invoices, .. } = &state.config;
-        let ScannedTables(
-            objects_then,
-            messages_then,
-            recordings_then,
-            rate_tables_then,
-            invoices_then,
-            prompts,
-            transcripts,
-        ) = self;
-        objects_then.ptr_eq(objects)
-            && messages_then.ptr_eq(messages)
-            && recordings_then.ptr_eq(recordings)
-            && rate_tables_then.ptr_eq(rate_tables)
-            && invoices_then.ptr_eq(invoices)
-            && prompts.ptr_eq(&state.config.system_prompts)
-            && transcripts.ptr_eq(&state.integrations.transcripts)
-    }
-}
-
-/// Fetches missing files, and deletes files that have been unreferenced for [`UNREFERENCED_TTL`].
-pub(crate) async fn run(node: Arc<Node>) {
-    let mut unreferenced = BTreeMap::<FileHash, Instant>::new();
-    let mut seen: Option<(ScannedTables, Instant)> = None;
-    loop {
-        tokio::time::sleep(SCAN_INTERVAL).await;
-        let view = node.shared.view.load_full();
-        if seen.as_ref().is_some_and(|(seen, at)| seen.matches(&view) && at.elapsed() < RETRY_INTERVAL) {
-            continue;
-        }
-        seen = Some((ScannedTables::of(&view), Instant::now()));
-        let needed = witness::kept_files(&view, node.record.role);
-        drop(view);
-        for hash in needed.iter().filter(|hash| !node.files.has(**hash)) {
-            if !node.fetch_file(*hash, node.replica_nodes()).await {
-                tracing::warn!(%hash, "a referenced file is missing, and no reachable node has it");
-            }
-        }
-        let here = node.files.all().into_iter().filter(|hash| !needed.contains(hash));
-        unreferenced =
-            here.map(|hash| (hash, unreferenced.get(&hash).copied().unwrap_or_else(Instant::now))).collect();
-        let expired: Vec<FileHash> = unreferenced
-            .iter()
-            .filter(|(_, since)| since.elapsed() > UNREFERENCED_TTL)
-            .map(|(hash, _)| *hash)
-            .collect();
-        for hash in expired {
-            if !node.holds_last_copy(hash).await {
-                node.remove_file(hash).await;
-            }
-        }
-        metrics::gauge!("tandem_files").set(node.files.all().len() as f64);
-    }
 }

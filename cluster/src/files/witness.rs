@@ -11,7 +11,7 @@ use crate::storage::files::hash_of;
 /// The referenced files that a node with this role keeps.
 pub(super) fn kept_files(state: &State, role: Role) -> BTreeSet<FileHash> {
     if role != Role::Witness {
-        return state.files().collect();
+        return state.local_files().collect();
     }
     let rate_decks = state.config.rate_tables.values().map(|table| table.file);
     let invoices =

@@ -1,7 +1,8 @@
 //! Takes an online backup of the whole cluster from any node, and restores one as a new cluster.
 //!
 //! A backup holds the state at one log position, the archive up to that position, prompts and messages, and the cluster
-//! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]).
+//! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]). Of a file in an
+//! object store, it holds only the object's name.
 //!
 //! A restored cluster gets a new id and a new CA. It rejects the old cluster's nodes and certificates, so both clusters
 //! can run. It keeps the old cluster keys, to decrypt the secrets.
@@ -121,6 +122,8 @@ pub struct Restored {
     pub head: BackupHead,
     /// The backup was of format 0, and was migrated.
     pub is_migrated: bool,
+    /// The object stores, which are now read-only.
+    pub object_stores: Vec<String>,
 }
 
 /// The bytes of state, records or file content in one part.
@@ -144,7 +147,7 @@ impl Node {
         for stream in STREAMS {
             self.put_records(&mut encryptor, stream, count(stream))?;
         }
-        for hash in state.files().collect::<BTreeSet<FileHash>>() {
+        for hash in state.local_files().collect::<BTreeSet<FileHash>>() {
             self.put_file(&mut encryptor, hash)?;
         }
         put(&mut encryptor, &BackupPart::End(checksum))?;
@@ -153,27 +156,7 @@ impl Node {
     }
 
     fn put_file(&self, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
-        let mut offset = 0;
-        loop {
-            let Some((length, chunk)) = self.files.part(hash, offset, PART_BYTES)? else {
-                return if offset == 0 {
-                    self.put_peers_file(to, hash)
-                } else {
-                    Err(BackupError::File(hash))
-                };
-            };
-            offset += chunk.len() as u64;
-            put(to, &BackupPart::File(hash, chunk, offset >= length))?;
-            if offset >= length {
-                return Ok(());
-            }
-        }
-    }
-
-    /// A witness stores no audio, so it reads each such file from a full node.
-    fn put_peers_file(&self, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
-        let runtime = tokio::runtime::Handle::try_current().ok().filter(|_| self.is_witness());
-        let bytes = runtime.and_then(|runtime| runtime.block_on(self.read_from_peers(hash)));
+        let bytes = self.files.read(hash)?.or_else(|| self.read_elsewhere(hash));
         let bytes = bytes.ok_or(BackupError::File(hash))?;
         let mut chunks = bytes.chunks(PART_BYTES);
         let last = chunks.next_back().unwrap_or_default();
@@ -181,6 +164,14 @@ impl Node {
             put(to, &BackupPart::File(hash, chunk.to_vec(), false))?;
         }
         Ok(put(to, &BackupPart::File(hash, last.to_vec(), true))?)
+    }
+
+    /// A witness stores no audio, and a file can move to an object store during the backup.
+    fn read_elsewhere(&self, hash: FileHash) -> Option<Vec<u8>> {
+        let runtime = tokio::runtime::Handle::try_current().ok()?;
+        let of_peer = self.is_witness().then(|| runtime.block_on(self.read_from_peers(hash))).flatten();
+        let moved = || runtime.block_on(self.read_moved(hash)).map(Arc::unwrap_or_clone);
+        of_peer.or_else(|| self.is_moved(hash).then(moved).flatten())
     }
 
     fn put_records(&self, to: &mut impl Write, stream: Stream, count: u64) -> Result<(), BackupError> {
@@ -246,9 +237,9 @@ pub async fn restore(data: &Path, from: impl Read, passphrase: &str) -> Result<R
     let _lock = crate::membership::setup::claim(data)?;
     match restore_into(data, &mut parts, keys, &head).await {
         // The identity is written last, so that a partly restored directory holds no node.
-        Ok(identity) => {
+        Ok((identity, object_stores)) => {
             let node = crate::membership::setup::finish(data, &identity)?;
-            Ok(Restored { node, head, is_migrated: parts.migration.is_some() })
+            Ok(Restored { node, head, is_migrated: parts.migration.is_some(), object_stores })
         }
         Err(error) => {
             crate::membership::setup::undo(data);
@@ -262,7 +253,7 @@ async fn restore_into(
     parts: &mut PartReader<impl Read>,
     keys: Vec<Key>,
     head: &BackupHead,
-) -> Result<Identity, RestoreError> {
+) -> Result<(Identity, Vec<String>), RestoreError> {
     if keys.is_empty() {
         return Err(damaged("it has no keys"));
     }
@@ -312,6 +303,7 @@ async fn restore_into(
         return Err(damaged("the state and the archive are at different positions"));
     }
     store_names(data, &state, &archive)?;
+    let object_stores = state.detach_object_stores();
     let position = head.position + 1;
     let applied = state.apply_unchecked(position, &remove_all_nodes(&state, identity.node));
     archive.append(&applied.archive).map_err(|e| damaged(&e))?;
@@ -319,7 +311,7 @@ async fn restore_into(
     archive.sync_handle().close().await;
     let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(|e| damaged(&e))?;
     snapshots.store(&single_node_meta(identity.node, position), &state).map_err(|e| damaged(&e))?;
-    Ok(identity)
+    Ok((identity, object_stores))
 }
 
 fn decode_state(snapshot: &[u8]) -> Result<State, RestoreError> {

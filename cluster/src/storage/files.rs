@@ -6,12 +6,13 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use sha2::{Digest, Sha256};
 use tandem_state::FileHash;
 use tokio::sync::Semaphore;
 
+use crate::files::RemoteFiles;
 use crate::storage::disk::{Disk, replace_file};
 
 /// The files of this node.
@@ -24,6 +25,8 @@ pub(crate) struct Files {
     writing: Mutex<()>,
     /// One permit for each file that is being fetched from a peer, and is in memory until it is verified.
     pub(crate) fetches: Semaphore,
+    /// Reads the files that have moved to an object store.
+    pub(crate) remote: OnceLock<Arc<dyn RemoteFiles>>,
 }
 
 /// The number of files that a node fetches at once.
@@ -47,6 +50,7 @@ impl Files {
             present: Mutex::new(present),
             writing: Mutex::default(),
             fetches: Semaphore::new(FETCHES_MAX),
+            remote: OnceLock::new(),
         })
     }
 
@@ -82,7 +86,7 @@ impl Files {
         if !self.has(hash) {
             return Ok(None);
         }
-        let bytes = self.disk.read(&self.path(hash))?;
+        let Some(bytes) = self.unless_removed(hash, self.disk.read(&self.path(hash)))? else { return Ok(None) };
         if hash_of(&bytes) == hash {
             return Ok(Some(bytes));
         }
@@ -101,7 +105,7 @@ impl Files {
         if !self.has(hash) {
             return Ok(None);
         }
-        let file = File::open(self.path(hash))?;
+        let Some(file) = self.unless_removed(hash, File::open(self.path(hash)))? else { return Ok(None) };
         let length = file.metadata()?.len();
         let left = usize::try_from(length.saturating_sub(offset)).unwrap_or(usize::MAX);
         let mut bytes = vec![0; left.min(max_bytes)];
@@ -109,9 +113,25 @@ impl Files {
         Ok(Some((length, bytes)))
     }
 
+    /// A file can be removed between the check for it and its opening.
+    fn unless_removed<T>(&self, hash: FileHash, opened: io::Result<T>) -> io::Result<Option<T>> {
+        match opened {
+            Err(_) if !self.has(hash) => Ok(None),
+            opened => opened.map(Some),
+        }
+    }
+
     /// Removes a file.
     pub(crate) fn remove(&self, hash: FileHash) -> io::Result<()> {
+        self.remove_if(hash, || true)
+    }
+
+    /// Removes a file if the condition holds. No write comes between the two.
+    pub(crate) fn remove_if(&self, hash: FileHash, condition: impl FnOnce() -> bool) -> io::Result<()> {
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        if !condition() {
+            return Ok(());
+        }
         self.present().remove(&hash);
         self.disk.remove(&self.path(hash))
     }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use tandem_encoding::Record;
 
+use super::Counterpart;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::tables::State;
 
@@ -104,6 +105,12 @@ impl State {
     /// The file's object, if it has been verified.
     pub fn moved_file(&self, hash: FileHash) -> Option<&MovedFile> {
         self.integrations.moved_files.get(&hash).filter(|moved| moved.bytes.is_some())
+    }
+
+    /// Whether only a bucket has the file, and the last exchange with that bucket failed.
+    pub fn is_in_failing_store(&self, hash: FileHash) -> bool {
+        let store = self.moved_file(hash).map(|moved| Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &moved.store));
+        store.is_some_and(|store| self.integrations.errors.contains_key(&store))
     }
 
     /// The files that each full node must have, and that a backup contains.

@@ -132,7 +132,8 @@ impl ObjectStore {
     /// Validates the fields that a connection needs.
     pub fn check_access(&self) -> Result<(), ValidationError> {
         let example = "must be an endpoint such as https://s3.eu-central-1.amazonaws.com";
-        require("url", !self.url.is_empty() && !self.url.contains(['?', '#']), example)?;
+        let is_plain = self.url.bytes().all(|b| b.is_ascii_alphanumeric() || b":/._-[]".contains(&b));
+        require("url", !self.url.is_empty() && is_plain, example)?;
         check_url("url", &self.url)?;
         require("bucket", is_word(&self.bucket), "must be a bucket's name: letters, digits, '.', '_' and '-'")?;
         let prefix = self.prefix.trim_matches('/');
@@ -212,7 +213,8 @@ impl Resource for ObjectStore {
         LiveField {
             name: "backups",
             description: "Backups. This cluster's backups in the bucket, newest first. Example: `[{\"name\": \
-                \"20261125T020000Z-7f3a.tandem\", \"time\": \"2026-11-25T02:00:00.000Z\", \"bytes\": 52428800}]`.",
+                \"2026-11-25T02-00-00.000Z-7f3a.tandem\", \"time\": \"2026-11-25T02:00:00.000Z\", \
+                \"bytes\": 52428800}]`.",
             value: backups,
         },
         LiveField {

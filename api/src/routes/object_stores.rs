@@ -1,0 +1,106 @@
+//! The test of an object store, backups on request, and the alerts about both.
+
+use std::time::Duration;
+
+use serde::Serialize;
+use tandem_integrations::buckets::Buckets;
+use tandem_state::config::ObjectStore;
+use tandem_state::integrations::IntegrationAction;
+use tandem_state::integrations::object_store::ObjectStoreAction;
+use tandem_state::{State, TenantId};
+use utoipa::ToSchema;
+
+use super::Shared;
+use crate::api::Api;
+use crate::change::{WriteRequest, execute, write_audit_record};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{RouteTable, routes};
+use crate::time::rfc3339;
+use crate::views::{AlertKind, AlertSeverity, AlertView};
+
+/// Shorter than the API's own timeout.
+const TEST_TIMEOUT: Duration = Duration::from_secs(20);
+
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
+    router.routes(routes!(try_store)).routes(routes!(request_backup))
+}
+
+/// The result of an object store's test.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ObjectStoreTest {
+    /// Error. The step that failed and its cause, or null if the test passed.
+    /// Example: `"cannot list the bucket: the bucket does not exist"`.
+    error: Option<String>,
+}
+
+/// Test an object store
+///
+/// Lists the bucket from this node. Unless the store is read-only, also writes, reads and deletes a small object.
+#[utoipa::path(post, path = "/v1/object-stores/{key}/test", tag = "cluster", params(("key" = String, Path)),
+    responses((status = 200, body = ObjectStoreTest)))]
+async fn try_store(
+    api: Shared,
+    Path(name): Path<String>,
+    WriteRequest { session, .. }: WriteRequest,
+) -> Result<JsonResponse<ObjectStoreTest>, Problem> {
+    session.require_operator()?;
+    let store = session.view.object_store(&name);
+    let store = store.ok_or_else(|| Problem::not_found(format!("no object store {name}")))?;
+    let unique = format!("{}-{}", api.cluster.node_id(), api.cluster.now().0);
+    let error = match Buckets::default().open(store) {
+        Ok(bucket) => {
+            let result = tokio::time::timeout(TEST_TIMEOUT, bucket.test(store.read_only, &unique)).await;
+            result.unwrap_or_else(|_| Err("the test timed out".to_owned())).err()
+        }
+        Err(error) => Some(error.text),
+    };
+    Ok(session.respond(ObjectStoreTest { error }))
+}
+
+/// Back up to an object store now
+///
+/// Asks the leader for a backup before the next scheduled one. The store's `backup_due` is true until it is done.
+#[utoipa::path(post, path = "/v1/object-stores/{key}/backup", tag = "cluster", params(("key" = String, Path)),
+    responses((status = 204, description = "The backup is requested")))]
+async fn request_backup(
+    api: Shared,
+    Path(name): Path<String>,
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<NoContent, Problem> {
+    session.require_operator()?;
+    let request = IntegrationAction::ObjectStore(name.clone(), ObjectStoreAction::RequestBackup);
+    let done = execute(&api, &session, key, request.into()).await?;
+    write_audit_record(&api, &session, None, format!("request a backup to object store {name}")).await?;
+    Ok(NoContent { position: done.position })
+}
+
+/// An alert for each store whose last backup is too old.
+pub(super) fn alerts(view: &State) -> impl Iterator<Item = AlertView> {
+    let stores = view.all_of::<ObjectStore>(TenantId::PROVIDER);
+    stores.filter(|store| view.is_backup_overdue(store, view.time)).filter_map(|store| overdue(view, store))
+}
+
+fn overdue(view: &State, store: &ObjectStore) -> Option<AlertView> {
+    let (name, contents) = (&store.name, view.store_contents(&store.name)?);
+    let last = contents.backups.first().map(|last| last.time);
+    let fault = match last {
+        Some(_) => format!("The last backup in object store {name} is too old."),
+        None => format!("Object store {name} has no backup yet."),
+    };
+    let cause = match contents.backup_error.as_str() {
+        _ if store.read_only => " The store is read-only.".to_owned(),
+        "" => String::new(),
+        error => format!(" The last attempt failed: {error}"),
+    };
+    let since = last.or(contents.scheduled_since)?.plus_ms(store.backup_max_age_ms()?);
+    Some(AlertView {
+        kind: AlertKind::BackupTooOld,
+        severity: AlertSeverity::Warning,
+        tenant: None,
+        subject: name.clone(),
+        message: fault + &cause,
+        since: Some(rfc3339(since)),
+    })
+}

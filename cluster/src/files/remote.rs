@@ -1,0 +1,52 @@
+//! Reads files that have moved to an object store. This crate has no HTTP, so the binary supplies the reader.
+
+use std::fmt;
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use tandem_state::FileHash;
+
+use crate::Cluster;
+use crate::node::Node;
+
+/// The reader of moved files.
+pub trait RemoteFiles: Send + Sync {
+    /// The verified content of a file, within a bounded time. `None` if its store cannot supply it.
+    fn read(&self, hash: FileHash) -> BoxFuture<'_, Option<Arc<Vec<u8>>>>;
+}
+
+impl fmt::Debug for dyn RemoteFiles {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("RemoteFiles")
+    }
+}
+
+impl Cluster {
+    /// Lets [`Cluster::file`] and [`Cluster::file_part`] read moved files. Only the first call has an effect.
+    pub fn read_moved_files_with(&self, reader: Arc<dyn RemoteFiles>) {
+        self.node().files.remote.get_or_init(|| reader);
+    }
+}
+
+impl Node {
+    /// Whether the state has a verified object for this file.
+    pub(crate) fn is_moved(&self, hash: FileHash) -> bool {
+        self.shared.view.load().moved_file(hash).is_some()
+    }
+
+    /// Whether the nodes delete their copies of this file.
+    pub(super) fn is_replaced(&self, hash: FileHash) -> bool {
+        self.shared.view.load().moved_file(hash).is_some_and(|moved| moved.replaces_copies())
+    }
+
+    pub(crate) async fn read_moved(&self, hash: FileHash) -> Option<Arc<Vec<u8>>> {
+        self.files.remote.get()?.read(hash).await
+    }
+
+    /// A moved file's size and one chunk.
+    pub(super) async fn moved_part(&self, hash: FileHash, offset: u64) -> Option<(u64, Vec<u8>)> {
+        let bytes = self.read_moved(hash).await?;
+        let rest = bytes.get(usize::try_from(offset).ok()?..).unwrap_or_default();
+        Some((u64::try_from(bytes.len()).ok()?, rest.get(..super::PART).unwrap_or(rest).to_vec()))
+    }
+}

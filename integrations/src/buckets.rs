@@ -1,0 +1,210 @@
+//! The client of S3 buckets. Every request has a time limit, and its credentials come only from the store's settings.
+
+mod cache;
+mod error;
+mod reader;
+mod upload;
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use futures_util::{StreamExt, TryStreamExt};
+use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::client::{HttpClient, HttpConnector};
+use object_store::path::Path;
+use object_store::{ClientOptions, ObjectStore as _, ObjectStoreExt, RetryConfig};
+use ring::digest::{Context, SHA256};
+use tandem_state::FileHash;
+use tandem_state::bounds::FILE_MAX;
+use tandem_state::config::ObjectStore;
+use tandem_state::integrations::object_store::ObjectId;
+
+pub use error::BucketError;
+pub use reader::MovedFileReader;
+pub use upload::Upload;
+
+/// The folder of the backups, and the end of their names.
+pub const BACKUPS: &str = "backups";
+pub const BACKUP_SUFFIX: &str = ".tandem";
+
+/// The wait for the start of a download. A caller who listens to voicemail may be waiting.
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
+/// The wait for a short exchange, or for the next chunk of a download.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// The lowest rate at which a transfer counts as working.
+const BYTES_PER_S_MIN: u64 = 256 * 1024;
+/// The most backups that are listed.
+const LISTED_MAX: usize = 100_000;
+
+/// Opens buckets, which share their connections. The HTTP client is built on first use.
+#[derive(Default)]
+pub struct Buckets(OnceLock<Result<reqwest::Client, String>>);
+
+/// The folder of one object store.
+pub struct Bucket {
+    s3: AmazonS3,
+    prefix: String,
+}
+
+/// Gives `object_store` an existing client.
+#[derive(Debug)]
+struct Connector(reqwest::Client);
+
+impl HttpConnector for Connector {
+    fn connect(&self, _: &ClientOptions) -> object_store::Result<HttpClient> {
+        Ok(HttpClient::new(self.0.clone()))
+    }
+}
+
+impl Buckets {
+    /// Sends no request. The key is always set, so `object_store` never asks an instance's metadata service for one.
+    pub fn open(&self, store: &ObjectStore) -> Result<Bucket, BucketError> {
+        store.check_access().map_err(|error| format!("{} {}", error.field, error.why))?;
+        let url = reqwest::Url::parse(&store.url).map_err(|error| format!("the URL is invalid: {error}"))?;
+        let s3 = AmazonS3Builder::new()
+            .with_endpoint(url.as_str())
+            .with_bucket_name(&store.bucket)
+            .with_region(&store.region)
+            .with_access_key_id(&store.access_key_id)
+            .with_secret_access_key(&store.secret_access_key.0)
+            // Hashing a large body would block the runtime's thread. Each upload is read back instead.
+            .with_unsigned_payload(true)
+            .with_disable_bulk_delete(true)
+            .with_retry(RetryConfig { max_retries: 2, ..RetryConfig::default() })
+            .with_http_connector(Connector(self.0.get_or_init(client).clone()?))
+            .build()?;
+        Ok(Bucket { s3, prefix: store.prefix.clone() })
+    }
+}
+
+fn client() -> Result<reqwest::Client, String> {
+    // Fails only if the same provider is already installed.
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let builder = || reqwest::Client::builder().no_proxy().http1_only().redirect(reqwest::redirect::Policy::none());
+    // A host without CA certificates can still use plain HTTP.
+    builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| error.to_string())
+}
+
+/// The name of a file's object, below the store's prefix.
+pub fn file_key(id: ObjectId) -> String {
+    format!("files/{}-{}", id.hash, id.serial)
+}
+
+impl Bucket {
+    fn path(&self, key: &str) -> Path {
+        Path::from(format!("{}/{key}", self.prefix))
+    }
+
+    pub async fn put(&self, key: &str, bytes: Vec<u8>) -> Result<(), BucketError> {
+        within(transfer_time(bytes.len() as u64), self.s3.put(&self.path(key), bytes.into())).await.map(drop)
+    }
+
+    /// Succeeds also if the object does not exist.
+    pub async fn delete(&self, key: &str) -> Result<(), BucketError> {
+        match within(TIMEOUT, self.s3.delete(&self.path(key))).await {
+            Err(error) if error.is_about_one_object => Ok(()),
+            result => result,
+        }
+    }
+
+    /// Passes an object of at most `bytes_max` bytes to `take` in chunks, until that returns false. Returns the SHA-256
+    /// of the chunks.
+    pub async fn download(
+        &self,
+        key: &str,
+        bytes_max: u64,
+        take: &mut (dyn FnMut(&[u8]) -> bool + Send),
+    ) -> Result<FileHash, BucketError> {
+        let mut chunks = within(READ_TIMEOUT, self.s3.get(&self.path(key))).await?.into_stream();
+        let (mut hash, mut left) = (Hasher::default(), bytes_max);
+        while let Some(chunk) = within(TIMEOUT, chunks.try_next()).await? {
+            left = left.checked_sub(chunk.len() as u64).ok_or_else(|| BucketError::damaged(key))?;
+            hash.update(&chunk);
+            if !take(&chunk) {
+                break;
+            }
+        }
+        Ok(hash.finish())
+    }
+
+    /// Reads an object back, and compares it with the hash of its upload.
+    pub async fn verify(&self, key: &str, hash: FileHash, bytes: u64) -> Result<(), BucketError> {
+        let found = within(transfer_time(bytes), self.download(key, bytes, &mut |_| true)).await?;
+        if found == hash { Ok(()) } else { Err(BucketError::damaged(key)) }
+    }
+
+    /// Downloads a file, and verifies it.
+    pub async fn file(&self, id: ObjectId) -> Result<Vec<u8>, BucketError> {
+        let (key, mut bytes) = (file_key(id), Vec::new());
+        let mut collect = |chunk: &[u8]| {
+            bytes.extend_from_slice(chunk);
+            true
+        };
+        let found = within(transfer_time(FILE_MAX), self.download(&key, FILE_MAX, &mut collect)).await;
+        match found {
+            Ok(hash) if hash == id.hash => Ok(bytes),
+            Ok(_) => Err(BucketError::damaged(&key)),
+            Err(error) => Err(error.about(&key)),
+        }
+    }
+
+    /// The names of all clusters' backups, oldest first.
+    pub async fn backups(&self) -> Result<Vec<String>, BucketError> {
+        let folder = self.path(BACKUPS);
+        let (mut objects, mut names) = (self.s3.list(Some(&folder)).take(LISTED_MAX), Vec::new());
+        while let Some(object) = within(TIMEOUT, objects.try_next()).await? {
+            let name = object.location.filename().filter(|name| name.ends_with(BACKUP_SUFFIX));
+            names.extend(name.filter(|_| object.location.parent().as_ref() == Some(&folder)).map(str::to_owned));
+        }
+        names.sort();
+        Ok(names)
+    }
+
+    /// Lists the bucket. Unless it is read-only, also writes, reads and deletes a small object with this unique name.
+    pub async fn test(&self, is_read_only: bool, unique: &str) -> Result<(), String> {
+        let failed = |step: &'static str| move |error: BucketError| format!("cannot {step}: {}", error.text);
+        self.backups().await.map_err(failed("list the bucket"))?;
+        if is_read_only {
+            return Ok(());
+        }
+        let (key, mut hash) = (format!("test-{unique}"), Hasher::default());
+        hash.update(key.as_bytes());
+        self.put(&key, key.clone().into_bytes()).await.map_err(failed("write an object"))?;
+        let read = self.verify(&key, hash.finish(), key.len() as u64).await;
+        self.delete(&key).await.map_err(failed("delete an object"))?;
+        read.map_err(failed("read an object"))
+    }
+}
+
+/// Computes the SHA-256 of an object in steps.
+pub struct Hasher(Context);
+
+impl Default for Hasher {
+    fn default() -> Hasher {
+        Hasher(Context::new(&SHA256))
+    }
+}
+
+impl Hasher {
+    pub fn update(&mut self, bytes: &[u8]) {
+        self.0.update(bytes);
+    }
+
+    pub fn finish(self) -> FileHash {
+        FileHash(self.0.finish().as_ref().try_into().unwrap_or_default())
+    }
+}
+
+fn transfer_time(bytes: u64) -> Duration {
+    TIMEOUT + Duration::from_secs(bytes / BYTES_PER_S_MIN)
+}
+
+async fn within<T, E: Into<BucketError>>(
+    limit: Duration,
+    exchange: impl Future<Output = Result<T, E>>,
+) -> Result<T, BucketError> {
+    match tokio::time::timeout(limit, exchange).await {
+        Ok(result) => result.map_err(Into::into),
+        Err(_) => Err("the request timed out".to_owned().into()),
+    }
+}

@@ -1,0 +1,101 @@
+//! Reads a scheduled backup from its bucket, for `tandem restore s3://…`.
+
+use std::io::{self, Cursor, Read};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
+
+use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, Buckets};
+use tandem_state::config::{ObjectStore, Secret};
+
+use crate::failure::refused;
+use crate::output::progress;
+
+/// The chunks that are downloaded ahead of the restore.
+const CHUNKS_MAX: usize = 16;
+const HINT: &str = "check the address, --s3-url, --s3-region and the key; nothing was restored";
+
+/// A backup while it is downloaded.
+pub(super) struct Download {
+    chunks: Receiver<io::Result<Vec<u8>>>,
+    chunk: Cursor<Vec<u8>>,
+}
+
+/// Opens `BUCKET/PREFIX/backups/NAME`, or the newest backup of `BUCKET/PREFIX`.
+pub(super) async fn open(address: &str, url: Option<String>, region: String) -> anyhow::Result<Download> {
+    let (bucket, prefix, name) = split(address);
+    let url = url.ok_or_else(|| refused("the S3 endpoint is missing", "give it with --s3-url"))?;
+    let store = ObjectStore {
+        url,
+        region,
+        bucket: bucket.to_owned(),
+        prefix: prefix.to_owned(),
+        access_key_id: variable("AWS_ACCESS_KEY_ID")?,
+        secret_access_key: Secret(variable("AWS_SECRET_ACCESS_KEY")?),
+        ..ObjectStore::default()
+    };
+    let name = select(&store, name).await?;
+    progress(&format!("restoring {name}"));
+    // The restore blocks this thread, so the download has its own thread, runtime and connection.
+    let bucket = Buckets::default().open(&store).map_err(|error| refused(error.text, HINT))?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let (sender, chunks) = sync_channel(CHUNKS_MAX);
+    std::thread::spawn(move || runtime.block_on(download(&bucket, &name, &sender)));
+    Ok(Download { chunks, chunk: Cursor::default() })
+}
+
+/// The bucket, the prefix, and the backup's name if the address has one.
+fn split(address: &str) -> (&str, &str, Option<&str>) {
+    let address = address.trim_end_matches('/');
+    let named = address.rsplit_once('/').filter(|(_, name)| name.ends_with(BACKUP_SUFFIX));
+    let named = named.and_then(|(folder, name)| Some((folder.strip_suffix(BACKUPS)?.strip_suffix('/')?, Some(name))));
+    let (folder, name) = named.unwrap_or((address, None));
+    let (bucket, prefix) = folder.split_once('/').unwrap_or((folder, ""));
+    (bucket, prefix, name)
+}
+
+fn variable(name: &str) -> anyhow::Result<String> {
+    let hint = "give the bucket's key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+    std::env::var(name).map_err(|_| refused(format!("{name} is not set"), hint))
+}
+
+async fn select(store: &ObjectStore, wanted: Option<&str>) -> anyhow::Result<String> {
+    let bucket = Buckets::default().open(store).map_err(|error| refused(error.text, HINT))?;
+    let names = bucket.backups().await.map_err(|error| refused(format!("cannot list the backups: {}", error.text), HINT))?;
+    match (wanted, names.last()) {
+        (_, None) => Err(refused("the bucket has no backup under this prefix", "give s3://BUCKET/PREFIX of the store")),
+        (None, Some(newest)) => Ok(newest.clone()),
+        (Some(wanted), _) if names.iter().any(|name| name == wanted) => Ok(wanted.to_owned()),
+        (Some(wanted), Some(newest)) => {
+            Err(refused(format!("the bucket has no backup {wanted}"), format!("the newest one is {newest}")))
+        }
+    }
+}
+
+async fn download(bucket: &Bucket, name: &str, sender: &SyncSender<io::Result<Vec<u8>>>) {
+    let mut pass_on = |chunk: &[u8]| chunk.is_empty() || sender.send(Ok(chunk.to_vec())).is_ok();
+    if let Err(error) = bucket.download(&format!("{BACKUPS}/{name}"), u64::MAX, &mut pass_on).await {
+        let _ = sender.send(Err(io::Error::other(format!("the download failed: {}", error.text))));
+    }
+}
+
+impl Read for Download {
+    fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
+        if self.chunk.position() == self.chunk.get_ref().len() as u64 {
+            // The channel closes at the end of the object.
+            self.chunk = Cursor::new(self.chunks.recv().unwrap_or_else(|_| Ok(Vec::new()))?);
+        }
+        self.chunk.read(to)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_names_a_folder_or_one_backup() {
+        assert_eq!(split("audio"), ("audio", "", None));
+        assert_eq!(split("audio/a/backups/"), ("audio", "a/backups", None));
+        assert_eq!(split("audio/backups/x.tandem"), ("audio", "", Some("x.tandem")));
+        assert_eq!(split("audio/a/b/backups/x.tandem"), ("audio", "a/b", Some("x.tandem")));
+    }
+}
