@@ -1,7 +1,9 @@
 //! The openraft adapter: its type configuration, storage, state machine and network.
 
+pub(crate) mod compaction;
 pub(crate) mod index;
 pub(crate) mod log;
+mod log_files;
 pub(crate) mod log_io;
 pub(crate) mod machine;
 pub(crate) mod messages;

@@ -6,6 +6,7 @@ use std::ops::Range;
 use openraft::EntryPayload;
 use tandem_state::Proposal;
 
+use super::log_files::LogFiles;
 use super::{Entry, LogId, Vote};
 use crate::storage::segment::Location;
 
@@ -15,6 +16,7 @@ pub(crate) struct LogIndex {
     pub(crate) vote: Option<Vote>,
     pub(crate) committed: Option<LogId>,
     pub(crate) purged: Option<LogId>,
+    pub(crate) files: LogFiles,
     slots: VecDeque<Slot>,
     /// Entries before this index are not kept in memory.
     cached_from: u64,

@@ -12,9 +12,11 @@ use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use tokio::sync::oneshot;
 
 use super::index::{EntrySource, LogIndex};
-use super::log_io::{Head, LogIo, LogRecord, LogRequest};
+use super::log_files::LogFiles;
+use super::log_io::{CONTEXT, Head, LogIo, LogRecord, LogRequest};
 use super::{Entry, LogId, Types, Vote};
 use crate::membership::identity;
+use crate::security::encryption::Encryption;
 use crate::storage::disk::Disk;
 use crate::storage::health::Health;
 use crate::storage::segment::{Location, Reader, SegmentError, Segments};
@@ -28,6 +30,7 @@ pub(crate) struct Log {
     tickets: Arc<Mutex<u64>>,
     requests: Sender<LogRequest>,
     reader: Reader,
+    encryption: Arc<Encryption>,
     flushing_vote: tokio::sync::watch::Sender<bool>,
 }
 
@@ -40,6 +43,7 @@ impl Log {
     pub(crate) fn of_node(
         disk: &Arc<dyn Disk>,
         health: &Arc<Health>,
+        encryption: &Arc<Encryption>,
         data: &Path,
         segment_bytes: u64,
     ) -> Result<Log, SegmentError> {
@@ -48,13 +52,25 @@ impl Log {
             let what = "all of its log, and this node has run before".to_owned();
             return Err(SegmentError::Missing { path: directory, what });
         }
-        Log::open(disk, health, &directory, segment_bytes)
+        Log::open_with(disk, health, encryption, &directory, segment_bytes)
     }
 
-    /// Opens or creates the log in `directory` and starts its I/O thread.
+    /// Opens a log without encryption.
+    #[cfg(test)]
     pub(crate) fn open(
         disk: &Arc<dyn Disk>,
         health: &Arc<Health>,
+        directory: &Path,
+        segment_bytes: u64,
+    ) -> Result<Log, SegmentError> {
+        Log::open_with(disk, health, &Arc::default(), directory, segment_bytes)
+    }
+
+    /// Opens or creates the log in `directory` and starts its I/O thread.
+    fn open_with(
+        disk: &Arc<dyn Disk>,
+        health: &Arc<Health>,
+        encryption: &Arc<Encryption>,
         directory: &Path,
         segment_bytes: u64,
     ) -> Result<Log, SegmentError> {
@@ -62,10 +78,10 @@ impl Log {
         let mut oldest_gap = None;
         let segments =
             Segments::open(disk, directory, segment_bytes, true, &mut |number, location, payload| {
-                let record = read_stored::<LogRecord>(payload).map_err(|error| {
-                    let path = directory.join(format!("{:020}.seg", location.segment));
-                    SegmentError::unreadable(&path, location.offset, &error)
-                })?;
+                let (record, is_encrypted) = decode(payload, encryption, directory, location)?;
+                if let LogRecord::Entry(entry) = &record {
+                    index.files.add(location.segment, LogId::from(entry.id).index, is_encrypted);
+                }
                 scan(&mut index, record, number, location, &mut oldest_gap)
                     .map_err(|what| SegmentError::corrupt(directory, location.offset, what))
             })?;
@@ -80,9 +96,17 @@ impl Log {
         let index = Arc::new(Mutex::new(index));
         let (requests, receiver) = channel();
         let health = Arc::clone(health);
-        let io = LogIo { segments, head, index: Arc::clone(&index), requests: receiver, health };
+        let encryption = Arc::clone(encryption);
+        let io = LogIo {
+            segments,
+            head,
+            index: Arc::clone(&index),
+            requests: receiver,
+            health,
+            encryption: Arc::clone(&encryption),
+        };
         thread::start(io).map_err(|e| SegmentError::io(directory, e))?;
-        Ok(Log { index, tickets: Arc::default(), requests, reader, flushing_vote: Default::default() })
+        Ok(Log { index, tickets: Arc::default(), requests, reader, encryption, flushing_vote: Default::default() })
     }
 
     /// True while a vote is being flushed.
@@ -109,6 +133,17 @@ impl Log {
         self.index().durable().map_or((0, 0), |last| (last.leader_id.term, last.index))
     }
 
+    /// Inspects the summary of the files.
+    pub(crate) fn files<T>(&self, inspect: impl FnOnce(&LogFiles) -> T) -> T {
+        inspect(&self.index().files)
+    }
+
+    /// Starts a new file. The earlier ones are deleted when the log is purged up to the returned index.
+    pub(crate) async fn start_file(&self) -> io::Result<u64> {
+        self.request(LogRequest::StartFile).await?;
+        Ok(self.files(LogFiles::highest))
+    }
+
     /// Syncs and closes the files.
     pub(crate) async fn close(&self) {
         let (stopped, wait) = oneshot::channel();
@@ -132,10 +167,30 @@ impl Log {
 
     fn read_disk(&self, log_id: LogId, location: Location) -> io::Result<Entry> {
         let payload = self.reader.read(location).map_err(io::Error::other)?;
-        match read_stored(&payload) {
-            Ok(LogRecord::Entry(found)) if LogId::from(found.id) == log_id => Ok(found.into()),
+        match decode(&payload, &self.encryption, self.reader.directory(), location) {
+            Ok((LogRecord::Entry(found), _)) if LogId::from(found.id) == log_id => Ok(found.into()),
             _ => Err(io::Error::other(format!("log entry {log_id} is missing from its indexed location"))),
         }
+    }
+}
+
+/// Decodes a record, and tells whether it was encrypted.
+fn decode(
+    payload: &[u8],
+    encryption: &Encryption,
+    directory: &Path,
+    location: Location,
+) -> Result<(LogRecord, bool), SegmentError> {
+    let path = || directory.join(format!("{:020}.seg", location.segment));
+    let read = |bytes: &[u8]| {
+        read_stored::<LogRecord>(bytes).map_err(|error| SegmentError::unreadable(&path(), location.offset, &error))
+    };
+    match read(payload)? {
+        LogRecord::Encrypted(message) => {
+            let plain = encryption.reading_key().and_then(|key| key.decrypt(CONTEXT, &message));
+            Ok((read(&plain.ok_or_else(|| encryption.undecryptable(&path(), location.offset))?)?, true))
+        }
+        record => Ok((record, false)),
     }
 }
 
@@ -162,9 +217,14 @@ fn scan(
                 *gap = Some(log_id.index);
             }
         }
-        LogRecord::Truncate(after) => index.truncate_after(after.map(Into::into)),
+        LogRecord::Truncate(after) => {
+            index.truncate_after(after.map(Into::into));
+            // The entry that followed the gap may be gone now.
+            gap.take_if(|_| index.is_empty());
+        }
         LogRecord::Purge(upto) => index.purge(upto.into()),
         LogRecord::Committed(committed) => index.committed = committed.map(Into::into),
+        LogRecord::Encrypted(_) => return Err("a record is encrypted twice".to_owned()),
     }
     match gap {
         Some(at) if index.first_index().is_some_and(|first| first < *at) => {
@@ -285,88 +345,4 @@ impl RaftLogStorage<Types> for Log {
 }
 
 #[cfg(test)]
-mod tests {
-    use openraft::async_runtime::{AsyncRuntime, Oneshot};
-    use openraft::vote::RaftLeaderId;
-    use openraft_rt_tokio::TokioRuntime;
-
-    use super::*;
-    use crate::storage::disk::faults::Faults;
-
-    fn entry(index: u64) -> Entry {
-        Entry { log_id: LogId::new(RaftLeaderId::new(1, 1), index), payload: openraft::EntryPayload::Blank }
-    }
-
-    async fn append(log: &mut Log, indexes: std::ops::RangeInclusive<u64>) -> io::Result<()> {
-        let (reply, result) = <TokioRuntime as AsyncRuntime>::Oneshot::channel();
-        log.append(indexes.map(entry), IOFlushed::signal(reply)).await?;
-        result.await.unwrap_or_else(|_| Err(closed()))
-    }
-
-    fn open(faults: &Faults, directory: &Path) -> Log {
-        Log::open(&faults.disk(), &Arc::default(), directory, 400).unwrap()
-    }
-
-    async fn indexes(log: &mut Log) -> Vec<u64> {
-        let found = log.try_get_log_entries(..).await.unwrap();
-        found.iter().map(|entry| entry.log_id.index).collect()
-    }
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn acknowledged_votes_and_entries_survive_failed_syncs_a_purge_and_a_power_cut() {
-        let dir = tempfile::tempdir().unwrap();
-        let faults = Faults::default();
-        let mut log = open(&faults, dir.path());
-        let vote = Vote::new(7, 3);
-        log.save_vote(&vote).await.unwrap();
-        append(&mut log, 0..=9).await.unwrap();
-        faults.fail_syncs(2);
-        append(&mut log, 10..=14).await.unwrap();
-        // This purge deletes the file that held the vote.
-        log.purge(entry(11).log_id).await.unwrap();
-        append(&mut log, 15..=15).await.unwrap();
-        faults.cut_power(0).unwrap();
-        drop(log);
-        let mut log = open(&Faults::default(), dir.path());
-        assert_eq!(log.read_vote().await.unwrap(), Some(vote));
-        assert_eq!(indexes(&mut log).await, [12, 13, 14, 15]);
-        assert_eq!(log.get_log_state().await.unwrap().last_purged_log_id, Some(entry(11).log_id));
-    }
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn the_commit_index_is_clamped_to_the_entries_that_survived_a_power_cut() {
-        let dir = tempfile::tempdir().unwrap();
-        let faults = Faults::default();
-        let mut log = open(&faults, dir.path());
-        append(&mut log, 0..=3).await.unwrap();
-        // The leader reports this commit index while the entries up to it still await the next sync.
-        log.save_committed(Some(entry(6).log_id)).await.unwrap();
-        log.save_vote(&Vote::new(1, 1)).await.unwrap();
-        faults.cut_power(0).unwrap();
-        drop(log);
-        let mut log = open(&Faults::default(), dir.path());
-        assert_eq!(log.read_committed().await.unwrap(), Some(entry(3).log_id));
-    }
-
-    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-    async fn a_full_disk_delays_the_reply_until_space_is_free() {
-        let dir = tempfile::tempdir().unwrap();
-        let (faults, health) = (Faults::default(), Arc::new(Health::default()));
-        let mut log = Log::open(&faults.disk(), &health, dir.path(), 400).unwrap();
-        append(&mut log, 0..=0).await.unwrap();
-        faults.full(true);
-        let mut appending = log.clone();
-        let appended = tokio::spawn(async move { append(&mut appending, 1..=1).await });
-        let mut voting = log.clone();
-        let voted = tokio::spawn(async move { voting.save_vote(&Vote::new(2, 1)).await });
-        while health.state().0 != crate::StorageState::Full {
-            tokio::task::yield_now().await;
-        }
-        assert!(!appended.is_finished() && !voted.is_finished());
-        faults.full(false);
-        appended.await.unwrap().unwrap();
-        voted.await.unwrap().unwrap();
-        log.close().await;
-        assert_eq!(indexes(&mut open(&Faults::default(), dir.path())).await, [0, 1]);
-    }
-}
+mod tests;

@@ -6,6 +6,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
 use openraft::storage::IOFlushed;
 use tandem_encoding::{Record, encode};
 use tokio::sync::oneshot;
@@ -13,6 +14,7 @@ use tokio::sync::oneshot;
 use super::index::LogIndex;
 use super::records::{EntryRecord, LogIdRecord, VoteRecord};
 use super::{Entry, LogId, Types, Vote};
+use crate::security::encryption::Encryption;
 use crate::storage::health::{Health, StoreKind};
 use crate::storage::segment::{Location, SegmentError, Segments};
 use crate::storage::thread::Worker;
@@ -32,7 +34,13 @@ pub(crate) enum LogRecord {
     Purge(#[n(1)] LogIdRecord),
     #[n(6)]
     Committed(#[n(1)] Option<LogIdRecord>),
+    /// An encrypted `Entry`. Releases that cannot decrypt it report an unknown variant, and so a newer release.
+    #[n(7)]
+    Encrypted(#[n(1)] Bytes),
 }
+
+/// The encryption context of log entries.
+pub(super) const CONTEXT: &[u8] = b"log";
 
 /// The metadata that a file carries over from earlier files.
 #[derive(Debug, Clone, Default, Record)]
@@ -51,6 +59,8 @@ pub(crate) enum LogRequest {
     Vote(Vote, oneshot::Sender<io::Result<()>>),
     Truncate(Option<LogId>, oneshot::Sender<io::Result<()>>),
     Purge(LogId, oneshot::Sender<io::Result<()>>),
+    /// Starts a new file before the round's other requests.
+    StartFile(oneshot::Sender<io::Result<()>>),
     Stop(oneshot::Sender<()>),
 }
 
@@ -75,6 +85,7 @@ pub(crate) struct LogIo {
     pub(crate) index: Arc<Mutex<LogIndex>>,
     pub(crate) requests: Receiver<LogRequest>,
     pub(crate) health: Arc<Health>,
+    pub(crate) encryption: Arc<Encryption>,
 }
 
 struct Round {
@@ -82,12 +93,15 @@ struct Round {
     located: Vec<(u64, u64, Location)>,
     done: Vec<Completion>,
     purged: bool,
+    started_file: bool,
+    is_encrypted: bool,
     stop: Option<oneshot::Sender<()>>,
 }
 
 impl Round {
-    fn new() -> Round {
-        Round { started: Instant::now(), located: Vec::new(), done: Vec::new(), purged: false, stop: None }
+    fn new(is_encrypted: bool) -> Round {
+        let (located, done) = (Vec::new(), Vec::new());
+        Round { started: Instant::now(), located, done, purged: false, started_file: false, is_encrypted, stop: None }
     }
 }
 
@@ -161,9 +175,10 @@ impl Worker for LogIo {
 impl LogIo {
     /// Appends the requests' records to the write buffer.
     fn begin(&mut self, requests: Vec<LogRequest>, failed: &mut Option<String>) -> Round {
-        let mut round = Round::new();
+        let mut round = Round::new(self.encryption.is_active());
+        round.started_file = requests.iter().any(|request| matches!(request, LogRequest::StartFile(_)));
         if failed.is_none() {
-            *failed = self.roll_when_full().err().map(|e| e.to_string());
+            *failed = self.roll_when_due(round.started_file).err().map(|e| e.to_string());
         }
         for request in requests {
             if let LogRequest::Stop(stopped) = request {
@@ -207,7 +222,7 @@ impl LogIo {
                     return Ok(());
                 }
                 for (entry, ticket) in entries.into_iter().zip(first_ticket..) {
-                    let location = self.put(&LogRecord::Entry((&entry).into()))?;
+                    let location = self.put_entry(&entry, round.is_encrypted)?;
                     round.located.push((entry.log_id.index, ticket, location));
                 }
                 Ok(())
@@ -225,7 +240,13 @@ impl LogIo {
                 round.done.push(Completion::Reply(reply));
                 round.purged = true;
                 self.head.purged = Some(upto.into());
-                self.put(&LogRecord::Purge(upto.into())).map(drop)
+                self.put(&LogRecord::Purge(upto.into()))?;
+                // A crash right after a roll leaves a file without a `Head`, and the older files are about to go.
+                self.put(&LogRecord::Head(self.head.clone())).map(drop)
+            }
+            LogRequest::StartFile(reply) => {
+                round.done.push(Completion::Reply(reply));
+                Ok(())
             }
             LogRequest::Stop(_) => Ok(()),
         }
@@ -255,9 +276,19 @@ impl LogIo {
         self.segments.append(&encode(record))
     }
 
+    fn put_entry(&mut self, entry: &Entry, is_encrypted: bool) -> Result<Location, SegmentError> {
+        let record = LogRecord::Entry(entry.into());
+        let Some(key) = self.encryption.writing_key().filter(|_| is_encrypted) else { return self.put(&record) };
+        let message = key.encrypt(CONTEXT, &encode(&record)).map_err(|e| SegmentError::Stopped(e.to_string()))?;
+        self.put(&LogRecord::Encrypted(message.into()))
+    }
+
     /// Rolls over only between rounds, so that a record's segment is known when it is appended.
-    fn roll_when_full(&mut self) -> Result<(), SegmentError> {
-        if !self.segments.is_full() {
+    fn roll_when_due(&mut self, is_requested: bool) -> Result<(), SegmentError> {
+        if is_requested {
+            // A file is named after its first record, so the current one must not stay empty.
+            self.put(&LogRecord::Head(self.head.clone()))?;
+        } else if !self.segments.is_full() {
             return Ok(());
         }
         let segments = &mut self.segments;
@@ -297,16 +328,28 @@ impl LogIo {
         let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
         for (at, ticket, location) in &round.located {
             index.set_location(*at, *ticket, *location);
+            index.files.add(location.segment, *at, round.is_encrypted);
+        }
+        if !round.purged && !round.started_file {
+            return Ok(());
         }
         let oldest = if index.is_empty() { Some(self.segments.next()) } else { index.oldest_segment() };
+        // The index can be ahead of the disk, but `head` is durable now, in the current file.
+        let needed = index.files.oldest_needed(self.head.purged.map(|id| LogId::from(id).index));
         drop(index);
-        match oldest.filter(|_| round.purged) {
-            // A file that cannot be deleted now is harmless, and the next purge tries again.
-            Some(segment) => self.segments.remove_below(segment).or_else(|error| {
-                tracing::warn!(%error, "cannot delete a purged log segment");
-                Ok(())
-            }),
-            None => Ok(()),
+        let needed = needed.unwrap_or(self.segments.next());
+        self.remove_below(oldest.filter(|_| round.purged).map_or(needed, |oldest| oldest.max(needed)));
+        Ok(())
+    }
+
+    /// A file that cannot be deleted now is harmless, and the next purge tries again.
+    fn remove_below(&mut self, segment: u64) {
+        match self.segments.remove_below(segment) {
+            Ok(()) => {
+                let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+                index.files.remove_below(self.segments.oldest());
+            }
+            Err(error) => tracing::warn!(%error, "cannot delete a purged log segment"),
         }
     }
 }

@@ -79,6 +79,8 @@ impl Machine {
             self.shared.retain_for_hash(position, &self.state);
         }
         self.publish();
+        let own = (self.shared.node, self.shared.incarnation);
+        self.shared.call_metrics.count(own, &self.state, batch, &applied);
         metrics::counter!("tandem_raft_applied_total").increment(batch.proposals.len() as u64);
         metrics::histogram!("tandem_raft_apply_seconds").record(started.elapsed().as_secs_f64());
         self.shared.complete_proposals(position, batch, applied.outcomes);

@@ -1,27 +1,30 @@
-//! Snapshots as plain files: `TANDEMP1 | sha256 of the rest | meta length u32 | meta | state`.
+//! Snapshots as files: `TANDEMP1 | sha256 of the rest | meta length u32 | meta | state`. On disk these bytes may be
+//! encrypted ([`blocks`]).
 //!
 //! Snapshots are written and sent in chunks. The encoded state is in memory as a whole only briefly, on a node that
 //! reads one.
 
+mod blocks;
+mod file;
 mod parts;
 mod writing;
 
+pub(crate) use file::SnapshotFile;
 pub(crate) use parts::IncomingSnapshot;
 
 use std::fs::File;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
-use tandem_encoding::{ApplyVersion, encode};
+use tandem_encoding::encode;
 use tandem_state::State;
 
 use super::records::SnapshotMetaRecord;
 use super::{Snapshot, SnapshotMeta};
+use crate::security::encryption::Encryption;
 use crate::storage::disk::{Disk, rename_durably};
 use crate::storage::segment::SegmentError;
-use crate::version::{is_newer_snapshot, newest, read_stored};
+use blocks::BlockWriter;
 use writing::SnapshotWriter;
 
 const MAGIC: &[u8; 8] = b"TANDEMP1";
@@ -32,64 +35,7 @@ const HEADER: usize = 8 + 32;
 pub(crate) struct SnapshotFiles {
     disk: Arc<dyn Disk>,
     directory: PathBuf,
-}
-
-/// An open snapshot file. It stays readable after it is unlinked.
-#[derive(Debug, Clone)]
-pub(crate) struct SnapshotFile {
-    path: PathBuf,
-    file: Arc<File>,
-    pub(crate) bytes: u64,
-}
-
-impl SnapshotFile {
-    fn open(path: &Path) -> Result<SnapshotFile, SegmentError> {
-        let io = |e| SegmentError::io(path, e);
-        let file = File::open(path).map_err(io)?;
-        let bytes = file.metadata().map_err(io)?.len();
-        Ok(SnapshotFile { path: path.to_owned(), file: Arc::new(file), bytes })
-    }
-
-    /// Reads up to `size` bytes at `offset`.
-    pub(crate) fn read_at(&self, offset: u64, size: usize) -> std::io::Result<Vec<u8>> {
-        let left = usize::try_from(self.bytes.saturating_sub(offset)).unwrap_or(usize::MAX);
-        let mut bytes = vec![0; size.min(left)];
-        self.file.read_exact_at(&mut bytes, offset)?;
-        Ok(bytes)
-    }
-
-    /// Verifies the checksum and decodes the metadata and the state.
-    pub(crate) fn read(&self) -> Result<(SnapshotMeta, State), SegmentError> {
-        let whole = usize::try_from(self.bytes).unwrap_or(usize::MAX);
-        let bytes = self.read_at(0, whole).map_err(|e| SegmentError::io(&self.path, e))?;
-        let (meta, state) = split(&bytes).map_err(|what| SegmentError::corrupt(&self.path, 0, what))?;
-        let state = State::decode_snapshot(state, ApplyVersion(newest()));
-        let state = state.map_err(|error| match is_newer_snapshot(&error) {
-            true => SegmentError::newer(&self.path, error),
-            false => SegmentError::corrupt(&self.path, 0, error.to_string()),
-        });
-        Ok((meta, state?))
-    }
-
-    /// Whether the checksum matches.
-    pub(crate) fn has_valid_checksum(&self) -> std::io::Result<bool> {
-        let head = self.read_at(0, HEADER)?;
-        let (mut hash, mut at) = (Sha256::new(), HEADER as u64);
-        while at < self.bytes {
-            let chunk = self.read_at(at, 256 * 1024)?;
-            hash.update(&chunk);
-            at += chunk.len() as u64;
-        }
-        Ok(head.get(8..) == Some(hash.finalize().as_slice()))
-    }
-
-    /// Reads only the metadata.
-    fn meta(&self) -> Result<SnapshotMeta, SegmentError> {
-        const META_MAX: usize = 64 * 1024;
-        let head = self.read_at(0, META_MAX).map_err(|e| SegmentError::io(&self.path, e))?;
-        let meta = parse_meta(&head).map(|(meta, _)| meta);
-        meta.map_err(|what| SegmentError::corrupt(&self.path, 0, what))
-    }
+    encryption: Arc<Encryption>,
 }
 
 impl SnapshotFiles {
@@ -100,7 +46,12 @@ impl SnapshotFiles {
         for name in disk.names(directory).map_err(io)?.iter().filter(|name| !name.ends_with(".snap")) {
             disk.remove(&directory.join(name)).map_err(io)?;
         }
-        Ok(SnapshotFiles { disk: Arc::clone(disk), directory: directory.to_owned() })
+        Ok(SnapshotFiles { disk: Arc::clone(disk), directory: directory.to_owned(), encryption: Arc::default() })
+    }
+
+    /// The same directory, read and written with the node's storage key.
+    pub(crate) fn with(self, encryption: &Arc<Encryption>) -> SnapshotFiles {
+        SnapshotFiles { encryption: Arc::clone(encryption), ..self }
     }
 
     /// Stores a snapshot durably and deletes older ones. If a newer one exists, it stays and takes precedence.
@@ -139,13 +90,13 @@ impl SnapshotFiles {
         let path = self.path(position);
         let temporary = path.with_extension("new");
         let made = || {
-            let mut writing = SnapshotWriter::begin(self.disk.create(&temporary)?)?;
+            let mut writing = SnapshotWriter::new(self.create(&temporary)?);
             write(&mut writing)?;
             writing.finish()?;
             rename_durably(&*self.disk, &temporary, &path)
         };
         made().map_err(|e| SegmentError::io(&path, e))?;
-        let file = SnapshotFile::open(&path)?;
+        let file = SnapshotFile::open(&path, &self.encryption)?;
         for older in self.list()?.into_iter().filter(|other| *other < position) {
             let path = self.path(older);
             self.disk.remove(&path).map_err(|e| SegmentError::io(&path, e))?;
@@ -157,7 +108,7 @@ impl SnapshotFiles {
     /// The newest snapshot. Its state is checked when it is read.
     pub(crate) fn newest(&self) -> Result<Option<Snapshot>, SegmentError> {
         let Some(position) = self.list()?.pop() else { return Ok(None) };
-        let file = SnapshotFile::open(&self.path(position))?;
+        let file = SnapshotFile::open(&self.path(position), &self.encryption)?;
         Ok(Some(Snapshot { meta: file.meta()?, snapshot: file }))
     }
 
@@ -170,13 +121,28 @@ impl SnapshotFiles {
         Err(SegmentError::Missing { path: self.directory.clone(), what })
     }
 
-    /// Creates the file for a snapshot that is being received.
-    pub(crate) fn incoming(
-        &self,
-    ) -> Result<(PathBuf, Box<dyn crate::storage::disk::DiskFile>), SegmentError> {
-        let path = self.directory.join("incoming.part");
-        let file = self.disk.create(&path).map_err(|e| SegmentError::io(&path, e))?;
-        Ok((path, file))
+    /// Whether a snapshot of a position before this one is stored.
+    pub(crate) fn has_older_than(&self, position: u64) -> Result<bool, SegmentError> {
+        Ok(self.list()?.first().is_some_and(|oldest| *oldest < position))
+    }
+
+    /// Whether a snapshot is stored without encryption.
+    pub(crate) fn has_plain(&self) -> Result<bool, SegmentError> {
+        for path in self.list()?.into_iter().map(|position| self.path(position)) {
+            match File::open(&path).and_then(|file| blocks::is_encrypted(&file)) {
+                Ok(false) => return Ok(true),
+                // A newer snapshot may just have replaced it.
+                Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                    return Err(SegmentError::io(&path, error));
+                }
+                Ok(true) | Err(_) => {}
+            }
+        }
+        Ok(false)
+    }
+
+    fn create(&self, path: &Path) -> std::io::Result<BlockWriter> {
+        Ok(BlockWriter::new(self.disk.create(path)?, self.encryption.writing_key().cloned()))
     }
 
     fn list(&self) -> Result<Vec<u64>, SegmentError> {
@@ -196,32 +162,13 @@ fn position(meta: &SnapshotMeta) -> u64 {
     meta.last_log_id.map_or(0, |id| id.index)
 }
 
-fn parse_meta(bytes: &[u8]) -> Result<(SnapshotMeta, usize), &'static str> {
-    let rest = bytes.strip_prefix(MAGIC).and_then(|rest| rest.get(32..)).ok_or("not a snapshot file")?;
-    let (length, rest) = rest.split_first_chunk::<4>().ok_or("the snapshot is incomplete")?;
-    let length =
-        usize::try_from(u32::from_le_bytes(*length)).map_err(|_| "invalid snapshot metadata length")?;
-    let meta = rest.get(..length).ok_or("the snapshot is incomplete")?;
-    let meta = read_stored::<SnapshotMetaRecord>(meta).map_err(|_| "malformed snapshot metadata")?;
-    Ok((meta.into(), HEADER + 4 + length))
-}
-
-fn split(bytes: &[u8]) -> Result<(SnapshotMeta, &[u8]), &'static str> {
-    let checksum = bytes.get(8..HEADER).ok_or("not a snapshot file")?;
-    let body = bytes.get(HEADER..).ok_or("the snapshot is incomplete")?;
-    if Sha256::digest(body).as_slice() != checksum {
-        return Err("the snapshot's checksum does not match");
-    }
-    let (meta, at) = parse_meta(bytes)?;
-    Ok((meta, bytes.get(at..).unwrap_or_default()))
-}
-
 #[cfg(test)]
 mod tests {
     use tandem_state::ClusterTime;
 
     use super::*;
     use crate::raft::{LogId, StoredMembership};
+    use crate::security::encryption::tests::active;
     use crate::storage::disk::system;
 
     fn meta(index: u64) -> SnapshotMeta {
@@ -260,6 +207,54 @@ mod tests {
         assert_eq!(kept.read().unwrap(), (meta(5), state(50)));
         let bytes = |file: &SnapshotFile| file.read_at(0, usize::MAX).unwrap();
         assert_eq!(bytes(&kept), bytes(&sent));
+    }
+
+    fn encrypted(data: &Path) -> SnapshotFiles {
+        SnapshotFiles::open(&system(), &data.join("snapshots")).unwrap().with(&active(data))
+    }
+
+    #[test]
+    fn a_snapshot_passes_between_nodes_with_different_keys_and_is_never_plain_on_their_disks() {
+        let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
+        let plain = SnapshotFiles::open(&system(), dirs[0].path()).unwrap();
+        let mut sent = plain.store(&meta(5), &state(50)).unwrap().snapshot;
+        let bytes = sent.read_at(0, usize::MAX).unwrap();
+        assert!(plain.has_plain().unwrap());
+        for files in dirs[1..].iter().map(|dir| encrypted(dir.path())) {
+            let mut incoming = IncomingSnapshot::begin(&files, meta(5), sent.bytes).unwrap();
+            for offset in (0..sent.bytes).step_by(7) {
+                incoming.add(offset, &sent.read_at(offset, 7).unwrap()).unwrap();
+            }
+            let received = incoming.completed().unwrap().unwrap();
+            assert!(received.has_valid_checksum().unwrap());
+            sent = files.store_received(&meta(5), &received).unwrap().snapshot;
+            assert_eq!(sent.read_at(0, usize::MAX).unwrap(), bytes);
+            for path in [files.path(5), files.directory.join("incoming.part")] {
+                let stored = std::fs::read(path).unwrap();
+                assert!(!stored.windows(8).any(|part| bytes.windows(8).any(|known| known == part)));
+            }
+            assert!(!files.has_plain().unwrap());
+        }
+    }
+
+    #[test]
+    fn a_changed_or_truncated_encrypted_snapshot_is_corrupt_but_one_without_its_key_is_not() {
+        let dir = tempfile::tempdir().unwrap();
+        let files = encrypted(dir.path());
+        files.store(&meta(5), &state(50)).unwrap();
+        let read = |files: &SnapshotFiles| files.newest().and_then(|found| found.unwrap().snapshot.read());
+        assert_eq!(read(&files).unwrap(), (meta(5), state(50)));
+        let keyless = files.clone().with(&Arc::default());
+        assert!(read(&keyless).unwrap_err().to_string().contains("its storage key was not found"));
+        let whole = std::fs::read(files.path(5)).unwrap();
+        for at in 0..whole.len() {
+            let mut changed = whole.clone();
+            changed[at] ^= 1;
+            for bytes in [&changed[..], &whole[..at]] {
+                std::fs::write(files.path(5), bytes).unwrap();
+                assert!(matches!(read(&files), Err(SegmentError::Corrupt { .. })), "byte {at}");
+            }
+        }
     }
 
     #[test]

@@ -34,6 +34,8 @@ use crate::node::Node;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{LogId, SnapshotMeta, StoredMembership};
 use crate::rpc::handshake::Key;
+use crate::security::encryption::Encryption;
+use crate::security::storage_key::DataDirectory;
 use crate::storage::archive::record::{STREAMS, StoredRecord};
 use crate::storage::archive::store::ArchiveStore;
 use crate::storage::files::Files;
@@ -229,13 +231,14 @@ fn put(to: &mut impl Write, part: &BackupPart) -> io::Result<()> {
 
 /// Restores a backup into `data` as the first node of a new cluster, offline. Active calls are ended, phones must
 /// register again, and API tokens stay valid.
-pub async fn restore(data: &Path, from: impl Read, passphrase: &str) -> Result<Restored, RestoreError> {
+pub async fn restore(to: &DataDirectory, from: impl Read, passphrase: &str) -> Result<Restored, RestoreError> {
+    let data = to.path.as_path();
     let decryptor = Decryptor::new(from, passphrase).map_err(decryption_error)?;
     let mut parts = PartReader { decryptor, buffer: Vec::new(), migration: None };
     let BackupPart::Head(head) = parts.first()? else { return Err(damaged("it has no header")) };
     let BackupPart::Keys(keys) = parts.next()? else { return Err(damaged("it has no keys")) };
     let _lock = crate::membership::setup::claim(data)?;
-    match restore_into(data, &mut parts, keys, &head).await {
+    match restore_into(to, &mut parts, keys, &head).await {
         // The identity is written last, so that a partly restored directory holds no node.
         Ok((identity, object_stores)) => {
             let node = crate::membership::setup::finish(data, &identity)?;
@@ -249,7 +252,7 @@ pub async fn restore(data: &Path, from: impl Read, passphrase: &str) -> Result<R
 }
 
 async fn restore_into(
-    data: &Path,
+    to: &DataDirectory,
     parts: &mut PartReader<impl Read>,
     keys: Vec<Key>,
     head: &BackupHead,
@@ -257,7 +260,10 @@ async fn restore_into(
     if keys.is_empty() {
         return Err(damaged("it has no keys"));
     }
+    let data = to.path.as_path();
     let identity = crate::membership::setup::create_first_node_secrets(data, keys)?;
+    let encryption = Encryption::open(data, &to.storage_key).map_err(io::Error::other)?;
+    encryption.start(true).map_err(io::Error::other)?;
     let (disk, health) = (crate::storage::disk::system(), Arc::default());
     let segment_bytes = Timing::default().segment_bytes;
     let archive = ArchiveStore::open(&disk, &health, &data.join("archive"), segment_bytes);
@@ -310,7 +316,7 @@ async fn restore_into(
     archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
     archive.sync_handle().close().await;
     let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(|e| damaged(&e))?;
-    snapshots.store(&single_node_meta(identity.node, position), &state).map_err(|e| damaged(&e))?;
+    snapshots.with(&encryption).store(&single_node_meta(identity.node, position), &state).map_err(|e| damaged(&e))?;
     Ok((identity, object_stores))
 }
 

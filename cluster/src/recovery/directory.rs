@@ -1,9 +1,9 @@
-//! Checks that a directory holds a node that this release can open. The checks write nothing.
+//! Checks that a directory holds a node that this release can open. The checks change no data.
 
 use std::path::Path;
 
 use crate::cluster::StartError;
-use crate::membership::identity;
+use crate::membership::identity::{self, DirectoryLock, Identity};
 use crate::raft::log_io::LogRecord;
 use crate::recovery::relocate;
 use crate::storage::archive::record::StoredRecord;
@@ -19,6 +19,13 @@ pub(crate) fn check(data: &Path) -> Result<(), StartError> {
         return Err(StartError::Format0(data.display().to_string()));
     }
     Ok(())
+}
+
+/// Checks and locks a stopped node's directory, which may be a copy.
+pub(super) fn lock(data: &Path) -> Result<(Identity, DirectoryLock), StartError> {
+    check(data)?;
+    let lock = DirectoryLock::take(data)?.ok_or_else(|| StartError::InUse(data.display().to_string()))?;
+    Ok((Identity::read(data)?.0, lock))
 }
 
 /// The error for a directory without an identity file.

@@ -24,6 +24,8 @@ use crate::raft::log::Log;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{Entry, LogId, Vote};
 use crate::rpc::handshake::random_number;
+use crate::security::encryption::Encryption;
+use crate::security::storage_key::DataDirectory;
 use crate::storage::segment::SegmentError;
 
 /// A summary of a stopped node's data directory.
@@ -95,8 +97,8 @@ pub enum ForceQuorumError {
 const ALIVE_WAIT: Duration = Duration::from_secs(2);
 
 /// Inspects a stopped node's data directory.
-pub async fn examine(data: &Path) -> Result<SurvivorInfo, ForceQuorumError> {
-    let survivor = OfflineNode::open(data).await?;
+pub async fn examine(directory: impl Into<DataDirectory>) -> Result<SurvivorInfo, ForceQuorumError> {
+    let survivor = OfflineNode::open(&directory.into()).await?;
     let info = survivor.info();
     survivor.log.close().await;
     Ok(info)
@@ -104,13 +106,18 @@ pub async fn examine(data: &Path) -> Result<SurvivorInfo, ForceQuorumError> {
 
 /// Makes a stopped node the only voter of its cluster, in the next generation. `lost` must name every other voter, and
 /// none of them may be reachable.
-pub async fn force_quorum(data: &Path, lost: &[String]) -> Result<ForcedQuorum, ForceQuorumError> {
+pub async fn force_quorum(
+    directory: impl Into<DataDirectory>,
+    lost: &[String],
+) -> Result<ForcedQuorum, ForceQuorumError> {
+    let directory: DataDirectory = directory.into();
+    let data = directory.path.as_path();
     if crate::security::secrets::was_removed(data) {
         return Err(StartError::Removed(data.display().to_string()).into());
     }
     super::directory::check(data)?;
     Identity::load(data).map_err(StartError::from)?;
-    let mut survivor = OfflineNode::open(data).await?;
+    let mut survivor = OfflineNode::open(&directory).await?;
     let forced = match survivor.check(lost).await {
         Ok(()) => survivor.rewrite(data).await.map_err(ForceQuorumError::from),
         Err(refused) => Err(refused),
@@ -132,15 +139,15 @@ pub(crate) struct OfflineNode {
 }
 
 impl OfflineNode {
-    pub(crate) async fn open(data: &Path) -> Result<OfflineNode, StartError> {
-        super::directory::check(data)?;
-        let lock = DirectoryLock::take(data)?.ok_or_else(|| StartError::InUse(data.display().to_string()))?;
-        let (identity, _) = Identity::read(data)?;
+    pub(crate) async fn open(directory: &DataDirectory) -> Result<OfflineNode, StartError> {
+        let data = directory.path.as_path();
+        let (identity, lock) = super::directory::lock(data)?;
+        let encryption = Encryption::open(data, &directory.storage_key)?;
         let (disk, health) = (crate::storage::disk::system(), Arc::default());
-        let mut log = Log::of_node(&disk, &health, data, Timing::default().segment_bytes)?;
+        let mut log = Log::of_node(&disk, &health, &encryption, data, Timing::default().segment_bytes)?;
         let damaged = |e: &dyn std::fmt::Display| StartError::Damaged(e.to_string());
         let (mut state, mut applied, mut membership) = (State::default(), None, Membership::default());
-        let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots"))?;
+        let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots"))?.with(&encryption);
         snapshots.check_covers(log.begins_after())?;
         if let Some(found) = snapshots.newest()? {
             state = found.snapshot.read()?.1;

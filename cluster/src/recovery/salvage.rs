@@ -5,13 +5,14 @@
 use std::path::Path;
 
 use tandem_encoding::encode;
-use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, Archived, Stream};
 use tandem_state::{Cdr, ClusterId};
 
 use crate::cluster::StartError;
 use crate::config::Timing;
 use crate::membership::identity::{from_hex, to_hex};
 use crate::recovery::force_quorum::OfflineNode;
+use crate::security::storage_key::DataDirectory;
 use crate::storage::archive::store::ArchiveStore;
 use crate::version::read_stored;
 
@@ -24,6 +25,8 @@ pub struct Salvaged {
     pub generation: u64,
     /// All its CDRs, oldest first.
     pub cdrs: Vec<Cdr>,
+    /// Set if the storage key is missing. `cdrs` then lacks those that were only in the Raft log.
+    pub key_error: Option<String>,
 }
 
 /// Bytes read at once.
@@ -32,8 +35,26 @@ const CHUNK_BYTES: usize = 4 * 1024 * 1024;
 /// Reads the CDRs in a stopped node's data directory. The directory is opened as the node would open it: this locks it,
 /// truncates torn tails, writes durable marks and updates the index. It must therefore be writable, and may be a copy.
 /// No acknowledged record is removed.
-pub async fn salvage(data: &Path) -> Result<Salvaged, StartError> {
-    let node = OfflineNode::open(data).await?;
+pub async fn salvage(directory: &DataDirectory) -> Result<Salvaged, StartError> {
+    let data = directory.path.as_path();
+    let (identity, cdrs, key_error) = match OfflineNode::open(directory).await {
+        Ok(node) => {
+            let cdrs = all_cdrs(data, &node.replayed).await;
+            node.log.close().await;
+            (node.identity, cdrs?, None)
+        }
+        // The archive is not encrypted, and the key may have been lost with the machine.
+        Err(StartError::StorageKey(why)) => {
+            let (identity, _lock) = super::directory::lock(data)?;
+            (identity, all_cdrs(data, &[]).await?, Some(why))
+        }
+        Err(error) => return Err(error),
+    };
+    Ok(Salvaged { cluster_id: identity.cluster, generation: identity.generation, cdrs, key_error })
+}
+
+/// The CDRs of the archive, and then the later ones among `replayed`.
+async fn all_cdrs(data: &Path, replayed: &[Archived]) -> Result<Vec<Cdr>, StartError> {
     let damaged = |e: &dyn std::fmt::Display| StartError::Damaged(e.to_string());
     let (disk, health) = (crate::storage::disk::system(), std::sync::Arc::default());
     let bytes = Timing::default().segment_bytes;
@@ -53,12 +74,11 @@ pub async fn salvage(data: &Path) -> Result<Salvaged, StartError> {
             cdrs.extend(cdr_of(stored.decode().map_err(|e| damaged(&e))?));
         }
     }
-    let later = node.replayed.iter().map(|archived| &archived.record);
+    let later = replayed.iter().map(|archived| &archived.record);
     let later = later.filter(|record| record.stream == Stream::Cdrs && record.seq >= count);
     cdrs.extend(later.cloned().filter_map(cdr_of));
     archive.sync_handle().close().await;
-    node.log.close().await;
-    Ok(Salvaged { cluster_id: node.identity.cluster, generation: node.identity.generation, cdrs })
+    Ok(cdrs)
 }
 
 /// Encodes a CDR as text, for import into another cluster.

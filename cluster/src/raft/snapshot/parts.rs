@@ -1,10 +1,12 @@
 //! Receives a snapshot. Chunks go to a file, and a sender that lost its connection resumes at the end of that file.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
-use super::{SnapshotFile, SnapshotFiles};
+use super::blocks::BlockWriter;
+use super::{HEADER, SnapshotFile, SnapshotFiles};
 use crate::raft::SnapshotMeta;
-use crate::storage::disk::DiskFile;
+use crate::security::encryption::Encryption;
 use crate::storage::segment::SegmentError;
 
 /// A partly received snapshot.
@@ -13,7 +15,11 @@ pub(crate) struct IncomingSnapshot {
     meta: SnapshotMeta,
     total: u64,
     path: PathBuf,
-    file: Box<dyn DiskFile>,
+    encryption: Arc<Encryption>,
+    /// The first bytes, which are written last.
+    header: Vec<u8>,
+    /// `None` once the file is complete.
+    body: Option<BlockWriter>,
     pub(crate) received: u64,
 }
 
@@ -24,8 +30,10 @@ impl IncomingSnapshot {
         meta: SnapshotMeta,
         total: u64,
     ) -> Result<IncomingSnapshot, SegmentError> {
-        let (path, file) = files.incoming()?;
-        Ok(IncomingSnapshot { meta, total, path, file, received: 0 })
+        let path = files.directory.join("incoming.part");
+        let body = Some(files.create(&path).map_err(|e| SegmentError::io(&path, e))?);
+        let encryption = Arc::clone(&files.encryption);
+        Ok(IncomingSnapshot { meta, total, path, encryption, header: Vec::new(), body, received: 0 })
     }
 
     /// Whether this is the same snapshot. Equal metadata implies equal bytes, from any sender.
@@ -33,18 +41,33 @@ impl IncomingSnapshot {
         self.meta == *meta && self.total == total
     }
 
+    /// The snapshot's log position.
+    pub(crate) fn position(&self) -> u64 {
+        super::position(&self.meta)
+    }
+
     /// Appends a chunk that starts at the current offset, and ignores any other.
     pub(crate) fn add(&mut self, offset: u64, bytes: &[u8]) -> Result<(), SegmentError> {
-        if offset == self.received {
-            self.file.write_at(offset, bytes).map_err(|e| SegmentError::io(&self.path, e))?;
+        if let Some(body) = self.body.as_mut().filter(|_| offset == self.received) {
+            let (header, rest) = bytes.split_at(bytes.len().min(HEADER - self.header.len()));
+            body.append(rest).map_err(|e| SegmentError::io(&self.path, e))?;
+            self.header.extend_from_slice(header);
             self.received += bytes.len() as u64;
         }
         Ok(())
     }
 
     /// The file, once it is complete.
-    pub(crate) fn completed(&self) -> Option<Result<SnapshotFile, SegmentError>> {
-        (self.received >= self.total).then(|| SnapshotFile::open(&self.path))
+    pub(crate) fn completed(&mut self) -> Option<Result<SnapshotFile, SegmentError>> {
+        (self.received >= self.total).then(|| self.finish())
+    }
+
+    fn finish(&mut self) -> Result<SnapshotFile, SegmentError> {
+        if let Some(body) = &mut self.body {
+            body.finish(&self.header).map_err(|e| SegmentError::io(&self.path, e))?;
+        }
+        self.body = None;
+        SnapshotFile::open(&self.path, &self.encryption)
     }
 }
 

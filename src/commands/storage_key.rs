@@ -1,0 +1,63 @@
+//! Creates a new node's storage key outside its data directory, for `cluster init`, `cluster join` and `restore`.
+
+use std::io;
+use std::os::unix::fs::{MetadataExt, chown};
+use std::path::Path;
+
+use tandem_cluster::KeyLocation;
+
+use crate::config::Config;
+use crate::failure::refused;
+use crate::output::progress;
+
+/// The `statfs` types of tmpfs and overlayfs, whose files are lost with a reboot or a container.
+const VOLATILE: [i128; 2] = [0x0102_1994, 0x794c_7630];
+
+/// Like [`create`], and tells the operator about a new key.
+pub(super) fn create_and_announce(config: &Config) -> anyhow::Result<()> {
+    if let Some(file) = create(config)? {
+        progress(&format!("created the storage key {}: keep a copy, the node cannot start without it", file.display()));
+    }
+    Ok(())
+}
+
+/// Returns the file if it was created. Call this before the command gives up root. If the default place does not suit,
+/// the node later keeps a key in its data directory, and `tandem doctor` says so.
+pub(crate) fn create(config: &Config) -> anyhow::Result<Option<&Path>> {
+    let file = match &config.storage_key {
+        KeyLocation::Required(file) => file,
+        KeyLocation::Preferred(file) if lasts_as_long_as(config.folder(), &config.data) => file,
+        KeyLocation::Preferred(_) | KeyLocation::Unspecified => return Ok(None),
+    };
+    if file.exists() || file.starts_with(&config.data) || config.data.join("identity.json").exists() {
+        return Ok(None);
+    }
+    match create_for_owner(file, &config.data) {
+        Ok(()) => Ok(Some(file)),
+        Err(error) if matches!(config.storage_key, KeyLocation::Required(_)) => Err(refused(
+            format!("cannot create the storage key {}: {error}", file.display()),
+            "correct node.storage_key, or create that file with `openssl rand -hex 32`",
+        )),
+        Err(_) => Ok(None),
+    }
+}
+
+/// Root gives the key to the user that runs the node.
+fn create_for_owner(file: &Path, data: &Path) -> io::Result<()> {
+    tandem_cluster::create_storage_key(file)?;
+    match nearest(data).filter(|_| rustix::process::geteuid().is_root()) {
+        Some(owner) => chown(file, Some(owner.uid()), Some(owner.gid())),
+        None => Ok(()),
+    }
+}
+
+fn lasts_as_long_as(folder: &Path, data: &Path) -> bool {
+    let device = |path| nearest(path).map(|found| found.dev());
+    let is_volatile = rustix::fs::statfs(folder).is_ok_and(|found| VOLATILE.contains(&i128::from(found.f_type)));
+    !is_volatile || device(folder) == device(data)
+}
+
+/// The metadata of a directory, or of its nearest existing ancestor.
+fn nearest(path: &Path) -> Option<std::fs::Metadata> {
+    path.ancestors().find_map(|folder| folder.metadata().ok())
+}
