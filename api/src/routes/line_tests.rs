@@ -43,7 +43,7 @@ struct LineTestBody {
 /// List line tests
 ///
 /// Returns the links with their newest results, newest link first. A reseller sees only its own.
-#[utoipa::path(get, path = "/v1/line-tests", tag = "line-tests", params(PageQuery, ReadConsistency),
+#[utoipa::path(get, path = "/v1/line-tests", tag = "line_tests", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<LineTestView>)))]
 async fn list(
     session: Session,
@@ -63,7 +63,7 @@ async fn list(
 /// Create a line test
 ///
 /// Returns a link with which a prospect measures a connection, without a login. The link appears only in this response.
-#[utoipa::path(post, path = "/v1/line-tests", tag = "line-tests", request_body = LineTestBody,
+#[utoipa::path(post, path = "/v1/line-tests", tag = "line_tests", request_body = LineTestBody,
     responses((status = 201, body = LineTestView)))]
 async fn create(
     api: Shared,
@@ -104,7 +104,7 @@ fn new_link(session: &Session, body: &LineTestBody, secret: &str) -> Result<Line
 /// Get a line test
 ///
 /// Returns the link's last ten runs, each with the steps of its ramp and the timeline of a long probe.
-#[utoipa::path(get, path = "/v1/line-tests/{id}", tag = "line-tests", params(("id" = String, Path), ReadConsistency),
+#[utoipa::path(get, path = "/v1/line-tests/{id}", tag = "line_tests", params(("id" = String, Path), ReadConsistency),
     responses((status = 200, body = LineTestView)))]
 async fn show(session: Session, Path(id): Path<String>) -> Result<JsonResponse<LineTestView>, Problem> {
     let link = session.view.integrations.line_tests.get(&id).filter(|link| is_visible(&session, link));
@@ -115,7 +115,7 @@ async fn show(session: Session, Path(id): Path<String>) -> Result<JsonResponse<L
 /// Remove a line test
 ///
 /// The link stops working, and its results are deleted. A running test ends with its next sample.
-#[utoipa::path(delete, path = "/v1/line-tests/{id}", tag = "line-tests", params(("id" = String, Path)),
+#[utoipa::path(delete, path = "/v1/line-tests/{id}", tag = "line_tests", params(("id" = String, Path)),
     responses((status = 204, description = "The line test is removed")))]
 async fn remove(
     api: Shared,

@@ -67,7 +67,7 @@ struct LineSampleBody {
 /// Get a line test's link
 ///
 /// Returns the prospect's name, the brand and the limits of a link. An expired link gets 404. No token is required.
-#[utoipa::path(get, path = "/v1/line-test-links/{secret}", tag = "line-tests", security(()),
+#[utoipa::path(get, path = "/v1/line-test-links/{secret}", tag = "line_tests", security(()),
     params(("secret" = String, Path, description = "The last part of the link.")),
     responses((status = 200, body = LineLinkView)))]
 async fn describe(api: Shared, Path(secret): Path<String>) -> Result<JsonResponse<LineLinkView>, Problem> {
@@ -87,7 +87,7 @@ async fn describe(api: Shared, Path(secret): Path<String>) -> Result<JsonRespons
 ///
 /// Starts or continues a run, and opens a UDP port at this node. A link with three open sessions gets 429. A node that
 /// has too many, or that needs its ports for calls, answers 503. No token is required.
-#[utoipa::path(post, path = "/v1/line-test-links/{secret}/sessions", tag = "line-tests", security(()),
+#[utoipa::path(post, path = "/v1/line-test-links/{secret}/sessions", tag = "line_tests", security(()),
     params(("secret" = String, Path, description = "The last part of the link.")), request_body = LineSessionBody,
     responses((status = 201, body = LineSessionView)))]
 async fn open_session(
@@ -117,7 +117,7 @@ async fn open_session(
 ///
 /// Stores the client's downstream with the upstream that this node measured, and returns the next load. A session that
 /// has ended, or that has measured less than a second, gets 409. No token is required.
-#[utoipa::path(post, path = "/v1/line-test-links/{secret}/samples", tag = "line-tests", security(()),
+#[utoipa::path(post, path = "/v1/line-test-links/{secret}/samples", tag = "line_tests", security(()),
     params(("secret" = String, Path, description = "The last part of the link.")), request_body = LineSampleBody,
     responses((status = 200, body = LineProgressView)))]
 async fn add_sample(

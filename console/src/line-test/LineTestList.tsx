@@ -1,0 +1,60 @@
+import { Button } from "@mantine/core";
+import { Gauge, Plus } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, useSession } from "../api";
+import { DataTable, NO_VALUE, Page, StatusBadge, formatDate, useNow } from "../kit";
+import { NewLineTest } from "./NewLineTest";
+import { FORMATS, worse } from "./Result";
+import { RunBadge } from "./RunBadge";
+
+type LineTest = Schemas["LineTestView"];
+
+const mosOf = ({ runs: [run] }: LineTest) => (run?.quality ? FORMATS.mos(worse(run.quality, "mos")) : NO_VALUE);
+
+export default function LineTestList() {
+  const [isAdding, setAdding] = useState(false);
+  const [{ role }, now] = [useSession(), useNow()];
+  const creator = ({ created_by, reseller }: LineTest) =>
+    role === "operator" && reseller ? `${created_by} (${reseller})` : created_by;
+  return (
+    <Page
+      title="Line tests"
+      description="Find out before a sale how many calls a prospect's Internet connection carries."
+      actions={
+        <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
+          New line test
+        </Button>
+      }
+    >
+      <DataTable
+        list="/v1/line-tests"
+        label="Line tests"
+        search="Prospect"
+        csv={false}
+        rowKey={({ id }) => id}
+        rowHref={({ id }) => `/line-tests/${id}`}
+        columns={[
+          { header: "Prospect", sort: "name", cell: ({ name }) => name },
+          {
+            header: "Latest result",
+            cell: ({ runs: [run] }) => (run ? <RunBadge run={run} /> : <StatusBadge>Not tested</StatusBadge>),
+          },
+          { header: "MOS", align: "right", secondary: true, cell: mosOf },
+          { header: "Created by", secondary: true, cell: creator },
+          {
+            header: "Link valid until",
+            sort: "expires_at",
+            secondary: true,
+            cell: ({ expires_at }) => (Date.parse(expires_at) > now ? formatDate(expires_at) : "Expired"),
+          },
+        ]}
+        empty={{
+          icon: Gauge,
+          title: "No line tests yet",
+          description: "Create a link and send it to a prospect. The result appears here.",
+        }}
+      />
+      {isAdding && <NewLineTest onClose={() => setAdding(false)} />}
+    </Page>
+  );
+}

@@ -1,0 +1,58 @@
+// Runs a line test in the browser. The node chooses each load, and stores each sample.
+
+import { ApiError, type Schemas } from "../api";
+import { ask } from "../signup/visitor";
+import { Line, NoUdpError, sleep } from "./line";
+
+export type Link = Schemas["LineLinkView"];
+export type Run = Schemas["LineRunView"];
+type Session = Schemas["LineSessionView"];
+type Load = Schemas["LineLoadView"];
+
+/** More streams would measure the computer, and not its line. */
+const BROWSER_CALLS_MAX = 50;
+const REQUEST_TIMEOUT_MS = 20_000;
+
+export const callsTried = (link: Link) => Math.min(link.calls, BROWSER_CALLS_MAX);
+
+async function post<T>(url: string, body: object): Promise<T> {
+  const late = sleep(REQUEST_TIMEOUT_MS).then(() => Promise.reject(new ApiError(0, "The server does not respond")));
+  return Promise.race([ask<T>(url, body), late]);
+}
+
+/** Opens a session at the page's own node, or else at another. Returns it with the link's URL at that node. */
+async function openSession(link: Link, path: string): Promise<[Session, string]> {
+  let firstError: unknown;
+  for (const node of new Set([location.origin, ...link.nodes])) {
+    try {
+      return [await post<Session>(`${node}${path}/sessions`, { calls: callsTried(link) }), node + path];
+    } catch (error) {
+      firstError ??= error;
+      if (error instanceof ApiError && error.status !== 0 && error.status < 500) break;
+    }
+  }
+  throw firstError;
+}
+
+/** `onStep` gets the calls of each step as it begins. */
+export async function runTest(link: Link, path: string, onStep: (calls: number) => void): Promise<Run> {
+  if (!("RTCPeerConnection" in window)) throw new NoUdpError();
+  const line = new Line(callsTried(link));
+  try {
+    const [session, url] = await openSession(link, path);
+    await line.connect(session);
+    for (let load: Load = session.load; ; ) {
+      onStep(load.calls);
+      await line.setCalls(load.calls);
+      await sleep(load.settle_ms);
+      const downstream = await line.measure(load.calls, load.duration_ms);
+      // An overloaded line must not delay the request.
+      await line.setCalls(1);
+      const progress = await post<Schemas["LineProgressView"]>(`${url}/samples`, { session: session.id, ...downstream });
+      if (!progress.load) return progress.run;
+      load = progress.load;
+    }
+  } finally {
+    line.close();
+  }
+}

@@ -1,0 +1,18 @@
+"""The scenario for line tests."""
+
+from client import Api
+
+
+def link(api: Api) -> None:
+    """The client sends no media, so its sample must return a problem."""
+    created = api.call("post_line_tests", body=api.example("LineTestBody"))
+    secret, prospect = created["url"].rsplit("/", 1)[1], api.client_with()
+    assert api.call("get_line_test_links_secret", secret, client=prospect)["name"] == created["name"]
+    session = api.call(
+        "post_line_test_links_secret_sessions", secret, body=api.example("LineSessionBody", "run"), client=prospect
+    )
+    sample = api.example("LineSampleBody", "last", session=session["id"])
+    api.call("post_line_test_links_secret_samples", secret, body=sample, client=prospect, refused=409)
+    assert api.call("get_line_tests_id", created["id"])["runs"][0]["id"] == session["run"]
+    assert api.items("get_line_tests")[0]["id"] == created["id"]
+    api.call("delete_line_tests_id", created["id"])
