@@ -89,6 +89,14 @@ pub struct StirShaken {
 }
 
 impl StirShaken {
+    /// Operators are warned this long before the certificate expires.
+    pub const RENEW_WITHIN_S: u64 = 14 * 86_400;
+
+    /// The seconds until the certificate expires. `None` if the profile signs nothing.
+    pub fn signing_left_s(&self, now: ClusterTime) -> Option<u64> {
+        self.expires.filter(|_| !self.sign_trunks.is_empty()).map(|expires| expires.since_ms(now).div_ceil(1_000))
+    }
+
     /// The file name under which the nodes serve the certificate. It changes with the certificate, because verifiers
     /// cache by URL.
     pub fn certificate_file(&self) -> String {

@@ -1,0 +1,54 @@
+//! STIR/SHAKEN: publishes the provider's certificates, and reports those that expire.
+
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use tandem_state::config::StirShaken;
+use tandem_state::{State, TenantId};
+
+use super::Shared;
+use crate::api::Api;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::route_table::{RouteTable, routes};
+use crate::views::{AlertKind, AlertSeverity, AlertView};
+
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
+    router.routes(routes!(certificate))
+}
+
+/// Get a STIR/SHAKEN certificate
+///
+/// Returns the certificate chain of a profile that has a `public_url`. Other providers call this route to verify signed
+/// calls. No token is required, and it works without a quorum.
+#[utoipa::path(get, path = "/v1/stir-certificates/{file}", tag = "stir_shaken", security(()),
+    params(("file" = String, Path, description = "The last part of the profile's `x5u`.", example = "3f9a1c0b7e52.pem")),
+    responses((status = 200, description = "The certificates in PEM", body = String, content_type = "text/plain")))]
+async fn certificate(api: Shared, Path(file): Path<String>) -> Result<Response, Problem> {
+    let view = api.cluster.view();
+    let is_published = |one: &&StirShaken| !one.public_url.is_empty() && !one.certificate.is_empty();
+    let mut published = view.all_of::<StirShaken>(TenantId::PROVIDER).filter(is_published);
+    let profile = published.find(|profile| profile.certificate_file() == file);
+    let profile = profile.ok_or_else(|| Problem::not_found("no such certificate"))?;
+    // A new certificate gets a new name, so verifiers may keep this one.
+    let headers = [(header::CONTENT_TYPE, "text/plain"), (header::CACHE_CONTROL, "public, max-age=86400, immutable")];
+    Ok((headers, profile.certificate.clone()).into_response())
+}
+
+/// An alert for each signing profile whose certificate expires soon, or has expired.
+pub(super) fn alerts(view: &State) -> impl Iterator<Item = AlertView> {
+    view.all_of::<StirShaken>(TenantId::PROVIDER).filter_map(|profile| {
+        let left_s = profile.signing_left_s(view.time).filter(|left_s| *left_s < StirShaken::RENEW_WITHIN_S)?;
+        let (severity, state) = match left_s {
+            0 => (AlertSeverity::Critical, "has expired, so calls go out unsigned".to_owned()),
+            _ => (AlertSeverity::Warning, format!("expires on {}", profile.expires?.rfc3339().get(..10)?)),
+        };
+        Some(AlertView {
+            kind: AlertKind::StirCertificateExpiring,
+            severity,
+            tenant: None,
+            subject: profile.name.clone(),
+            message: format!("The certificate of the STIR/SHAKEN profile {} {state}.", profile.name),
+            since: None,
+        })
+    })
+}
