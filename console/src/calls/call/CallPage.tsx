@@ -5,6 +5,7 @@ import { SearchX } from "lucide-react";
 import { ApiError, useAll, useGet, useMay, useSession } from "../../api";
 import { DescriptionList, EmptyState, Loaded, Loading, Page, Section, useParam } from "../../kit";
 import { formatBytes, formatDateTime, formatDuration, humanize } from "../../kit";
+import PhoneQuality from "../../quality-reports/PhoneQuality";
 import { type Cdr, CustomerLink, Outcome, formatDelay, partyText } from "../display";
 import { CallState } from "../liveCall";
 import { scopedPath, useScope } from "../scope";
@@ -13,6 +14,7 @@ import { ActiveCall } from "./ActiveCall";
 import { CallRecordings } from "./CallRecordings";
 import { CallTimeline } from "./CallTimeline";
 import { Charges } from "./Charges";
+import { Faults } from "./Faults";
 import { Quality } from "./Quality";
 import { SipTrace } from "./SipTrace";
 import { Summary } from "./Summary";
@@ -85,6 +87,7 @@ export default function CallPage() {
       )}
       {active && <ActiveCall call={active} />}
       {decisive && <Summary cdr={decisive} />}
+      <Faults attempts={attempts} />
       {first && (
         <SimpleGrid cols={{ base: 1, md: decisive ? 2 : 1 }} spacing="lg">
           <CallTimeline attempts={attempts} />
@@ -93,6 +96,7 @@ export default function CallPage() {
       )}
       {parties && may("GET /v1/sip/trace") && <SipTrace call={id} carriers={carriers} isLive={Boolean(active)} />}
       {withAudio && <Quality cdr={withAudio} />}
+      {withAudio && <PhoneQuality cdr={withAudio} />}
       {parties && <CallRecordings tenant={parties.tenant} call={id} />}
       {attempts.map((cdr) => cdr.answer && (cdr.cost ?? cdr.carrier_cost) && <Charges key={cdr.id} cdr={cdr} />)}
     </Page>
