@@ -5,7 +5,7 @@
 
 mod link;
 
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use tandem_state::config::HepCollector;
@@ -65,19 +65,26 @@ pub struct Packet<'a> {
 
 impl Packet<'_> {
     /// Encapsulates the packet for a collector. Returns `None` if it is too large.
+    ///
+    /// The format allows any order of chunks, but simple receivers expect this one up to the payload.
     fn encode(&self, collector: &HepCollector) -> Option<Vec<u8>> {
-        let mut chunks = Chunks(Vec::with_capacity(self.payload.len() + 256));
-        chunks.put_addresses(self.source, self.destination)?;
-        chunks.put(Chunk::IpProtocol, &[if self.is_tcp { TCP } else { UDP }])?;
+        let [source, destination] = addresses(self.source.ip(), self.destination.ip());
         let time = self.at.duration_since(UNIX_EPOCH).unwrap_or_default();
+        let mut chunks = Chunks(Vec::with_capacity(self.payload.len() + 256));
+        chunks.put(Chunk::Family, &[if source.is_ipv4() { AF_INET } else { AF_INET6 }])?;
+        chunks.put(Chunk::IpProtocol, &[if self.is_tcp { TCP } else { UDP }])?;
+        chunks.put(Chunk::SourcePort, &self.source.port().to_be_bytes())?;
+        chunks.put(Chunk::DestinationPort, &self.destination.port().to_be_bytes())?;
         chunks.put(Chunk::Seconds, &u32::try_from(time.as_secs()).unwrap_or(u32::MAX).to_be_bytes())?;
         chunks.put(Chunk::Microseconds, &time.subsec_micros().to_be_bytes())?;
         chunks.put(Chunk::PayloadKind, &[self.kind as u8])?;
         chunks.put(Chunk::AgentId, &collector.agent_id.to_be_bytes())?;
+        chunks.put_address((Chunk::SourceV4, Chunk::SourceV6), source)?;
+        chunks.put_address((Chunk::DestinationV4, Chunk::DestinationV6), destination)?;
         chunks.put(Chunk::Password, collector.password.0.as_bytes())?;
-        chunks.put(Chunk::NodeName, self.node.as_bytes())?;
-        chunks.put(Chunk::CorrelationId, self.correlation_id.as_bytes())?;
         chunks.put(Chunk::Payload, self.payload)?;
+        chunks.put(Chunk::CorrelationId, self.correlation_id.as_bytes())?;
+        chunks.put(Chunk::NodeName, self.node.as_bytes())?;
         let total = Some(6 + chunks.0.len()).filter(|total| *total <= PACKET_MAX)?;
         Some([b"HEP3".as_slice(), &u16::try_from(total).ok()?.to_be_bytes(), &chunks.0].concat())
     }
@@ -96,29 +103,21 @@ impl Chunks {
         Some(())
     }
 
-    fn put_addresses(&mut self, source: SocketAddr, destination: SocketAddr) -> Option<()> {
-        match (source.ip().to_canonical(), destination.ip().to_canonical()) {
-            (IpAddr::V4(from), IpAddr::V4(to)) => {
-                self.put(Chunk::Family, &[AF_INET])?;
-                self.put(Chunk::SourceV4, &from.octets())?;
-                self.put(Chunk::DestinationV4, &to.octets())?;
-            }
-            (from, to) => {
-                self.put(Chunk::Family, &[AF_INET6])?;
-                self.put(Chunk::SourceV6, &as_v6(from).octets())?;
-                self.put(Chunk::DestinationV6, &as_v6(to).octets())?;
-            }
+    fn put_address(&mut self, (v4, v6): (Chunk, Chunk), address: IpAddr) -> Option<()> {
+        match address {
+            IpAddr::V4(address) => self.put(v4, &address.octets()),
+            IpAddr::V6(address) => self.put(v6, &address.octets()),
         }
-        self.put(Chunk::SourcePort, &source.port().to_be_bytes())?;
-        self.put(Chunk::DestinationPort, &destination.port().to_be_bytes())
     }
 }
 
-fn as_v6(address: IpAddr) -> Ipv6Addr {
-    match address {
-        IpAddr::V4(address) => address.to_ipv6_mapped(),
-        IpAddr::V6(address) => address,
-    }
+/// Both addresses in one family. A dual-stack socket reports an IPv4 peer as a mapped IPv6 address.
+fn addresses(source: IpAddr, destination: IpAddr) -> [IpAddr; 2] {
+    let both = [source.to_canonical(), destination.to_canonical()];
+    both.map(|address| match address {
+        IpAddr::V4(address) if both.iter().any(IpAddr::is_ipv6) => address.to_ipv6_mapped().into(),
+        address => address,
+    })
 }
 
 #[cfg(test)]
@@ -148,19 +147,19 @@ mod tests {
         let expected: [&[u8]; 15] = [
             b"HEP3\x00\x7d",
             b"\0\0\0\x01\0\x07\x02",
-            b"\0\0\0\x03\0\x0a\xc0\x00\x02\x01",
-            b"\0\0\0\x04\0\x0a\xc0\x00\x02\x02",
+            b"\0\0\0\x02\0\x07\x11",
             b"\0\0\0\x07\0\x08\x13\xc4",
             b"\0\0\0\x08\0\x08\x13\xc5",
-            b"\0\0\0\x02\0\x07\x11",
             b"\0\0\0\x09\0\x0a\x01\x02\x03\x04",
             b"\0\0\0\x0a\0\x0a\0\0\0\x05",
             b"\0\0\0\x0b\0\x07\x01",
             b"\0\0\0\x0c\0\x0a\0\0\0\x07",
+            b"\0\0\0\x03\0\x0a\xc0\x00\x02\x01",
+            b"\0\0\0\x04\0\x0a\xc0\x00\x02\x02",
             b"\0\0\0\x0e\0\x08pw",
-            b"\0\0\0\x13\0\x08n1",
-            b"\0\0\0\x11\0\x07c",
             b"\0\0\0\x0f\0\x09SIP",
+            b"\0\0\0\x11\0\x07c",
+            b"\0\0\0\x13\0\x08n1",
         ];
         let encoded = packet("[::ffff:192.0.2.1]:5060", "192.0.2.2:5061", b"SIP").encode(&collector);
         assert_eq!(encoded, Some(expected.concat()));
@@ -169,8 +168,10 @@ mod tests {
     #[test]
     fn ipv6_addresses_have_chunks_of_their_own() {
         let encoded = packet("[::1]:1", "[::2]:2", b"SIP").encode(&HepCollector::default()).unwrap();
-        assert_eq!(&encoded[6..19], b"\0\0\0\x01\0\x07\x0a\0\0\0\x05\0\x16");
-        assert_eq!((encoded[34], encoded[38], encoded[56]), (1, 6, 2));
+        let loopback = |last: u8| [[0; 15].as_slice(), &[last]].concat();
+        assert_eq!(encoded[12], AF_INET6);
+        assert_eq!(encoded[73..95], [b"\0\0\0\x05\0\x16".as_slice(), &loopback(1)].concat());
+        assert_eq!(encoded[95..117], [b"\0\0\0\x06\0\x16".as_slice(), &loopback(2)].concat());
     }
 
     #[test]
