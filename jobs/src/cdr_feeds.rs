@@ -1,7 +1,11 @@
-//! HTTP CDR feeds (webhooks). The leader posts the CDRs in order and commits each feed's position, from which the next
-//! leader continues. Delivery is at least once: a receiver deduplicates CDRs by `id`.
+//! CDR feeds to webhooks and to PostgreSQL. The leader delivers the CDRs in order and commits each feed's position, from
+//! which the next leader continues. A batch can therefore arrive twice, and the receiver deduplicates CDRs by `id`.
 
-use std::sync::OnceLock;
+mod postgres;
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use base64::Engine;
@@ -11,11 +15,14 @@ use ring::hmac;
 use tandem_billing::cdr::{CdrView, classic, csv};
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::ArchiveError;
+use tandem_integrations::Outside;
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
+use tandem_state::integrations::Counterpart;
 use tandem_state::{Command, State, TenantId};
 use tandem_transport::redirect::{self, Follow};
 
 use crate::runner::{Failure, Job};
+use postgres::Database;
 
 /// The most CDRs in one request.
 const BATCH_MAX: usize = 500;
@@ -24,54 +31,144 @@ const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Feeds {
     cluster: Cluster,
+    outside: Outside,
     http: OnceLock<reqwest::Result<reqwest::Client>>,
+    /// The connections of database feeds between their runs.
+    databases: Mutex<BTreeMap<FeedKey, Database>>,
+}
+
+/// A feed with its present settings. A corrected feed is a new task, so it does not wait out the old one's back-off.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct FeedKey {
+    name: String,
+    settings: u64,
+}
+
+impl FeedKey {
+    fn of(feed: &CdrFeed) -> FeedKey {
+        let mut hasher = DefaultHasher::new();
+        [&feed.url, &feed.secret.0, &feed.table, &feed.ca].hash(&mut hasher);
+        FeedKey { name: feed.name.clone(), settings: hasher.finish() }
+    }
+
+    fn find<'a>(&self, view: &'a State) -> Option<&'a CdrFeed> {
+        view.find::<CdrFeed>(TenantId::PROVIDER, &self.name).filter(|feed| FeedKey::of(feed) == *self)
+    }
 }
 
 impl Feeds {
     pub(crate) fn new(cluster: Cluster) -> Feeds {
-        Feeds { cluster, http: OnceLock::new() }
+        let outside = Outside::new(cluster.clone());
+        Feeds { cluster, outside, http: OnceLock::new(), databases: Mutex::default() }
+    }
+
+    fn databases(&self) -> MutexGuard<'_, BTreeMap<FeedKey, Database>> {
+        self.databases.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A database feed connects even without a pending CDR, so that wrong settings show at once.
+    async fn deliver(&self, key: &FeedKey, feed: &CdrFeed) -> Result<(), String> {
+        if !feed.writes_database() {
+            return self.send(key, None).await;
+        }
+        let kept = self.databases().remove(key).filter(Database::is_open);
+        let database = match kept {
+            Some(database) => database,
+            None => Database::open(&self.outside, feed).await?,
+        };
+        self.send(key, Some(&database)).await?;
+        self.databases().insert(key.clone(), database);
+        Ok(())
+    }
+
+    /// Sends all pending CDRs in batches, until the feed's settings change.
+    async fn send(&self, key: &FeedKey, database: Option<&Database>) -> Result<(), String> {
+        loop {
+            let view = self.cluster.view();
+            let position = view.billing.feed_positions.get(&key.name).copied();
+            let Some((feed, from)) = key.find(&view).zip(position) else { return Ok(()) };
+            let cdrs = self.read(&view, from).await?;
+            if cdrs.is_empty() {
+                return Ok(());
+            }
+            let next = from + cdrs.len() as u64;
+            match database {
+                Some(database) => database.insert(&cdrs).await?,
+                None => post(self.http()?, &view, feed, (from, next), cdrs).await?,
+            }
+            self.note(key, None);
+            crate::commit(&self.cluster, Command::AdvanceFeed { feed: key.name.clone(), next }).await?;
+        }
+    }
+
+    async fn read(&self, view: &State, from: u64) -> Result<Vec<CdrView>, String> {
+        let archive = self.cluster.archive();
+        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, BATCH_MAX)).await;
+        let cdrs = read.map_err(|error| error.to_string())?.map_err(|error: ArchiveError| error.to_string())?;
+        Ok(cdrs.iter().map(|cdr| CdrView::for_operator(view, cdr)).collect())
+    }
+
+    fn http(&self) -> Result<&reqwest::Client, String> {
+        self.http.get_or_init(client).as_ref().map_err(|error| format!("cannot create the HTTP client: {error}"))
+    }
+
+    /// Sets or clears the feed's `last_error`, unless its settings have changed meanwhile.
+    fn note(&self, key: &FeedKey, error: Option<&str>) {
+        if key.find(&self.cluster.view()).is_some() {
+            self.outside.report(counterpart(key), error);
+        }
     }
 }
 
+fn counterpart(key: &FeedKey) -> Counterpart {
+    Counterpart::of::<CdrFeed>(TenantId::PROVIDER, &key.name)
+}
+
 impl Job for Feeds {
-    /// The feed's name.
-    type Key = String;
+    type Key = FeedKey;
     const NAME: &'static str = "cdr-feeds";
     const INTERVAL: Duration = Duration::from_secs(1);
     const RETRY: Duration = Duration::from_secs(2);
     const RETRY_MAX: Duration = Duration::from_secs(300);
 
-    fn keys(&self) -> Vec<String> {
+    fn keys(&self) -> Vec<FeedKey> {
         let view = self.cluster.view();
-        let posted = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.writes_files());
-        posted.map(|feed| feed.name.clone()).collect()
+        let sent = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.writes_files());
+        let keys: Vec<FeedKey> = sent.map(FeedKey::of).collect();
+        self.databases().retain(|key, _| keys.contains(key));
+        keys
     }
 
-    async fn run(&self, name: &String, _: u32) -> Result<(), String> {
-        let Some(feed) = self.cluster.view().find::<CdrFeed>(TenantId::PROVIDER, name).cloned() else {
-            return Ok(());
-        };
-        let http = self
-            .http
-            .get_or_init(client)
-            .as_ref()
-            .map_err(|error| format!("cannot create the HTTP client: {error}"))?;
-        send(&self.cluster, http, &feed).await
+    async fn run(&self, key: &FeedKey, _: u32) -> Result<(), String> {
+        let Some(feed) = key.find(&self.cluster.view()).cloned() else { return Ok(()) };
+        let result = self.deliver(key, &feed).await;
+        if result.is_err() || self.cluster.view().integrations.errors.contains_key(&counterpart(key)) {
+            self.note(key, result.as_ref().err().map(String::as_str));
+        }
+        result
     }
 
-    fn log_failure(&self, feed: &String, failure: &Failure, _: bool) {
+    fn may_start<'a>(key: &FeedKey, mut running: impl Iterator<Item = &'a FeedKey>) -> bool {
+        running.all(|other| other.name != key.name)
+    }
+
+    fn log_failure(&self, key: &FeedKey, failure: &Failure, _: bool) {
         tracing::warn!(
-            feed,
+            feed = key.name,
             why = failure.error,
             retry_s = failure.wait.as_secs(),
             "cannot deliver CDRs to the feed's server; will retry"
         );
-        metrics::counter!("tandem_cdr_feed_failed_total", "feed" => feed.clone()).increment(1);
+        metrics::counter!("tandem_cdr_feed_failed_total", "feed" => key.name.clone()).increment(1);
     }
 
-    fn report(&self, failures: Vec<(&String, &Failure)>) {
-        let faults = failures.iter().map(|(name, failure)| format!("{name}: {}", failure.error));
+    fn report(&self, failures: Vec<(&FeedKey, &Failure)>) {
+        let faults = failures.iter().map(|(key, failure)| format!("{}: {}", key.name, failure.error));
         self.cluster.warn("CDR feeds", faults, "check the feed's server; no CDR is lost");
+    }
+
+    fn stand_by(&self) {
+        self.databases().clear();
     }
 }
 
@@ -83,46 +180,38 @@ fn client() -> reqwest::Result<reqwest::Client> {
     builder().build().or_else(|_| builder().tls_certs_only([]).build())
 }
 
-/// Sends all pending CDRs in batches.
-async fn send(cluster: &Cluster, http: &reqwest::Client, feed: &CdrFeed) -> Result<(), String> {
-    loop {
-        let view = cluster.view();
-        let Some(from) = view.billing.feed_positions.get(&feed.name).copied() else { return Ok(()) };
-        let archive = cluster.archive();
-        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, BATCH_MAX)).await;
-        let cdrs =
-            read.map_err(|error| error.to_string())?.map_err(|error: ArchiveError| error.to_string())?;
-        if cdrs.is_empty() {
-            return Ok(());
-        }
-        let next = from + cdrs.len() as u64;
-        let views: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::for_operator(&view, cdr)).collect();
-        let (kind, body) = format_body(&view, feed.format, views)?;
-        let (time, signature) = sign(feed, &body);
-        let id = format!("{}_{from}_{next}", feed.name.replace('.', "_"));
-        let request = http
-            .post(&feed.url)
-            .header("content-type", kind)
-            .header("x-tandem-feed", &feed.name)
-            .header("x-tandem-first", from.to_string())
-            .header("webhook-id", &id)
-            .header("webhook-timestamp", &time)
-            .header("webhook-signature", standard_signature(&feed.secret.0, &id, &time, &body))
-            .header("x-tandem-time", time)
-            .header("x-tandem-signature", signature);
-        let response = request.body(body).send().await.map_err(|error| error.without_url().to_string())?;
-        if let Some(location) = redirect::location(&response) {
-            return Err(format!(
-                "the server returned {} and redirects to {location}: correct the feed's `url`",
-                response.status()
-            ));
-        }
-        if !response.status().is_success() {
-            return Err(format!("the server returned {}", response.status()));
-        }
-        let command = Command::AdvanceFeed { feed: feed.name.clone(), next };
-        crate::commit(cluster, command).await?;
+/// Posts the CDRs from `from` to before `next`.
+async fn post(
+    http: &reqwest::Client,
+    view: &State,
+    feed: &CdrFeed,
+    (from, next): (u64, u64),
+    cdrs: Vec<CdrView>,
+) -> Result<(), String> {
+    let (kind, body) = format_body(view, feed.format, cdrs)?;
+    let (time, signature) = sign(feed, &body);
+    let id = format!("{}_{from}_{next}", feed.name.replace('.', "_"));
+    let request = http
+        .post(&feed.url)
+        .header("content-type", kind)
+        .header("x-tandem-feed", &feed.name)
+        .header("x-tandem-first", from.to_string())
+        .header("webhook-id", &id)
+        .header("webhook-timestamp", &time)
+        .header("webhook-signature", standard_signature(&feed.secret.0, &id, &time, &body))
+        .header("x-tandem-time", time)
+        .header("x-tandem-signature", signature);
+    let response = request.body(body).send().await.map_err(|error| error.without_url().to_string())?;
+    if let Some(location) = redirect::location(&response) {
+        return Err(format!(
+            "the server returned {} and redirects to {location}: correct the feed's `url`",
+            response.status()
+        ));
     }
+    if !response.status().is_success() {
+        return Err(format!("the server returned {}", response.status()));
+    }
+    Ok(())
 }
 
 pub(super) fn format_body(
