@@ -5,8 +5,9 @@
 
 /// Samples per block. At this size the DFT bins align best with the DTMF frequencies.
 const BLOCK: u32 = 205;
-const LOW: [f32; 4] = [697.0, 770.0, 852.0, 941.0];
-const HIGH: [f32; 4] = [1_209.0, 1_336.0, 1_477.0, 1_633.0];
+/// The Goertzel coefficients, 2 cos(2 pi f / 8000), of 697, 770, 852 and 941 Hz, and of 1209, 1336, 1477 and 1633 Hz.
+const COEFFICIENTS: [[f32; 4]; 2] =
+    [[1.707_738, 1.645_281, 1.568_687, 1.478_205], [1.164_104, 0.996_370, 0.798_618, 0.568_533]];
 const KEYS: [[char; 4]; 4] =
     [['1', '2', '3', 'A'], ['4', '5', '6', 'B'], ['7', '8', '9', 'C'], ['*', '0', '#', 'D']];
 
@@ -49,17 +50,13 @@ impl Filter {
     }
 }
 
-fn coefficient(hz: f32) -> f32 {
-    2.0 * (std::f32::consts::TAU * hz / 8_000.0).cos()
-}
-
 impl ToneDetector {
     /// Processes one sample. Returns a digit if the sample completes the block that confirms it.
     pub(super) fn push(&mut self, sample: i16) -> Option<char> {
         let sample = f32::from(sample);
         self.energy += sample * sample;
-        for (filters, tones) in self.filters.iter_mut().zip([LOW, HIGH]) {
-            filters.iter_mut().zip(tones).for_each(|(filter, hz)| filter.push(sample, coefficient(hz)));
+        for (filters, group) in self.filters.iter_mut().zip(COEFFICIENTS) {
+            filters.iter_mut().zip(group).for_each(|(filter, coefficient)| filter.push(sample, coefficient));
         }
         self.count += 1;
         if self.count < BLOCK {
@@ -78,8 +75,8 @@ impl ToneDetector {
     }
 
     fn classify_block(&self) -> Option<char> {
-        let [low, high] = &self.filters;
-        let ((row, low), (column, high)) = (strongest(low, LOW)?, strongest(high, HIGH)?);
+        let ([low, high], [rows, columns]) = (&self.filters, COEFFICIENTS);
+        let ((row, low), (column, high)) = (strongest(low, rows)?, strongest(high, columns)?);
         let is_loud = low.min(high) > LEVEL_MIN * LEVEL_MIN;
         let is_twist_ok = low < high * TWIST_MAX && high < low * TWIST_MAX;
         // A sine of amplitude a has the energy a^2 / 2.
@@ -89,14 +86,17 @@ impl ToneDetector {
 }
 
 /// The index and power of the strongest of four tones.
-fn strongest(filters: &[Filter; 4], tones: [f32; 4]) -> Option<(usize, f32)> {
-    let powers = filters.iter().zip(tones).map(|(filter, hz)| filter.power(coefficient(hz))).enumerate();
+fn strongest(filters: &[Filter; 4], group: [f32; 4]) -> Option<(usize, f32)> {
+    let powers = filters.iter().zip(group).map(|(filter, coefficient)| filter.power(coefficient)).enumerate();
     powers.max_by(|(_, one), (_, other)| one.total_cmp(other))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    const LOW: [f32; 4] = [697.0, 770.0, 852.0, 941.0];
+    const HIGH: [f32; 4] = [1_209.0, 1_336.0, 1_477.0, 1_633.0];
 
     /// A DTMF tone of `ms` milliseconds, followed by an equally long pause.
     fn key(key: char, ms: u32, level: f32) -> Vec<i16> {
