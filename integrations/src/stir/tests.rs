@@ -182,8 +182,8 @@ async fn a_diverted_call_needs_an_unbroken_chain_whose_last_passport_is_fresh() 
     let passed = Verification { attestation: Some(Attestation::Partial), is_diverted: true, ..Passed.into() };
     assert_eq!(world.verify(&twice, FORMER).await, passed);
     assert_eq!(world.verify(&twice, CALLED).await, passed);
-    let stranger = Ca::new("Stranger", None).issue("https://x.example/", &signer_params(1, Some(provider_code())));
-    let forged = world.publish(&stranger).diversion(FORMER, (CALLER, CALLED), NOW_S).unwrap();
+    let untrusted = Ca::new("Untrusted", None).issue("https://x.example/", &signer_params(1, Some(provider_code())));
+    let forged = world.publish(&untrusted).diversion(FORMER, (CALLER, CALLED), NOW_S).unwrap();
     for (identities, result) in [
         ([original(0), div("13", CALLED, 0)], WrongNumber),
         ([original(0), second.diversion(FORMER, ("13", CALLED), NOW_S).unwrap()], WrongNumber),

@@ -56,7 +56,7 @@ fn a_faulty_call_goes_on_with_verstat_and_reason_until_the_policy_rejects_it() {
     let demo = Demo::start();
     let mut provider = Provider::start(&demo);
     assert_eq!(provider.settled(|provider| provider.verstat_by("other", "/other.pem")), "TN-Validation-Passed A");
-    for signer in ["revoked", "plain", "stranger"] {
+    for signer in ["revoked", "plain", "untrusted"] {
         assert_eq!(provider.settled(|provider| provider.verstat_by(signer, &format!("/{signer}.pem"))), FAILED);
     }
     let sign = |provider: &Provider, signer: &str, numbers| provider.pki.sign(signer, &format!("/{signer}.pem"), numbers);
@@ -68,7 +68,7 @@ fn a_faulty_call_goes_on_with_verstat_and_reason_until_the_policy_rejects_it() {
         (sign(&provider, "other", (CALLER, MOBILE)), "wrong_number", 438),
         (provider.pki.with_iat(&good, -120), "stale", 403),
         (sign(&provider, "revoked", (CALLER, DID)), "certificate_revoked", 437),
-        (provider.pki.sign("stranger", "/other.pem", (CALLER, DID)), "bad_signature", 438),
+        (provider.pki.sign("untrusted", "/other.pem", (CALLER, DID)), "bad_signature", 438),
     ];
     for (identity, result, status) in &faults {
         let (verstat, reason) = provider.verstat_at((CALLER, DID), std::slice::from_ref(identity));

@@ -31,8 +31,6 @@ impl Pki {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integrations/stir/pki.sh");
         let made = Command::new(script).arg(&pki.dir).arg(format!("{}/crl.der", pki.url)).output().expect("a shell");
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-        // libsecsipid reads only the first certificate of a chain.
-        std::fs::write(pki.dir.join("roots.pem"), pki.read("root.pem") + &pki.read("intermediate.pem")).expect("a file");
         let (dir, gate, requests) = (pki.dir.clone(), pki.gate.clone(), Arc::clone(&pki.requests));
         std::thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
@@ -79,7 +77,7 @@ impl Pki {
 
     /// Whether `secsipidx` accepts an `Identity` under this certificate.
     pub(super) fn is_valid(&self, identity: &str, certificate: &str) -> bool {
-        let trust = ["-expire", "60", "-cert-verify", "5", "-ca-file", "roots.pem"];
+        let trust = ["-expire", "60", "-cert-verify", "5", "-ca-file", "root.pem"];
         self.secsipidx(&[&["-check", "-identity", identity, "-p", certificate], &trust[..]].concat()).0
     }
 }

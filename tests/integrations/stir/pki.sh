@@ -26,7 +26,7 @@ for signer in own other revoked; do
 done
 issue expiring 2 intermediate $authority
 issue plain 365 intermediate keyUsage=critical,digitalSignature
-issue stranger 365 stranger $authority
+issue untrusted 365 untrusted $authority
 
 printf '%s\n' '[ca]' default_ca=sti '[sti]' database=index crlnumber=number default_md=sha256 default_crl_days=30 \
     certificate=intermediate.pem private_key=intermediate.key >ca.cnf
