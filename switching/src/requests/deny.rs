@@ -63,6 +63,7 @@ fn refused_call(ctx: &NodeContext<'_>, user: User, number: String) -> RefusedCal
         to: Party { number: external.unwrap_or(number), name: String::new() },
         start: ctx.now.cluster,
         cause: Cause::Forbidden,
+        faults: Vec::new(),
         answer: None,
         end: None,
         verification: None,

@@ -7,7 +7,8 @@ use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use super::{OpenError, lock};
+use super::{Engine, OpenError, lock};
+use crate::dscp::Dscp;
 
 /// Pairs to try before giving up. Another program may have bound part of the range.
 const TRIES: usize = 32;
@@ -16,6 +17,7 @@ const TRIES: usize = 32;
 #[derive(Debug)]
 pub(super) struct PortPool {
     listen: IpAddr,
+    dscp: Dscp,
     free: VecDeque<u16>,
     /// Released pairs with the end of their cool-down, earliest first.
     cooling_down: VecDeque<(u64, u16)>,
@@ -36,7 +38,7 @@ impl PortPool {
         let mut free: Vec<u16> = ports.filter(|port| port % 2 == 0 && *port != 0 && *port < last).collect();
         shuffle(&mut free, random);
         let cool_down_us = u64::try_from(cool_down.as_micros()).unwrap_or(u64::MAX);
-        Self { listen, free: free.into(), cooling_down: VecDeque::new(), cool_down_us }
+        Self { listen, dscp: Dscp::default(), free: free.into(), cooling_down: VecDeque::new(), cool_down_us }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -63,15 +65,22 @@ impl PortPool {
     }
 }
 
+impl Engine {
+    /// Marks the RTP and RTCP of the sessions that are opened from now on.
+    pub fn set_dscp(&self, dscp: Dscp) {
+        lock(&self.shared.ports).dscp = dscp;
+    }
+}
+
 impl EndSockets {
     /// Allocates and binds a pair. A pair that another program has bound goes into cool-down.
     pub(super) fn bind(pool: &Mutex<PortPool>, now_us: u64) -> Result<Self, OpenError> {
         for _ in 0..TRIES {
-            let (listen, port) = {
+            let (listen, dscp, port) = {
                 let mut pool = lock(pool);
-                (pool.listen, pool.allocate(now_us).ok_or(OpenError::NoPorts)?)
+                (pool.listen, pool.dscp, pool.allocate(now_us).ok_or(OpenError::NoPorts)?)
             };
-            match Self::bind_pair(listen, port) {
+            match Self::bind_pair(listen, dscp, port) {
                 Ok(sockets) => return Ok(sockets),
                 Err(error) => {
                     lock(pool).release(now_us, port);
@@ -84,10 +93,11 @@ impl EndSockets {
         Err(OpenError::NoPorts)
     }
 
-    fn bind_pair(listen: IpAddr, port: u16) -> io::Result<Self> {
+    fn bind_pair(listen: IpAddr, dscp: Dscp, port: u16) -> io::Result<Self> {
         let bind = |port| {
             let socket = UdpSocket::bind(SocketAddr::new(listen, port))?;
             socket.set_nonblocking(true)?;
+            dscp.mark(&socket, listen);
             Ok::<_, io::Error>(socket)
         };
         Ok(Self { rtp: bind(port)?, rtcp: bind(port + 1)?, port })

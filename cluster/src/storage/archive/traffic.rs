@@ -12,7 +12,7 @@ use tandem_encoding::{Record, encode};
 use tandem_state::{CallDirection, CarrierResponse, Cdr, ClusterTime, TenantId, country};
 
 use super::catalog::read_totals;
-use super::index::{CdrRange, Index};
+use super::periods::{DAY_MS, HOUR_MS, period_key, pieces};
 use super::sled_index::SledIndex;
 use super::{Archive, ArchiveError};
 use crate::version::read_stored;
@@ -133,8 +133,6 @@ fn contributions(cdr: &Cdr, dimension: Dimension) -> Vec<(Group, Totals)> {
     failed.map(|one| (group(&one.trunk), Totals::of_attempt(Some(one)))).chain(own).collect()
 }
 
-const HOUR_MS: u64 = 3_600_000;
-const DAY_MS: u64 = 24 * HOUR_MS;
 const DIMENSIONS: [Dimension; 4] =
     [Dimension::Total, Dimension::Trunk, Dimension::Tenant, Dimension::Destination];
 
@@ -148,15 +146,16 @@ fn grains(scope: TenantId, dimension: Dimension) -> &'static [u64] {
     }
 }
 
-fn period_key(grain: u64, dimension: Dimension, scope: TenantId, start: u64) -> Vec<u8> {
-    let dimension = match dimension {
-        Dimension::Total => b'a',
-        Dimension::Trunk => b'k',
-        Dimension::Tenant => b't',
-        Dimension::Destination => b'd',
-    };
-    let grain = if grain == DAY_MS { b'd' } else { b'h' };
-    [&[b'R', grain, dimension][..], &scope.0.to_be_bytes(), &start.to_be_bytes()].concat()
+impl Dimension {
+    /// The table and the dimension in keys.
+    fn tag(self) -> [u8; 2] {
+        match self {
+            Dimension::Total => *b"Ra",
+            Dimension::Trunk => *b"Rk",
+            Dimension::Tenant => *b"Rt",
+            Dimension::Destination => *b"Rd",
+        }
+    }
 }
 
 /// Adds a CDR to the rollup rows, by key.
@@ -166,7 +165,7 @@ pub(super) fn roll_up(cdr: &Cdr, rows: &mut BTreeMap<Vec<u8>, Totals>) {
             let group = encode(&group);
             for scope in [TenantId::PROVIDER, cdr.tenant] {
                 for grain in grains(scope, dimension) {
-                    let period = period_key(*grain, dimension, scope, cdr.start.0 / grain * grain);
+                    let period = period_key(dimension.tag(), *grain, scope, cdr.start.0 / grain * grain);
                     rows.entry([&period[..], &group].concat()).or_default().add(&totals);
                 }
             }
@@ -206,9 +205,6 @@ struct Reader<'a> {
     traffic: &'a mut Traffic,
 }
 
-/// The CDRs that are taken from the index at once.
-const CHUNK: usize = 2_000;
-
 impl<'a> Reader<'a> {
     fn new(
         archive: &'a Archive,
@@ -223,14 +219,15 @@ impl<'a> Reader<'a> {
         Reader { archive, index, scope, dimension, name, traffic }
     }
 
-    /// Covers the period with the longest grain, and both of its ends with the shorter ones.
     fn add(&mut self, period: Range<u64>, grains: &[u64]) -> Result<(), ArchiveError> {
-        let Some((grain, shorter)) = grains.split_first() else { return self.add_cdrs(period) };
-        let whole = period.start.div_ceil(*grain).saturating_mul(*grain)..period.end / grain * grain;
-        if whole.is_empty() {
-            return self.add(period, shorter);
-        }
-        let key = |start| period_key(*grain, self.dimension, self.scope, start);
+        pieces(period, grains).into_iter().try_for_each(|(grain, piece)| match grain {
+            Some(grain) => self.add_rows(grain, piece),
+            None => self.add_cdrs(piece),
+        })
+    }
+
+    fn add_rows(&mut self, grain: u64, whole: Range<u64>) -> Result<(), ArchiveError> {
+        let key = |start| period_key(self.dimension.tag(), grain, self.scope, start);
         let (from, to) = (key(whole.start), key(whole.end));
         let group_at = from.len();
         for row in self.index.rows(from..to) {
@@ -241,26 +238,16 @@ impl<'a> Reader<'a> {
                 &read_totals(&value)?,
             );
         }
-        self.add(period.start..whole.start, shorter)?;
-        self.add(whole.end..period.end, shorter)
+        Ok(())
     }
 
     fn add_cdrs(&mut self, period: Range<u64>) -> Result<(), ArchiveError> {
-        let tenant = Some(self.scope).filter(|scope| *scope != TenantId::PROVIDER);
-        let (since, until) = (Some(ClusterTime(period.start)), Some(ClusterTime(period.end)));
-        let mut range = CdrRange { tenant, since, until, before: None };
-        loop {
-            let found = self.index.cdrs(&range, CHUNK)?;
-            for (_, seq) in &found {
-                for (group, totals) in contributions(&self.archive.cdr(*seq)?, self.dimension) {
-                    self.count(group, &totals);
-                }
+        let (archive, index, scope) = (self.archive, self.index, self.scope);
+        archive.each_cdr(index, scope, period, &mut |cdr| {
+            for (group, totals) in contributions(cdr, self.dimension) {
+                self.count(group, &totals);
             }
-            if found.len() < CHUNK {
-                return Ok(());
-            }
-            range.before = found.last().copied();
-        }
+        })
     }
 
     fn count(&mut self, group: Group, totals: &Totals) {
