@@ -72,6 +72,9 @@ chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEE
 	@deploy/install/chaos.sh
 	@deploy/install/firefox.sh
 	@deploy/install/linphone.sh
+	@deploy/install/sngrep.sh
+	@deploy/install/tools.sh
+	@deploy/install/secsipid.sh
 	@deploy/install/openapi.sh
 	@deploy/install/deb.sh
 	@deploy/install/machine.sh

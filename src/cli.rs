@@ -5,6 +5,8 @@ pub(crate) mod call_control;
 mod cluster;
 pub(crate) mod commerce;
 mod devices;
+pub(crate) mod line_test;
+pub(crate) mod quality;
 pub(crate) mod sms;
 
 use std::path::PathBuf;
@@ -158,6 +160,9 @@ pub(crate) enum Command {
     /// List call detail records (CDRs), newest first
     #[command(after_help = "Example:\n  tandem cdrs --tenant acme --since 24h --layout csv > yesterday.csv")]
     Cdrs(CdrsArgs),
+    /// Show audio quality by phone model, firmware, site or carrier
+    #[command(after_help = "Example:\n  tandem quality --by firmware --since 30d")]
+    Quality(quality::QualityArgs),
     /// Trace SIP messages
     #[command(subcommand, after_help = "Example:\n  tandem sip trace --number 101")]
     Sip(SipCommand),
@@ -188,6 +193,10 @@ pub(crate) enum Command {
         /// The shell to generate the script for
         shell: Shell,
     },
+    /// Measure this machine's connection with a line test's link: loss, jitter, MOS, and how many calls fit. It needs
+    /// no token
+    #[command(after_help = "Example:\n  tandem line-test https://n1.example.com:8080/line-test/SECRET --duration 8h")]
+    LineTest(line_test::LineTestArgs),
     /// Check each node's clock, disk flush time, ports, DNS, quorum and version, and suggest fixes
     #[command(after_help = "Example:\n  tandem doctor --api http://127.0.0.1:8080")]
     Doctor {
@@ -207,13 +216,21 @@ pub(crate) enum Command {
     /// Restore a backup, offline, as the first node of a new cluster, and print the new cluster's ID. The passphrase
     /// comes from TANDEM_PASSPHRASE or standard input
     #[command(
-        after_help = "Example:\n  TANDEM_PASSPHRASE=... tandem restore /mnt/backup/tandem-2026-11-25 --config \
-            /etc/tandem/tandem.toml"
+        after_help = "Examples:\n  TANDEM_PASSPHRASE=... tandem restore /mnt/backup/tandem-2026-11-25 --config \
+            /etc/tandem/tandem.toml\n  TANDEM_PASSPHRASE=... tandem restore s3://tandem/production --s3-url \
+            https://s3.example.com --config /etc/tandem/tandem.toml"
     )]
     Restore {
-        /// A file that `tandem backup` wrote
+        /// A file that `tandem backup` wrote; s3://BUCKET/PREFIX for an object store's newest backup; or
+        /// s3://BUCKET/PREFIX/backups/NAME
         #[arg(value_name = "FILE")]
         file: PathBuf,
+        /// The S3 endpoint. The key comes from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+        #[arg(long, value_name = "URL")]
+        s3_url: Option<String>,
+        /// The bucket's region
+        #[arg(long, value_name = "REGION", default_value = "us-east-1")]
+        s3_region: String,
         /// The node's configuration file; its data directory must be empty
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
@@ -224,6 +241,9 @@ pub(crate) enum Command {
         /// The data directory of a permanently stopped node, or a copy of it; it must be writable
         #[arg(value_name = "DIR")]
         data: PathBuf,
+        /// That node's storage key, if it is no longer where the node had it
+        #[arg(long, value_name = "FILE")]
+        storage_key: Option<PathBuf>,
         #[command(flatten)]
         remote: Remote,
     },
@@ -490,6 +510,9 @@ pub(crate) struct CdrsArgs {
     /// Show calls with this hangup cause, such as busy
     #[arg(long)]
     pub(crate) cause: Option<String>,
+    /// Show calls with a media fault, and describe each fault. A code such as no_rtp selects one kind
+    #[arg(long, value_name = "CODE", num_args = 0..=1, default_missing_value = "any")]
+    pub(crate) fault: Option<String>,
     /// Write CSV with these comma-separated CDR fields, such as start,to,sip_code,pdd_ms,cost,carrier_cost
     #[arg(long, value_name = "FIELDS", value_delimiter = ',')]
     pub(crate) columns: Vec<String>,

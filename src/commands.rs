@@ -3,6 +3,7 @@
 mod account;
 mod backup;
 mod bans;
+mod bucket_backup;
 mod call_control;
 mod calls;
 mod cdrs;
@@ -15,16 +16,19 @@ mod doctor;
 mod drain;
 mod force_quorum;
 mod invoices;
+mod line_test;
 mod manual;
 mod move_data;
 mod objects;
 mod owner;
+mod quality;
 mod rates;
 mod registrations;
 mod resources;
 mod runbook;
 mod salvage;
 mod sms;
+pub(crate) mod storage_key;
 mod table_import;
 mod token;
 mod trace;
@@ -133,15 +137,18 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             })
         }
         Command::Cdrs(args) => with_client(&args.remote, |client| cdrs::list(client, &args)),
+        Command::Quality(args) => with_client(&args.remote, |client| quality::report(client, &args)),
         Command::Devices(DevicesCommand::Import { file, tenant, usual, remote }) => {
             with_client(&remote, |client| devices::import(client, file, tenant, usual, remote.format()))
         }
         Command::Objects(command) => run_objects(command),
         Command::Token(command) => run_token(command),
         Command::Backup { file, remote } => with_client(&remote, |client| backup::backup(client, file)),
-        Command::Restore { file, config } => wait(backup::restore(&file, &config)),
-        Command::Salvage { data, remote } => {
-            with_client(&remote, |client| salvage::run(client, data, remote.format()))
+        Command::Restore { file, s3_url, s3_region, config } => {
+            wait(backup::restore(&file, s3_url, s3_region, &config))
+        }
+        Command::Salvage { data, storage_key, remote } => {
+            with_client(&remote, |client| salvage::run(client, data, storage_key, remote.format()))
         }
         Command::Sip(SipCommand::Trace(args)) => {
             with_client(&args.remote, |client| trace::trace(client, &args))
@@ -149,6 +156,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Runbook { name } => runbook::show(name.as_deref()),
         Command::Manual { name, url, out } => manual::write(&name, url.as_deref(), &out),
         Command::Completion { shell } => completion::show(shell),
+        Command::LineTest(args) => wait(line_test::run(&args)),
         Command::Doctor { remote } => with_client(&remote, |client| doctor::run(client, remote.format())),
     }
 }
@@ -176,6 +184,9 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
             with_client(&remote, |client| cluster::transfer_leader(client, node, remote.format()))
         }
         ClusterCommand::ForceQuorum { config, lost } => wait(force_quorum::force_quorum(&config, &lost)),
+        ClusterCommand::Dns { domain, remote } => {
+            with_client(&remote, |client| cluster::dns::dns(client, domain, remote.format()))
+        }
         ClusterCommand::RotateKey { remote } => {
             with_client(&remote, |client| cluster::rotate_key(client, remote.format()))
         }

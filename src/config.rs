@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context;
-use tandem_cluster::Timing;
+use tandem_cluster::{DataDirectory, KeyLocation, STORAGE_KEY_FILE, Timing};
 use tandem_state::bounds::ADDRESSES_MAX;
 use tandem_state::{PhoneAccess, Transport};
 
@@ -24,6 +24,7 @@ pub(crate) struct Config {
     pub(crate) site: String,
     /// The data directory's absolute path.
     pub(crate) data: PathBuf,
+    pub(crate) storage_key: KeyLocation,
     pub(crate) cluster: SocketAddr,
     /// How long this node's lease lasts without a renewal.
     pub(crate) lease: Duration,
@@ -41,13 +42,19 @@ pub(crate) struct Config {
     /// The address in SDP.
     pub(crate) rtp_advertise: IpAddr,
     pub(crate) rtp_ports: Ports,
+    pub(crate) rtp_dscp: tandem_transport::dscp::Dscp,
+    pub(crate) sip_dscp: tandem_transport::dscp::Dscp,
     /// The media timeout of an answered call.
     pub(crate) no_media_s: u32,
+    /// The longest registration that is granted.
+    pub(crate) expires_max_s: u32,
     pub(crate) api: SocketAddr,
     /// The host in the API URL, if the API has TLS or listens on all addresses.
     api_host: String,
     /// The public base URL of `/provision`, without a trailing slash.
     pub(crate) provisioning_url: Option<String>,
+    /// The node reads the file at its start. Other commands do not need to be able to.
+    pub(crate) metrics_token_file: Option<PathBuf>,
 }
 
 /// A certificate of this node with its key, in PEM files.
@@ -130,6 +137,11 @@ impl Config {
             let (shortest, longest) = Timing::LEASES_MS.into_inner();
             return wrong("cluster.lease_ms", &format!("must be from {shortest} to {longest} milliseconds"));
         }
+        let (shortest, longest) = (20, tandem_actors::RegistrarLimits::default().expires_max_s);
+        let expires_max_s = sip.expires_max_s.unwrap_or(longest);
+        if !(shortest..=longest).contains(&expires_max_s) {
+            return wrong("sip.expires_max_s", &format!("must be from {shortest} to {longest} seconds"));
+        }
         let first = sip.udp.first().or(sip.tcp.first()).or(sip.tls.first()).map(SocketAddr::ip);
         let service = match service.map(|service| service.complete(folder, &sip)).transpose() {
             Ok(service) => service,
@@ -163,6 +175,10 @@ impl Config {
             name: node.name.0,
             site: node.site.0,
             data: folder.join(node.data),
+            storage_key: match node.storage_key {
+                Some(file) => KeyLocation::Required(folder.join(file)),
+                None => KeyLocation::Preferred(folder.join(STORAGE_KEY_FILE)),
+            },
             cluster: cluster.listen,
             lease: cluster.lease_ms.map_or(Timing::default().lease, Duration::from_millis),
             sip_udp: sip.udp,
@@ -178,12 +194,21 @@ impl Config {
             rtp_listen,
             rtp_advertise,
             rtp_ports: rtp.ports,
+            rtp_dscp: rtp.dscp.0,
+            sip_dscp: sip.dscp.0,
             no_media_s: rtp.no_media_s,
+            expires_max_s,
             api: api.listen,
             api_host,
             provisioning_url: api.provisioning_url.map(|url| url.0),
+            metrics_token_file: api.metrics_token_file.map(|file| folder.join(file)),
             path,
         })
+    }
+
+    /// The data directory with its storage key, for offline commands.
+    pub(crate) fn data_directory(&self) -> DataDirectory {
+        DataDirectory { path: self.data.clone(), storage_key: self.storage_key.clone() }
     }
 
     /// The folder of the config file.

@@ -180,7 +180,9 @@ async fn create_cluster(
     }
     credentials.save(layout)?;
     let hash = first_hash.unwrap_or_else(|| tandem_api::token::hash(&credentials.admin_token));
-    prepare(&Config::load(&layout.first()?.config())?, hash)?;
+    let config = Config::load(&layout.first()?.config())?;
+    crate::commands::storage_key::create(&config)?;
+    prepare(&config, hash)?;
     if args.sample_data {
         sample::add(args, layout).await?;
     }
@@ -196,6 +198,7 @@ async fn join(client: &Client, node: &Node, deadline: Instant) -> anyhow::Result
     });
     let token = invited.await?.token;
     let config = Config::load(&node.config())?;
+    crate::commands::storage_key::create(&config)?;
     let joined = poll_until(deadline, "a node could not join", async || {
         tandem_cluster::join(&config.data, &token, &config.name).await.ok()
     });

@@ -50,6 +50,7 @@ pub(crate) fn describe() {
 /// The metrics by subject.
 pub(crate) const GROUPS: &[(&str, &[Metric])] = &[
     ("Calls", CALLS),
+    ("Calls by tenant and trunk", TRAFFIC),
     ("Failover", FAILOVER),
     ("Registration and authentication", REGISTRATION),
     ("SIP", SIP),
@@ -82,8 +83,8 @@ const CALLS: &[Metric] = &[
     ),
     counter(
         "tandem_calls_total",
-        "INVITEs that this node rejected before it created a call, by hangup cause, such as \
-         `unknown_number` or `limit_reached`. Calls that were set up are not counted.",
+        "Calls that ended or were refused, by hangup cause, such as `normal_clearing`, `busy` or `limit_reached`. \
+         One node counts each call, normally its last owner.",
     )
     .by(&["result"]),
     counter(
@@ -123,6 +124,40 @@ const CALLS: &[Metric] = &[
         "Seconds of recorded audio that this node could not write because its disk was full, too slow or \
          failing.",
     ),
+];
+
+const TRAFFIC: &[Metric] = &[
+    counter(
+        "tandem_tenant_calls_total",
+        "Calls that ended or were refused. `outcome` is `answered`, `busy`, `no_answer`, `cancelled`, `rejected` or \
+         `failed`. One node counts each call. Beyond the 500 oldest tenants, `tenant` is `other`.",
+    )
+    .by(&["tenant", "outcome"]),
+    gauge("tandem_tenant_calls_active", "Calls that this node owns.").by(&["tenant"]),
+    counter("tandem_tenant_answered_seconds_total", "Seconds from answer to hangup, added when a call ends.")
+        .by(&["tenant"]),
+    counter(
+        "tandem_tenant_mos_hundredths_total",
+        "The sum of the MOS times 100 of answered calls, each for its worse direction.",
+    )
+    .by(&["tenant"]),
+    counter("tandem_tenant_mos_calls_total", "The calls in `tandem_tenant_mos_hundredths_total`.").by(&["tenant"]),
+    counter(
+        "tandem_trunk_calls_total",
+        "Calls that ended, `inbound` or `outbound`, with the same outcomes. An outbound call counts at each trunk that \
+         was tried. Beyond the first 100 trunks by name, `trunk` is `other`.",
+    )
+    .by(&["trunk", "direction", "outcome"]),
+    gauge("tandem_trunk_channels_active", "Channels that the calls of this node occupy, in both directions.")
+        .by(&["trunk"]),
+    counter("tandem_trunk_answered_seconds_total", "Seconds from answer to hangup, added when a call ends.")
+        .by(&["trunk", "direction"]),
+    counter(
+        "tandem_trunk_mos_hundredths_total",
+        "The sum of the MOS times 100 of answered calls, each for the audio that came from the carrier.",
+    )
+    .by(&["trunk"]),
+    counter("tandem_trunk_mos_calls_total", "The calls in `tandem_trunk_mos_hundredths_total`.").by(&["trunk"]),
 ];
 
 const FAILOVER: &[Metric] = &[
@@ -214,11 +249,24 @@ const REGISTRATION: &[Metric] = &[
         "tandem_auth_stale_total",
         "SIP requests that were challenged again with `stale=true` because their nonce was no longer valid.",
     ),
+    counter("tandem_phones_denied_total", "REGISTER and INVITE requests that a rule of the deny list refused.")
+        .by(&["rule", "method"]),
+    counter(
+        "tandem_quality_reports_total",
+        "Quality reports that phones published: `accepted`, `ignored` (interval, alert or empty), `invalid`, or \
+         `limited` by the rate limit.",
+    )
+    .by(&["result"]),
     counter(
         "tandem_auth_dropped_total",
         "SIP requests dropped without a response because their source is throttled or banned after failed \
          logins.",
     ),
+    counter(
+        "tandem_line_test_sessions_total",
+        "Requests for a session of a line test. `result` is `opened`, `link_busy` or `node_busy`.",
+    )
+    .by(&["result"]),
     counter("tandem_provision_fetched_total", "Provisioning files served to phones, by the phone's vendor.")
         .by(&["vendor"]),
     counter(
@@ -230,6 +278,12 @@ const REGISTRATION: &[Metric] = &[
 ];
 
 const SIP: &[Metric] = &[
+    counter("tandem_hep_packets_total", "SIP messages and RTCP reports sent to a HEP collector.").by(&["collector"]),
+    counter(
+        "tandem_hep_dropped_total",
+        "Packets that were not sent to a HEP collector. `reason` is `queue_full`, `send_failed` or `too_large`.",
+    )
+    .by(&["collector", "reason"]),
     counter(
         "tandem_sip_requests_total",
         "SIP requests received, including retransmissions. `transport` is `udp`, `tcp`, `tls`, `ws` or \
@@ -314,7 +368,27 @@ const SIP: &[Metric] = &[
 ];
 
 const RTP: &[Metric] = &[
+    gauge(
+        "tandem_audio_alarm",
+        "1 while `cause` endangers the audio of this node's calls, otherwise 0. `cause` is `late_timers` or \
+         `cpu_steal`.",
+    )
+    .by(&["cause"]),
+    counter("tandem_rtp_rounds_total", "Periods of 20 ms in which a media worker had calls, summed over the workers."),
+    counter(
+        "tandem_rtp_late_rounds_total",
+        "The periods in `tandem_rtp_rounds_total` that passed while a worker's timer was overdue.",
+    ),
+    gauge(
+        "tandem_cpu_steal_ratio",
+        "The share of this machine's CPU time that its hypervisor withheld in the last 2 s, from 0 to 1.",
+    ),
     gauge("tandem_rtp_sessions", "Open media sessions on this node."),
+    counter(
+        "tandem_media_faults_total",
+        "Media faults that the CDRs of this node's calls name. `fault` is the code, such as `no_rtp` or `sip_alg`.",
+    )
+    .by(&["fault"]),
     gauge(
         "tandem_rtp_port_pairs_free",
         "RTP/RTCP port pairs that are not in use, including those that are cooling down after a call.",
@@ -411,7 +485,7 @@ const RAFT: &[Metric] = &[
     ),
     gauge(
         "tandem_proposals_pending",
-        "This node's proposals that awaited their commit, sampled when the latest one was made.",
+        "This node's proposals that await their commit.",
     ),
     counter(
         "tandem_proposals_refused_total",
@@ -476,6 +550,8 @@ const STORAGE: &[Metric] = &[
         "tandem_cdr_catalog_lag",
         "CDRs that this node has yet to add to its search terms and traffic rollups.",
     ),
+    gauge("tandem_erasure_open_seconds", "The age of the oldest erasure that some node has not completed, or 0."),
+    counter("tandem_archive_expired_total", "CDRs, events and audit records that this node has expired as leader."),
     counter(
         "tandem_archive_index_lost_total",
         "Times that the archive's index failed, and was discarded to be rebuilt.",
@@ -489,6 +565,21 @@ const STORAGE: &[Metric] = &[
         "Files that were confirmed with one copy, because a witness kept the quorum and no second full node was in \
          service. The other full nodes fetch them when they return.",
     ),
+    gauge("tandem_object_store_files", "Recordings, voicemail messages and faxes in an object store.").by(&["store"]),
+    gauge("tandem_object_store_bytes", "The total size of the files in an object store.").by(&["store"]),
+    counter(
+        "tandem_object_store_downloads_total",
+        "Moved files that this node read from their bucket; `result` is `ok` or `error`.",
+    )
+    .by(&["result"]),
+    gauge(
+        "tandem_backup_age_seconds",
+        "The age of the last scheduled backup in an object store or, before the first one, of the schedule. 0 without \
+         a schedule.",
+    )
+    .by(&["store"]),
+    gauge("tandem_backup_max_age_seconds", "The age beyond which that backup is too old. 0 without a schedule.")
+        .by(&["store"]),
 ];
 
 const NODES: &[Metric] = &[
@@ -613,9 +704,11 @@ const ACTORS: &[Metric] = &[
     .by(&["service"]),
     counter(
         "tandem_job_tasks_total",
-        "Finished tasks of a background job. `service` is `account-reviews`, `billing-periods`, `calendars`, \
+        "Finished tasks of a background job. `service` is `account-reviews`, `backups`, \
+         `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `crm-logging`, \
-         `invoices`, `mail`, `notices`, `transcripts`, `webhooks`, \
+         `erasure-retention`, \
+         `invoices`, `mail`, `notices`, `object-stores`, `transcripts`, `webhooks`, \
          `number-suppliers`, `payments`, `port-outs`, `redirect-services` or `sms`; \
          `result` is `ok` or `error`.",
     )
@@ -632,6 +725,30 @@ const ACTORS: &[Metric] = &[
          lookups running and was not asked.",
     )
     .by(&["result"]),
+    gauge(
+        "tandem_stir_certificate_remaining_seconds",
+        "Seconds until the first STIR/SHAKEN certificate that signs calls expires. Infinite if there is none.",
+    ),
+    counter(
+        "tandem_stir_signatures_total",
+        "INVITEs that were signed with STIR/SHAKEN. `kind` is the attestation `A`, `B` or `C`, or `div` for a diversion.",
+    )
+    .by(&["kind"]),
+    counter(
+        "tandem_stir_large_udp_invites_total",
+        "Signed INVITEs of more than 1,300 bytes that were sent over UDP, and may have been fragmented.",
+    ),
+    counter(
+        "tandem_stir_verifications_total",
+        "Inbound calls on verifying trunks. `result` is that of the CDR's `verification`, and `action` is `continued` \
+         or `rejected`.",
+    )
+    .by(&["result", "action"]),
+    counter(
+        "tandem_stir_fetches_total",
+        "Downloads for STIR/SHAKEN verification. `kind` is `certificate` or `crl`, and `result` is `ok` or `error`.",
+    )
+    .by(&["kind", "result"]),
     counter("tandem_crm_lookups_late_total", "Inbound calls that began to ring before their CRM lookup had ended."),
     counter(
         "tandem_crm_calls_total",

@@ -11,6 +11,7 @@ pub(crate) mod first_token;
 mod limits;
 mod logs;
 pub(crate) mod mailer;
+mod metrics_access;
 mod notify;
 pub(crate) mod pid;
 pub(crate) mod signals;
@@ -68,12 +69,14 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
         .context("metrics")?;
     let prometheus = prometheus.install_recorder().context("metrics")?;
     crate::metric_catalogue::describe();
+    let metrics_access = metrics_access::load(config)?;
     let api_listener = bind_with_retry(|| TcpListener::bind(config.api))
         .await
         .with_context(|| format!("api.listen {}", config.api))?;
     let cluster = Cluster::start(node_config(config)).await;
     let cluster = cluster.map_err(|error| refused(error.to_string(), start_hint(config, &error)))?;
     let pid_file = pid::PidFile::write(config);
+    tandem_integrations::buckets::MovedFileReader::install(&cluster);
     let service = service(config);
     let services = Services::start().await.context("cannot start the service supervisor")?;
     let (watchdog_link, wanted) = (watchdog::WatchdogLink::new(cluster.clone())?, service.wanted.subscribe());
@@ -85,6 +88,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let mailer = Arc::new(mailer::RelayMailer(cluster.clone()));
     let api = Api::new(cluster.clone(), switch.for_api(), mailer, prometheus, limits);
     let api = api.with_suppliers(Arc::new(suppliers::SupplierApis));
+    let api = api.with_metrics_access(metrics_access);
     let https = config.tls.is_some().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {
@@ -175,6 +179,7 @@ pub(crate) fn node_config(config: &Config) -> NodeConfig {
         name: config.name.clone(),
         site: config.site.clone(),
         data: config.data.clone(),
+        storage_key: config.storage_key.clone(),
         listen: config.cluster,
         advertise: String::new(),
         sip_advertise: config.sip_advertise.clone(),
@@ -197,6 +202,10 @@ fn start_hint(config: &Config, error: &StartError) -> String {
              new node with an empty directory, and remove this one with `tandem cluster remove`"
                 .to_owned()
         }
+        StartError::StorageKey(_) => format!(
+            "the data is intact: put the key in place, readable by the node's user, or set node.storage_key in \
+             {file}; for a lost key, see docs/operations/security.md"
+        ),
         StartError::InUse(_) => {
             format!("its pid is in tandem.pid: in /run/tandem if systemd started it, else beside {file}")
         }

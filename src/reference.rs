@@ -6,6 +6,7 @@ mod api;
 mod cdrs;
 mod cli;
 mod configuration;
+mod dashboard;
 mod events;
 mod metrics;
 mod resources;

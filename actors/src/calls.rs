@@ -4,10 +4,12 @@ pub(crate) mod control;
 pub(crate) mod drain;
 pub(crate) mod hangup;
 pub(crate) mod media_events;
+pub(crate) mod media_faults;
 pub(crate) mod ports;
 pub(crate) mod scheduled;
 pub(crate) mod takeover;
 pub(crate) mod webhooks;
+mod xr;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -58,6 +60,7 @@ pub(crate) struct Calls {
     pub(crate) supervision: Arc<Supervision>,
     pub(crate) media: Media,
     pub(crate) outside: Outside,
+    pub(crate) verifier: tandem_integrations::stir::Verifier,
     pub(crate) settings: call::Settings,
     pub(crate) registry: Arc<Registry<CallId, CallPorts>>,
     pub(crate) unnotified: UnnotifiedCalls,
@@ -68,9 +71,10 @@ impl Calls {
     /// Registers a new call and starts its actor.
     pub(crate) fn start_call(&self, mut call: Call, ports: CallPorts) {
         call.set_language(self.node.cluster.view().language_of(call.tenant()));
-        let (id, dialogs) = (call.id(), call.dialogs().collect());
+        let (id, dialogs) = (call.id(), call.dialogs().collect::<Vec<_>>());
         self.sockets.trace.link_legs(id, call.dialogs().collect());
         let member = Member::new(call, ports);
+        self.sockets.hep.link_legs(&member.slot, dialogs.iter().copied());
         self.env.dialogs.insert(dialogs, &member.slot);
         self.registry.insert(id, member.clone());
         self.supervision.adopt(member);

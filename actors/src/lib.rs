@@ -16,6 +16,7 @@
 //! | `presence` | BLF, MWI, check-sync and instant messages |
 //! | `trunks` | DNS, OPTIONS pings, trunk registration, rate decks |
 //! | `media` | Prompts, voicemail and call recordings, fax |
+//! | `hep` | Copies of SIP messages and RTCP reports for Homer |
 //! | `peers` | Messages between nodes that bypass the Raft log |
 //! | `follower` | Reactions to committed Raft log entries |
 //! | `node`, `environment` | This node's lease, clocks and proposals, and the context of a decision |
@@ -27,6 +28,7 @@ mod calls;
 mod environment;
 mod follower;
 mod freezes;
+mod hep;
 mod media;
 mod metric;
 mod node;
@@ -45,5 +47,6 @@ pub use sip::service_addresses::ServiceAddresses;
 pub use sip::trace::{TraceEntry, TraceFilter};
 pub use supervision::services::Services;
 pub use switch::{Config, StartError, Switch, start};
+pub use tandem_switching::registrar::RegistrarLimits;
 pub use tandem_switching::routing::explain::{Explanation, Outcome};
 pub use tandem_transport::sip::{Certificate, ClientCertificate, Stream};

@@ -1,5 +1,6 @@
 //! The media services of calls: the RTP workers, prompts, recordings and fax.
 
+pub(crate) mod alarm;
 pub(crate) mod fax;
 pub(crate) mod prompts;
 pub(crate) mod recordings;

@@ -51,7 +51,10 @@ impl PeerHandler for Peers {
             {
                 metrics::counter!("tandem_sip_fenced_total").increment(1);
             }
-            Some(CallPeerMessage::Send { flow, bytes, .. }) => self.send(from, flow, bytes),
+            Some(CallPeerMessage::Send { flow, bytes, correlation_id, .. }) => {
+                self.client.sockets.hep.link_relayed(&bytes, &correlation_id);
+                self.send(from, flow, bytes);
+            }
             Some(CallPeerMessage::Received { flow, bytes }) => {
                 incoming(&self.client, flow, Bytes::from(bytes))
             }

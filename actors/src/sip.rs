@@ -13,5 +13,6 @@ pub(crate) mod mailboxes;
 pub(crate) mod receive;
 pub(crate) mod service_addresses;
 pub(crate) mod sockets;
+pub(crate) mod stir;
 pub(crate) mod tasks;
 pub(crate) mod trace;

@@ -92,6 +92,11 @@ impl Switch {
         self.handles.client.sockets.transport.adopt(stream, read);
     }
 
+    /// A new responder for line tests, which takes its ports from the media engine.
+    pub fn line_responder(&self) -> tandem_transport::rtp::line_test::LineResponder {
+        tandem_transport::rtp::line_test::LineResponder::new(self.handles.calls.media.engine.clone())
+    }
+
     /// The number of calls that this node owns.
     pub fn calls(&self) -> usize {
         self.handles.calls.registry.len()

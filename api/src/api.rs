@@ -71,6 +71,7 @@ pub struct Api {
     pub(crate) mailer: Arc<dyn Mailer>,
     pub(crate) suppliers: Arc<dyn Suppliers>,
     pub(crate) prometheus: PrometheusHandle,
+    pub(crate) metrics_access: crate::MetricsAccess,
     pub(crate) limits: Limits,
     pub(crate) streams: Arc<ClientPool<String>>,
     /// Each user's console has a chat stream. They have their own pool, so that they evict no other stream.
@@ -108,9 +109,16 @@ impl Api {
             switch,
             mailer,
             suppliers: Arc::new(NoSuppliers),
+            metrics_access: Default::default(),
             prometheus,
             limits,
         }
+    }
+
+    /// Sets the token for `/metrics`.
+    #[must_use]
+    pub fn with_metrics_access(self, metrics_access: crate::MetricsAccess) -> Api {
+        Api { metrics_access, ..self }
     }
 
     /// Lets the API search for numbers at suppliers.

@@ -21,6 +21,13 @@ impl ResourceEnv for HostEnv {
         tandem_integrations::push::prepare_keys(kind, private_key)
     }
 
+    fn check_stir_certificates(
+        &self,
+        profile: &tandem_state::config::StirShaken,
+    ) -> Result<Option<ClusterTime>, tandem_state::config::ValidationError> {
+        tandem_integrations::stir::check_certificates(profile)
+    }
+
     fn generate_secret(&self) -> String {
         let mut bits = [0_u8; 16];
         getrandom::fill(&mut bits).map_or_else(|_| String::new(), |()| hex(&bits))

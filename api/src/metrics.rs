@@ -15,7 +15,7 @@ use crate::api::Api;
 pub(crate) async fn refresh(api: &Api) {
     let view = api.cluster.view();
     let own = api.cluster.node_id();
-    // No tenant labels, because `/metrics` needs no token.
+    api.cluster.refresh_gauges();
     gauge!("tandem_state_calls").set(saturating_u32(view.calls.active.len()));
     gauge!("tandem_state_registrations").set(saturating_u32(view.registrations.bindings.len()));
     let calls = view.calls.active.values().filter(|call| call.owner == own).count();
@@ -29,6 +29,10 @@ pub(crate) async fn refresh(api: &Api) {
     gauge!("tandem_api_audits").set(saturating_u32(api.audit_queue.slots_in_use()));
     gauge!("tandem_api_streams").set(saturating_u32(api.streams.len()));
     refresh_commerce(&view);
+    let profiles = view.all_of::<tandem_state::config::StirShaken>(tandem_state::TenantId::PROVIDER);
+    let left_s = profiles.filter_map(|profile| profile.signing_left_s(view.time)).min();
+    let left_s = left_s.and_then(|left_s| u32::try_from(left_s).ok()).map_or(f64::INFINITY, f64::from);
+    gauge!("tandem_stir_certificate_remaining_seconds").set(left_s);
     api.switch.refresh_gauges();
 }
 

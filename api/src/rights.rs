@@ -15,6 +15,7 @@ const RIGHTS: &[(&str, UserRole, UserRole)] = &[
     ("/v1/cdrs", Reseller, Operator),
     ("/v1/event-types", TenantAdmin, Operator),
     ("/v1/invoices", Reseller, Operator),
+    ("/v1/line-tests", Reseller, Reseller),
     ("/v1/offers", Reseller, Operator),
     ("/v1/orders", Reseller, Operator),
     ("/v1/payments", Reseller, Operator),

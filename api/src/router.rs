@@ -15,11 +15,12 @@ use crate::api::Api;
 use crate::console;
 use crate::problem::Problem;
 use crate::route_table::{RouteTable, routes};
+use crate::routes::phone_failover;
 use crate::routes::{
     account, agents, alerts, audit, backup, bans, brand, call_handling, calls, catalog, cdrs, cluster,
     conferences, config, credentials, deck_rates, devices, events, explain, flow_simulation, health,
     inventory, invitations, invoices, members, objects, offers, orders, parking, password_reset, payments,
-    phone_models, ports, provision, queue_statistics, rates, recordings, registrations, reports, rerate,
+    phone_models, ports, provision, quality_reports, registered_phones, queue_statistics, rates, recordings, registrations, reports, rerate,
     resources, salvage, scheduled_calls, search, session, signup, standing, tasks, tenant_tokens, tenants,
     tokens, trace, voicemail, websocket,
 };
@@ -80,17 +81,21 @@ pub(crate) fn documented() -> RouteTable<Api> {
         crate::routes::call_control::add_to,
         crate::routes::prompt_sets::add_to,
         crate::routes::speech::add_to,
+        crate::routes::object_stores::add_to,
         crate::routes::transcripts::add_to,
         crate::routes::chat::add_to,
         crate::routes::sms::add_to,
         crate::routes::streams::add_to,
         crate::routes::webhooks::add_to,
         crate::routes::sso::add_to,
+        crate::routes::stir::add_to,
+        crate::routes::line_tests::add_to,
     ];
     (groups.into_iter().fold(RouteTable::new(), |router, add_to| add_to(router)))
         .routes(routes!(cluster::status))
         .routes(routes!(cluster::hash))
         .routes(routes!(cluster::doctor))
+        .routes(routes!(phone_failover::phone_failover))
         .routes(routes!(salvage::salvage))
         .routes(routes!(backup::backup))
         .routes(routes!(cluster::create_join_token))
@@ -154,6 +159,10 @@ pub(crate) fn documented() -> RouteTable<Api> {
         .routes(routes!(cdrs::list))
         .routes(routes!(reports::traffic))
         .routes(routes!(reports::usage))
+        .routes(routes!(quality_reports::of_all))
+        .routes(routes!(quality_reports::of_tenant))
+        .routes(routes!(quality_reports::of_call))
+        .routes(routes!(registered_phones::list))
         .routes(routes!(events::stream_all))
         .routes(routes!(events::stream))
         .routes(routes!(tokens::list, tokens::create))

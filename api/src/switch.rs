@@ -80,6 +80,11 @@ pub trait Switch: Send + Sync {
     /// Hands a phone's WebSocket over to the SIP transport.
     fn serve_phone(&self, socket: PhoneSocket);
 
+    /// The responder of line tests. `None` if this node handles no media.
+    fn line_responder(&self) -> Option<std::sync::Arc<dyn tandem_media::line_test::Responder>> {
+        None
+    }
+
     /// Updates the gauges before a scrape.
     fn refresh_gauges(&self);
 }

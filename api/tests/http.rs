@@ -429,6 +429,7 @@ fn lost_cdr(tenant: TenantId) -> String {
         cost: None,
         currency: "USD".into(),
         cause: Cause::Busy,
+        faults: Vec::new(),
         trunk: String::new(),
         node: NodeId(9),
         epoch: CallEpoch(1),
@@ -436,6 +437,8 @@ fn lost_cdr(tenant: TenantId) -> String {
         charge: None,
         carriers: Vec::new(),
         carrier_cost: None,
+        endpoints: Vec::new(),
+        verification: None,
     })
 }
 

@@ -14,6 +14,7 @@ const PUBLIC_ROUTES: &[&str] = &[
     "/v1/openapi.json",
     "/v1/payment-gateways/{name}/webhook",
     "/v1/sms-gateways/{name}/webhook",
+    "/v1/stir-certificates/{file}",
     "/2010-04-01/Accounts/{tenant}/Calls/{file}",
     "/v1/tenants",
 ];
@@ -27,6 +28,8 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/prompt-sets/{language}",
     "/v1/prompt-sets/{language}/{prompt}",
     "/v1/search",
+    "/v1/line-tests",
+    "/v1/line-tests/{id}",
     "/v1/blocks",
     "/v1/cdrs",
     "/v1/invoices",
@@ -35,6 +38,7 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/payments",
     "/v1/port-orders",
     "/v1/reports/traffic",
+    "/v1/reports/quality",
 ];
 
 /// The roles of tenant tokens, from least to most privileged.
@@ -61,6 +65,7 @@ fn protected_operations(document: &Value) -> Vec<(String, String)> {
         !PUBLIC_ROUTES.contains(&path.as_str())
             && !path.starts_with("/v1/session")
             && !path.starts_with("/v1/signup")
+            && !path.starts_with("/v1/line-test-links")
             && !path.starts_with("/provision")
     });
     let methods = |item: &Value| {

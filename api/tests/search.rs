@@ -80,6 +80,7 @@ async fn a_call_id_finds_an_ended_call_for_its_tenant_and_its_parties_only() {
     let (id, own) = (CallId(0xabc), node.cluster.node_id());
     let view = node.cluster.view();
     let refused = RefusedCall {
+        verification: None,
         id,
         tenant: view.tenant_by_name("acme").unwrap().0,
         direction: CallDirection::Internal,
@@ -87,6 +88,7 @@ async fn a_call_id_finds_an_ended_call_for_its_tenant_and_its_parties_only() {
         to: party("103"),
         start: ClusterTime(1),
         cause: Cause::UnknownNumber,
+        faults: Vec::new(),
         answer: None,
         end: None,
     };

@@ -97,6 +97,7 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         cost: Some(Money(12_000)),
         currency: "GBP".into(),
         cause: Cause::NormalClearing,
+        faults: Vec::new(),
         trunk: "carrier".into(),
         node: NodeId(1),
         epoch: CallEpoch(1),
@@ -104,5 +105,7 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         charge: Some(charge),
         carriers: Vec::new(),
         carrier_cost: None,
+        endpoints: Vec::new(),
+        verification: None,
     }
 }

@@ -2,6 +2,9 @@
 
 pub mod classic;
 pub mod csv;
+pub mod stir;
+pub mod faults;
+pub mod phones;
 
 use std::collections::BTreeMap;
 
@@ -95,6 +98,20 @@ pub struct CdrView {
     /// Carriers. Each carrier that was tried, in order. Only operators get them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub carriers: Vec<CarrierView>,
+    /// Phones. The phones of an answered call. Only one CDR of the call has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub phones: Vec<phones::CdrPhoneView>,
+    /// STIR/SHAKEN. The signature of an outbound call, or the verification of an inbound one. Omitted if the trunk
+    /// neither signed nor verified the call, and not part of the CSV and classic layouts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stir_shaken: Option<stir::StirView>,
+    /// Fault codes. The codes of `faults`, separated by spaces, for a CSV column. Omitted if there are none.
+    /// Example: `"nat_rebinding"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fault: Option<String>,
+    /// Media faults. Why the audio was bad or missing, for each leg. Omitted if Tandem found no fault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<faults::FaultView>,
 }
 
 /// One carrier's response to an attempt.
@@ -158,6 +175,12 @@ pub struct QualityView {
     /// From the callee. The quality of the callee's audio as it reached Tandem. Omitted if none arrived.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from_callee: Option<StreamQualityView>,
+    /// Caller's report. The caller's last RTCP-XR report on the audio that it received. Omitted if it sent none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub caller_xr: Option<phones::PhoneMetricsView>,
+    /// Callee's report. The callee's last RTCP-XR report on the audio that it received. Omitted if it sent none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub callee_xr: Option<phones::PhoneMetricsView>,
 }
 
 /// The RTP quality of one direction of a call.
@@ -183,6 +206,7 @@ impl CdrView {
             carrier_cost: cdr.carrier_cost.as_ref().map(|cost| cost.amount.to_string()),
             carrier_currency: cdr.carrier_cost.as_ref().map(|cost| cost.currency.clone()),
             carriers: cdr.carriers.iter().map(carrier).collect(),
+            faults: cdr.faults.iter().map(|fault| faults::FaultView::of(fault, true)).collect(),
             ..CdrView::of(state, cdr)
         }
     }
@@ -220,7 +244,11 @@ impl CdrView {
             media_bytes: cdr.quality.map_or(0, |quality| quality.media_bytes),
             carrier_cost: None,
             carrier_currency: None,
+            stir_shaken: stir::StirView::of(cdr),
+            fault: faults::codes(cdr),
+            faults: cdr.faults.iter().map(|fault| faults::FaultView::of(fault, false)).collect(),
             carriers: Vec::new(),
+            phones: phones::CdrPhoneView::all_of(cdr),
         }
     }
 }
@@ -263,6 +291,8 @@ impl QualityView {
             callee_packets: quality.callee_packets,
             from_caller: quality.from_caller.map(stream),
             from_callee: quality.from_callee.map(stream),
+            caller_xr: quality.caller_xr.map(phones::PhoneMetricsView::of),
+            callee_xr: quality.callee_xr.map(phones::PhoneMetricsView::of),
         }
     }
 }

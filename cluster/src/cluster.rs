@@ -1,5 +1,6 @@
 //! [`Cluster`], the handle through which other crates use the cluster, and its error types.
 
+mod erasure;
 mod start;
 mod tasks;
 
@@ -90,6 +91,9 @@ pub enum StartError {
     /// The node's secrets are accessible to other users, or belong to another node.
     #[error("{0}")]
     Secrets(String),
+    /// The storage key is missing, is not the one that encrypted the data, or cannot be created.
+    #[error("{0}")]
+    StorageKey(String),
     /// Another process holds the directory's lock.
     #[error("{0} is in use by another process")]
     InUse(String),
@@ -366,6 +370,13 @@ impl Cluster {
         self.node().doctor().await
     }
 
+    /// Updates the gauges before a scrape. A node without a lease reports no calls, because others have taken them.
+    pub fn refresh_gauges(&self) {
+        let shared = &self.node().shared;
+        metrics::gauge!("tandem_proposals_pending").set(shared.pending.waiting().len() as f64);
+        shared.call_metrics.refresh(&self.view(), self.lease().holds().then_some(shared.node));
+    }
+
     /// Replaces the warnings that [`Cluster::doctor`] reports for `check`.
     pub fn warn(&self, check: &'static str, faults: impl Iterator<Item = String>, todo: &str) {
         self.node().warnings.set(check, &faults.collect::<Vec<_>>(), todo);
@@ -451,7 +462,7 @@ impl Cluster {
         self.node().file_part(hash, offset).await
     }
 
-    /// Reads a file from the local disk or from a peer. `None` if no reachable node has it.
+    /// Reads a file from the local disk, from a peer or from its object store. `None` if none of them supplies it.
     pub async fn file(&self, hash: FileHash) -> std::io::Result<Option<Vec<u8>>> {
         self.node().file(hash).await
     }

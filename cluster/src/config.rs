@@ -7,6 +7,8 @@ use std::time::Duration;
 use tandem_state::PhoneAccess;
 use tandem_state::nodes::lease::LeaseTiming;
 
+use crate::security::storage_key::KeyLocation;
+
 /// A node's local settings. All other configuration is replicated.
 #[derive(Debug, Clone)]
 pub struct NodeConfig {
@@ -16,6 +18,8 @@ pub struct NodeConfig {
     pub site: String,
     /// The data directory, prepared by [`crate::init`] or [`crate::join`].
     pub data: PathBuf,
+    /// The place of the key that encrypts the Raft log and snapshots.
+    pub storage_key: KeyLocation,
     /// The listen address of the cluster port. Port 0 picks a free port.
     pub listen: SocketAddr,
     /// The `host:port` that other nodes connect to. Empty means the listen address.
@@ -39,6 +43,7 @@ impl NodeConfig {
             name: name.into(),
             site: "east".into(),
             data: data.into(),
+            storage_key: KeyLocation::Unspecified,
             listen: ([127, 0, 0, 1], 0).into(),
             advertise: String::new(),
             sip_advertise: "127.0.0.1".into(),

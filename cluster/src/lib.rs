@@ -30,7 +30,7 @@ pub use cluster::{
 };
 pub use config::{NodeConfig, Timing};
 pub use feed::{Feed, FeedClosed, FeedItem};
-pub use files::StoreFileError;
+pub use files::{RemoteFiles, StoreFileError};
 pub use leadership::clock::set_wall_clock_offset;
 pub use leadership::death_notice::{ExitNotice, send_exit_notice};
 pub use leadership::lease::Lease;
@@ -42,7 +42,7 @@ pub use recovery::force_quorum::{
 };
 pub use recovery::relocate::{MoveError, move_data};
 pub use recovery::salvage::{Salvaged, cdr_from_text, cdr_to_text, salvage};
-pub use reports::doctor::{Finding, Level};
+pub use reports::doctor::{AUDIO_CHECK, Finding, Level};
 pub use reports::status::{
     HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState,
     Survives,
@@ -51,5 +51,6 @@ pub use reports::status::{
 pub use rpc::faults::{LinkFault, heal_links, set_link_fault};
 pub use rpc::net::bind_with_retry;
 pub use rpc::peer::{PeerError, PeerFuture, PeerHandler};
+pub use security::storage_key::{DataDirectory, KeyLocation, STORAGE_KEY_FILE, create_storage_key};
 pub use storage::archive::Archive;
 pub use storage::{archive, disk};

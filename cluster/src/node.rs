@@ -34,6 +34,7 @@ use crate::rpc::client::Peers;
 use crate::rpc::handshake::ProcessStart;
 use crate::rpc::peer::PeerHandler;
 use crate::rpc::service::Pong;
+use crate::security::encryption::Encryption;
 use crate::security::secrets::Secrets;
 use crate::shared::Shared;
 use crate::storage::archive::Archive;
@@ -75,6 +76,7 @@ pub(crate) struct Node {
     pub(crate) reconciliation: ReconciliationResult,
     pub(crate) warnings: Warnings,
     pub(crate) secrets: Arc<Secrets>,
+    pub(crate) encryption: Arc<Encryption>,
     /// This process's identity and its log position at startup.
     pub(crate) start: ProcessStart,
     /// Used to read the durable log position.

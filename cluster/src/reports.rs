@@ -1,7 +1,10 @@
 //! Reports for operators: cluster status, state hashes, `doctor` and ledger reconciliation.
 
+pub(crate) mod call_metrics;
 pub(crate) mod doctor;
+mod object_stores;
 pub(crate) mod reconciliation;
 pub(crate) mod sites;
 pub(crate) mod status;
+mod stir;
 pub(crate) mod survey;

@@ -26,6 +26,7 @@ pub(crate) struct Shared {
     pub(crate) applied: watch::Sender<u64>,
     pub(crate) feed: broadcast::Sender<FeedItem>,
     pub(crate) pending: Pending,
+    pub(crate) call_metrics: crate::reports::call_metrics::CallMetrics,
     pub(crate) leases: Arc<Leases>,
     /// The progress of a snapshot or archive transfer.
     pub(crate) joining: Mutex<Option<Joining>>,
@@ -55,6 +56,7 @@ impl Shared {
             applied: watch::Sender::new(0),
             feed: broadcast::Sender::new(FEED_ITEMS),
             pending: Pending::new(node, incarnation),
+            call_metrics: Default::default(),
             leases: Arc::new(Leases::new(node, incarnation, terms)),
             joining: Mutex::default(),
             refused: Mutex::default(),

@@ -10,15 +10,21 @@ import { App } from "./shell/App";
 
 const Signup = lazy(() => import("./signup/Signup"));
 const SsoCallback = lazy(() => import("./auth/SsoCallback"));
-const isSignup = /^\/signup\/?$/.test(location.pathname);
-const isSsoCallback = location.pathname.startsWith("/sso/");
+const LineTest = lazy(() => import("./line-test/Prospect"));
+/** The pages that run in place of the console. */
+const PUBLIC_PAGES = [
+  [/^\/signup\/?$/, Signup],
+  [/^\/sso\//, SsoCallback],
+  [/^\/line-test\//, LineTest],
+] as const;
+const PublicPage = PUBLIC_PAGES.find(([path]) => path.test(location.pathname))?.[1];
 
 const root = document.getElementById("root");
 if (root) {
   createRoot(root).render(
     <StrictMode>
       <QueryClientProvider client={queryClient}>
-        {isSignup || isSsoCallback ? <Suspense>{isSignup ? <Signup /> : <SsoCallback />}</Suspense> : <App />}
+        <Suspense>{PublicPage ? <PublicPage /> : <App />}</Suspense>
       </QueryClientProvider>
     </StrictMode>,
   );

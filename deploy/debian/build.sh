@@ -26,6 +26,7 @@ put 644 tandem.sysusers usr/lib/sysusers.d/tandem.conf
 put 644 tandem.toml etc/tandem/tandem.toml
 put 644 first-tenant.yaml usr/share/tandem/first-tenant.yaml
 put 644 ../prometheus/alerts.yaml usr/share/doc/tandem/examples/alerts.yaml
+put 644 ../grafana/tandem.json usr/share/doc/tandem/examples/grafana-dashboard.json
 
 completion() { "$program" completion "$1" >"$work/completion" && put 644 "$work/completion" "$2"; }
 completion bash usr/share/bash-completion/completions/tandem

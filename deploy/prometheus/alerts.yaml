@@ -94,6 +94,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} answers 503 because it is overloaded"
           runbook: deploy/runbooks/node-lost.md
+      - alert: TandemStirCertificateExpires
+        expr: min(tandem_stir_certificate_remaining_seconds{job="tandem"}) < 14 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: a STIR/SHAKEN certificate expires within 14 days; after that, calls go out unsigned
+          runbook: docs/guide/stir-shaken.md
       - alert: TandemPortsExhausted
         expr: increase(tandem_rtp_ports_exhausted_total{job="tandem"}[5m]) > 0
         labels: {severity: page}
@@ -106,12 +112,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} ended a call or registration that panicked again and again: report data/fixtures"
           runbook: docs/operations/monitoring.md
+      - alert: TandemAudioAtRisk
+        expr: tandem_audio_alarm{job="tandem"} == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "calls on {{ $labels.instance }} may sound choppy because of {{ $labels.cause }}"
+          runbook: deploy/runbooks/audio-at-risk.md
       - alert: TandemServicePanics
         expr: increase(tandem_service_restarts_total{job="tandem"}[15m]) > 0
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} restarted the service {{ $labels.service }} after a panic: report its log"
           runbook: docs/operations/monitoring.md
+      - alert: TandemBackupTooOld
+        expr: >-
+          min by (store) (tandem_backup_age_seconds{job="tandem"} - tandem_backup_max_age_seconds{job="tandem"}) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the last backup in object store {{ $labels.store }} is too old"
+          runbook: deploy/runbooks/backup-too-old.md
       - alert: TandemCallsNotTakenOver
         expr: increase(tandem_calls_not_taken_over_total{job="tandem"}[5m]) > 0
         labels: {severity: page}

@@ -198,6 +198,20 @@ tests:
               runbook: docs/operations/monitoring.md
   - interval: 1m
     input_series:
+      - series: tandem_stir_certificate_remaining_seconds{job="tandem", instance="n1"}
+        values: 1209660 1209600 1209540
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: TandemStirCertificateExpires
+      - eval_time: 2m
+        alertname: TandemStirCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: a STIR/SHAKEN certificate expires within 14 days; after that, calls go out unsigned
+              runbook: docs/guide/stir-shaken.md
+  - interval: 1m
+    input_series:
       - series: tandem_service_restarts_total{job="tandem", instance="n1", service="mail"}
         values: 0 0 0 1 1 1
     alert_rule_test:
@@ -210,3 +224,35 @@ tests:
             exp_annotations:
               summary: "n1 restarted the service mail after a panic: report its log"
               runbook: docs/operations/monitoring.md
+  - interval: 1m
+    input_series:
+      - series: tandem_backup_age_seconds{job="tandem", instance="n1", store="archive"}
+        values: 0+60x10 0+60x5
+      - series: tandem_backup_max_age_seconds{job="tandem", instance="n1", store="archive"}
+        values: 120x16
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: TandemBackupTooOld
+      - eval_time: 10m
+        alertname: TandemBackupTooOld
+        exp_alerts:
+          - exp_labels: {severity: ticket, store: archive}
+            exp_annotations:
+              summary: the last backup in object store archive is too old
+              runbook: deploy/runbooks/backup-too-old.md
+      - eval_time: 12m
+        alertname: TandemBackupTooOld
+  - interval: 1m
+    input_series:
+      - series: tandem_audio_alarm{job="tandem", instance="n1", cause="cpu_steal"}
+        values: 0 1 0 1 1 1
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: TandemAudioAtRisk
+      - eval_time: 5m
+        alertname: TandemAudioAtRisk
+        exp_alerts:
+          - exp_labels: {severity: page, job: tandem, instance: n1, cause: cpu_steal}
+            exp_annotations:
+              summary: "calls on n1 may sound choppy because of cpu_steal"
+              runbook: deploy/runbooks/audio-at-risk.md

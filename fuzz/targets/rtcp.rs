@@ -11,6 +11,8 @@ fuzz_target!(|input: &[u8]| receive(input));
 
 fn receive(datagram: &[u8]) {
     let Ok(compound) = rtcp::read(datagram) else { return };
+    let mut scores = compound.clone().filter_map(|packet| packet.voip_metrics()?.mos_lq_x10);
+    assert!(scores.all(|mos| (10..=50).contains(&mos)));
     let octets: usize = compound.map(|packet| HEADER_LEN + packet.blocks().count() * ReportBlock::LEN).sum();
     assert!((HEADER_LEN..=datagram.len()).contains(&octets));
 }

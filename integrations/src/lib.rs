@@ -4,13 +4,16 @@
 //! This crate never knows SIP, calls or actors. Start reading at [`Outside`].
 
 mod access_token;
+pub mod buckets;
 pub mod crm;
 pub mod graph;
+pub mod hep;
 pub mod oidc;
 mod outside;
 pub mod push;
 pub mod sms;
 pub mod speech;
+pub mod stir;
 pub mod streams;
 pub mod webhook;
 

@@ -24,6 +24,7 @@ struct Clients {
     cluster: Cluster,
     of_tenants: OnceLock<Result<SafeHttpClient, String>>,
     of_provider: OnceLock<Result<SafeHttpClient, String>>,
+    of_strangers: OnceLock<Result<SafeHttpClient, String>>,
     crm_sessions: OnceLock<crate::crm::Sessions>,
 }
 
@@ -33,6 +34,7 @@ impl Outside {
             cluster,
             of_tenants: OnceLock::new(),
             of_provider: OnceLock::new(),
+            of_strangers: OnceLock::new(),
             crm_sessions: OnceLock::new(),
         }))
     }
@@ -49,6 +51,18 @@ impl Outside {
     /// within `inner_networks`. Only 307 and 308 are followed.
     pub fn request(&self, owner: TenantId, method: Method, url: &str) -> Result<RequestBuilder, String> {
         self.client(owner)?.request(method, url).map_err(|error| error.to_string())
+    }
+
+    /// Starts a GET of a URL that nobody here configured. It must be public or within `inner_networks`, and no redirect
+    /// is followed.
+    pub(crate) fn get_untrusted(&self, url: &str) -> Result<RequestBuilder, String> {
+        let build = || {
+            let cluster = self.0.cluster.clone();
+            let allows = move |address| cluster.view().allows_inner_address(address);
+            SafeHttpClient::without_redirects(Arc::new(allows)).map_err(|error| error.to_string())
+        };
+        let client = self.0.of_strangers.get_or_init(build).as_ref().map_err(Clone::clone)?;
+        client.request(Method::GET, url).map_err(|error| error.to_string())
     }
 
     /// Connects to a host that `owner` configured, under the same rule. The caller bounds the time.

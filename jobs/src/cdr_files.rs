@@ -3,15 +3,19 @@
 //! The file `place` holds a feed's cursor, and is updated after the CDR file. Bytes beyond the cursor were written just
 //! before a crash and are overwritten, so each CDR appears exactly once.
 
+pub(crate) mod cleanup;
+
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
+use std::sync::{PoisonError, RwLock};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tandem_billing::cdr::CdrView;
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::Archive;
+use tandem_state::archive::Stream;
 use tandem_state::config::{CdrFeed, CdrFormat};
 use tandem_state::{State, TenantId};
 
@@ -20,6 +24,11 @@ use crate::runner::{Failure, Job};
 
 /// The most CDRs in one write.
 const BATCH_MAX: usize = 1_000;
+/// As the length of the current file: all of it is valid, because a cleanup has replaced it.
+const WHOLE_FILE: u64 = u64::MAX;
+
+/// The feeds read-lock it to write, and a cleanup write-locks it.
+static FOLDERS: RwLock<()> = RwLock::new(());
 
 /// A feed's progress, stored in the file `place`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,9 +89,12 @@ fn with_path(path: &Path, error: impl std::fmt::Display) -> io::Error {
 }
 
 fn write_all(archive: &Archive, view: &State, feed: &CdrFeed, folder: &Path, first: u64) -> io::Result<()> {
+    let _no_cleanup = FOLDERS.read().unwrap_or_else(PoisonError::into_inner);
     fs::create_dir_all(folder).map_err(|error| with_path(folder, error))?;
     let mut progress =
-        read_progress(folder)?.unwrap_or(FeedProgress { next: first, file: String::new(), bytes: 0 });
+        settled_progress(folder)?.unwrap_or(FeedProgress { next: first, file: String::new(), bytes: 0 });
+    // Only the leader's files hold back retention, so another node may have missed CDRs while it was down.
+    progress.next = progress.next.max(archive.first_retained(Stream::Cdrs));
     loop {
         let cdrs = archive.cdrs_from(progress.next, BATCH_MAX).map_err(io::Error::other)?;
         let cdrs: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::for_operator(view, cdr)).collect();
@@ -127,6 +139,19 @@ fn append(path: &Path, from: u64, bytes: &[u8]) -> io::Result<()> {
     file.seek(SeekFrom::Start(from))?;
     file.write_all(bytes)?;
     file.sync_data()
+}
+
+/// The cursor, with the true length of a file that a cleanup has replaced or deleted.
+fn settled_progress(folder: &Path) -> io::Result<Option<FeedProgress>> {
+    let Some(mut progress) = read_progress(folder)? else { return Ok(None) };
+    if progress.bytes == WHOLE_FILE {
+        progress.bytes = match fs::metadata(folder.join(&progress.file)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
+            found => found?.len(),
+        };
+        write_progress(folder, &progress)?;
+    }
+    Ok(Some(progress))
 }
 
 fn read_progress(folder: &Path) -> io::Result<Option<FeedProgress>> {

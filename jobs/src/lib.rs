@@ -16,9 +16,11 @@ mod http;
 mod invoices;
 mod mail;
 mod notices;
+mod object_stores;
 mod outbox;
 mod payments;
 mod periods;
+mod privacy;
 mod redirects;
 mod reviews;
 pub mod runner;
@@ -70,6 +72,8 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
     vec![
         Service::of(cluster, mail::Outbox::new(cluster.clone())),
         Service::of(cluster, transcripts::Transcripts::new(cluster)),
+        Service::of(cluster, object_stores::Mover::new(cluster)),
+        Service::of(cluster, object_stores::Backups::new(cluster)),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, periods::Periods(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),
@@ -85,11 +89,12 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
     ]
 }
 
-/// The CDR catalogue and feed files, which every node keeps, and the leader's CDR feeds. `data` is the node's data
-/// directory.
+/// The CDR catalogue and feed files, which every node keeps, erasure and retention, and the leader's CDR feeds. `data`
+/// is the node's data directory.
 pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
     vec![
         Service::of(cluster, cdr_catalog::Catalog(cluster.clone())),
+        Service::of(cluster, privacy::Privacy::new(cluster.clone(), data.clone())),
         Service::of(cluster, cdr_feeds::Feeds::new(cluster.clone())),
         Service::of(cluster, cdr_files::Files { cluster: cluster.clone(), data }),
     ]

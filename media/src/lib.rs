@@ -20,6 +20,7 @@ pub mod external;
 pub mod g711;
 pub mod ice;
 pub mod latch;
+pub mod line_test;
 pub mod packet;
 pub mod plan;
 pub mod processor;

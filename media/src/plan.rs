@@ -92,6 +92,8 @@ pub struct EndPlan {
     pub ptime_ms: Option<u16>,
     /// DTMF digits to generate for the party.
     pub outgoing_dtmf: Option<OutgoingDtmf>,
+    /// The facts by which the party's packets are judged for the CDR.
+    pub expected: crate::relay::Expected,
 }
 
 /// An IP network, as its first and last address.
@@ -336,6 +338,7 @@ impl EndPlan {
             former_host: None,
             ptime_ms: None,
             outgoing_dtmf: None,
+            expected: crate::relay::Expected::default(),
         }
     }
 }

@@ -24,6 +24,7 @@ pub mod message;
 pub mod method;
 pub mod name_addr;
 pub mod params;
+pub mod quality_report;
 pub mod register;
 pub mod sdp;
 pub mod status;

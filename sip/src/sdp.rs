@@ -10,6 +10,7 @@ mod parse;
 pub mod relay;
 pub mod t38;
 pub mod webrtc;
+mod xr;
 
 use std::fmt;
 

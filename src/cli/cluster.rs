@@ -162,6 +162,15 @@ pub(crate) enum ClusterCommand {
         #[arg(long, value_name = "NODE", required = true, num_args = 1..)]
         lost: Vec<String>,
     },
+    /// Print the DNS records by which a tenant's phones find the nodes and fail over between the sites
+    #[command(after_help = "Example:\n  tandem cluster dns acme.example")]
+    Dns {
+        /// The tenant's SIP domain
+        #[arg(value_name = "DOMAIN")]
+        domain: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Generate a new cluster key and distribute it to all members; refused while a member is unreachable
     #[command(after_help = "Example:\n  tandem cluster rotate-key")]
     RotateKey {

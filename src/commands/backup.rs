@@ -1,7 +1,7 @@
 //! `tandem backup` and `tandem restore`.
 
 use std::fs::File;
-use std::io::{BufReader, IsTerminal, Write};
+use std::io::{BufReader, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
@@ -43,16 +43,30 @@ pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> 
 }
 
 /// Restores a backup into the configured data directory, as the first node of a new cluster.
-pub(super) async fn restore(file: &Path, config: &Path) -> anyhow::Result<()> {
+pub(super) async fn restore(
+    file: &Path,
+    s3_url: Option<String>,
+    s3_region: String,
+    config: &Path,
+) -> anyhow::Result<()> {
     let config = Config::load(config)?;
     let passphrase = passphrase()?;
-    let from = File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""))?;
+    let from: Box<dyn Read> = match file.to_str().and_then(|file| file.strip_prefix("s3://")) {
+        Some(address) => Box::new(super::bucket_backup::open(address, s3_url, s3_region).await?),
+        None => Box::new(File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""))?),
+    };
+    super::storage_key::create_and_announce(&config)?;
     switch_to_owner(&config.data)?;
-    let restored = tandem_cluster::restore(&config.data, BufReader::new(from), &passphrase).await;
-    let Restored { node, head, is_migrated } = restored.map_err(with_hint)?;
+    let restored = tandem_cluster::restore(&config.data_directory(), BufReader::new(from), &passphrase).await;
+    let Restored { node, head, is_migrated, object_stores } = restored.map_err(with_hint)?;
     print(&format!("{}\n", node.cluster_id))?;
     if is_migrated {
         progress("migrated the backup from format 0 (commit e41f597) to the current format");
+    }
+    for name in object_stores {
+        progress(&format!(
+            "object store {name} is read-only now; set `read_only: false` once the old cluster is gone for good"
+        ));
     }
     progress(&restore_summary(&head, &config));
     Ok(())

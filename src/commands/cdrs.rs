@@ -30,6 +30,7 @@ pub(super) async fn list(client: Client, args: &CdrsArgs) -> anyhow::Result<()> 
         ("trunk", args.trunk.as_deref()),
         ("status", args.status.as_deref()),
         ("cause", args.cause.as_deref()),
+        ("fault", args.fault.as_deref()),
         ("columns", columns.as_deref()),
     ];
     let query: Vec<(&str, &str)> =
@@ -41,6 +42,7 @@ pub(super) async fn list(client: Client, args: &CdrsArgs) -> anyhow::Result<()> 
         Some(Layout::Classic) => print(&classic::layout(&cdrs.items, &zones(&client, &cdrs.items).await?)),
         Some(Layout::Csv) => print(&csv::layout(&cdrs.items)?),
         Some(Layout::Json) => show(Format::Json, &cdrs, |_| String::new()),
+        None if args.fault.is_some() => show(args.remote.format(), &cdrs, |cdrs| faults(&cdrs.items)),
         None => show(args.remote.format(), &cdrs, |cdrs| overview(&cdrs.items)),
     }
 }
@@ -74,9 +76,22 @@ fn overview(cdrs: &[CdrView]) -> String {
             cdr.cause,
             cdr.trunk,
             cdr.node,
+            cdr.fault.unwrap_or_default(),
         ]
     });
-    table(["START", "TENANT", "FROM", "TO", "SECONDS", "BILLED", "STATUS", "CAUSE", "TRUNK", "NODE"], rows)
+    let header =
+        ["START", "TENANT", "FROM", "TO", "SECONDS", "BILLED", "STATUS", "CAUSE", "TRUNK", "NODE", "FAULT"];
+    table(header, rows)
+}
+
+/// One row for each media fault.
+fn faults(cdrs: &[CdrView]) -> String {
+    let rows = cdrs.iter().flat_map(|cdr| {
+        cdr.faults.iter().map(move |fault| {
+            [&cdr.start, &cdr.tenant, &cdr.from, &cdr.to, &fault.code, &fault.description].map(String::clone)
+        })
+    });
+    table(["START", "TENANT", "FROM", "TO", "FAULT", "DESCRIPTION"], rows)
 }
 
 /// Converts an RFC 3339 time, a date (midnight UTC) or a duration before now into a timestamp for the API.

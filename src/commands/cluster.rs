@@ -1,5 +1,6 @@
 //! `tandem cluster init`, `invite`, `join`, `status`, `promote`, `remove`, `transfer-leader`, `rotate-key`, `hash`.
 
+pub(super) mod dns;
 mod watch;
 
 use std::io::ErrorKind;
@@ -36,6 +37,7 @@ struct Joined {
 
 pub(super) fn init(config: &Path, format: Format) -> anyhow::Result<()> {
     let config = Config::load(config)?;
+    super::storage_key::create_and_announce(&config)?;
     switch_to_owner(&config.data)?;
     let (admin_token, hash) = first_token::generate()?;
     let cluster_id = prepare(&config, hash)?;
@@ -84,6 +86,7 @@ fn warn_if_copies_undetectable(config: &Config, detects_copies: bool) {
 
 pub(super) async fn join(token: &str, config: &Path, format: Format) -> anyhow::Result<()> {
     let config = Config::load(config)?;
+    super::storage_key::create_and_announce(&config)?;
     switch_to_owner(&config.data)?;
     ensure_not_running(&config)?;
     if let Some(name) = tandem_cluster::invited_node(token).filter(|name| *name != config.name) {

@@ -15,7 +15,7 @@ use crate::output::{print, progress};
 pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Result<()> {
     let config = Config::load(config)?;
     switch_to_owner(&config.data)?;
-    let survivor = tandem_cluster::examine(&config.data).await.map_err(with_hint)?;
+    let survivor = tandem_cluster::examine(config.data_directory()).await.map_err(with_hint)?;
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     progress(&confirmation_prompt(&survivor, lost, now));
     let mut answer = String::new();
@@ -26,7 +26,7 @@ pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Resu
             "run the command again and type the ID shown above",
         ));
     }
-    let forced = tandem_cluster::force_quorum(&config.data, lost).await.map_err(with_hint)?;
+    let forced = tandem_cluster::force_quorum(config.data_directory(), lost).await.map_err(with_hint)?;
     let (name, generation, fork) = (&survivor.name, forced.generation, forced.fork);
     print(&format!("{name} is the only voter of generation {generation}, fork {fork}\n"))?;
     progress(&format!(
@@ -62,6 +62,7 @@ fn with_hint(error: ForceQuorumError) -> anyhow::Error {
             "if the old cluster has no quorum, run force-quorum with the old release first"
         }
         ForceQuorumError::Directory(StartError::Newer(_)) => "",
+        ForceQuorumError::Directory(StartError::StorageKey(_)) => "put the key in place, or set node.storage_key",
         ForceQuorumError::Directory(_) => "the node must be stopped, and its data directory intact",
         ForceQuorumError::NotAVoter(_) => "use the directory of a voter",
         ForceQuorumError::NoSuchVoter { .. } | ForceQuorumError::NotNamed(_) => {

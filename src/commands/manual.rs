@@ -24,6 +24,7 @@ const PAGES: &[(&str, &str)] = &[
     ("shop", include_str!("../../docs/guide/console/shop.md")),
     ("calling-features", include_str!("../../docs/guide/calling-features.md")),
     ("mobile-handover", include_str!("../../docs/guide/mobile-handover.md")),
+    ("call-quality", include_str!("../../docs/guide/call-quality.md")),
     ("call-control", include_str!("../../docs/guide/call-control.md")),
     ("chat", include_str!("../../docs/guide/chat.md")),
     ("sms", include_str!("../../docs/guide/sms.md")),

@@ -12,6 +12,8 @@ macro_rules! runbooks {
 }
 
 runbooks! {
+    "audio-at-risk",
+    "backup-too-old",
     "books-differ",
     "disk-full",
     "disk-rot",

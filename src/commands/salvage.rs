@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::json;
 use tandem_api::views::{SalvageView, StatusView};
-use tandem_cluster::StartError;
+use tandem_cluster::{DataDirectory, KeyLocation, StartError};
 
 use crate::cli::Format;
 use crate::client::Client;
@@ -15,8 +15,9 @@ use crate::output::show;
 const BATCH: usize = 100;
 
 /// Sends the CDRs of a stopped node's data directory to the cluster.
-pub(super) async fn run(client: Client, data: PathBuf, format: Format) -> anyhow::Result<()> {
-    let found = tandem_cluster::salvage(&data).await;
+pub(super) async fn run(client: Client, path: PathBuf, key: Option<PathBuf>, format: Format) -> anyhow::Result<()> {
+    let storage_key = key.map_or(KeyLocation::Unspecified, KeyLocation::Required);
+    let found = tandem_cluster::salvage(&DataDirectory { path, storage_key }).await;
     let found = found.map_err(|error| refused(error.to_string(), advice(&error)))?;
     let status: StatusView = client.get("/v1/cluster", &[]).await?;
     let ours = found.cluster_id.to_string();
@@ -35,6 +36,10 @@ pub(super) async fn run(client: Client, data: PathBuf, format: Format) -> anyhow
         totals.of_no_tenant.extend(one.of_no_tenant);
     }
     show(format, &totals, format_totals)?;
+    if let Some(why) = found.key_error {
+        let hint = "only archived CDRs were read, so the node's last ones may be missing: repeat with --storage-key";
+        return Err(refused(why, hint));
+    }
     match totals.different.is_empty() && totals.of_no_tenant.is_empty() {
         true => Ok(()),
         false => Err(refused("not all CDRs could be imported", "compare the listed CDRs manually")),

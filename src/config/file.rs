@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use serde::Deserialize;
 use tandem_state::is_node_name;
+use tandem_transport::dscp::Dscp;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -34,6 +35,9 @@ pub(super) struct NodeTable {
     /// The data directory. Type: path. Default: `"data"`.
     #[serde(default = "default_data")]
     pub(super) data: PathBuf,
+    /// The file with the [storage key](../operations/security.md#the-storage-key), which encrypts the secrets in the
+    /// data directory. Type: path. Default: `storage.key` beside this file, or else in the data directory.
+    pub(super) storage_key: Option<PathBuf>,
 }
 
 /// Lengthen `lease_ms` on all nodes if a disk flush can take 250 ms or more: allow 15 times the slowest flush. A
@@ -63,8 +67,13 @@ pub(super) struct SipTable {
     pub(super) tcp: Vec<SocketAddr>,
     /// TLS listeners. Type: list of socket addresses. Default: `[]`.
     pub(super) tls: Vec<SocketAddr>,
+    /// The DSCP of SIP packets; `0` turns marking off. Type: class name, or integer 0 to 63. Default: `"CS3"`.
+    pub(super) dscp: Marking,
     /// The host by which phones reach this node, without a port. Type: host name or IP address. Default: see below.
     pub(super) advertise: Option<Host>,
+    /// The longest registration that the node grants. A phone notices the loss of its site at its next refresh.
+    /// Type: integer, 20 to 3600 seconds. Default: `3600`.
+    pub(super) expires_max_s: Option<u32>,
 }
 
 /// `advertise` defaults to `sip.advertise` if that is an IP address and there is no `[service]`. Otherwise it defaults
@@ -78,6 +87,8 @@ pub(super) struct RtpTable {
     pub(super) advertise: Option<IpAddr>,
     /// The inclusive UDP port range: at least 4 ports, from 1024 up. Type: string. Default: `"20000-29999"`.
     pub(super) ports: Ports,
+    /// The DSCP of RTP and RTCP; `0` turns marking off. Type: class name, or integer 0 to 63. Default: `"EF"`.
+    pub(super) dscp: Marking,
     /// The RTP timeout: an answered call without any media ends after this time. Type: integer, seconds. Default: `60`.
     pub(super) no_media_s: u32,
 }
@@ -96,6 +107,9 @@ pub(super) struct ApiTable {
     /// The base URL at which desk phones reach `/provision`, such as a reverse proxy's. Type: URL.
     /// Default: the API URL.
     pub(super) provisioning_url: Option<BaseUrl>,
+    /// A file with the [bearer token](../operations/monitoring.md#a-token-for-metrics) that `/metrics` requires.
+    /// Type: path. Default: none.
+    pub(super) metrics_token_file: Option<PathBuf>,
 }
 
 /// This table is optional. With it, the API speaks HTTPS and SIP TLS listeners present this certificate. See
@@ -140,6 +154,11 @@ pub(crate) struct Ports {
     pub(crate) last: u16,
 }
 
+/// A DSCP, as a class name or a number.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "toml::Value")]
+pub(super) struct Marking(pub(super) Dscp);
+
 /// The name of a node or site.
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "String")]
@@ -171,7 +190,8 @@ impl Default for ClusterTable {
 
 impl Default for SipTable {
     fn default() -> Self {
-        SipTable { udp: vec![local(5060)], tcp: vec![local(5060)], tls: Vec::new(), advertise: None }
+        SipTable { udp: vec![local(5060)], tcp: vec![local(5060)], tls: Vec::new(),
+            dscp: Marking(Dscp::CS3), expires_max_s: None, advertise: None }
     }
 }
 
@@ -182,19 +202,29 @@ impl Default for RtpTable {
             advertise: None,
             ports: Ports { first: 20_000, last: 29_999 },
             no_media_s: 60,
+            dscp: Marking(Dscp::EF),
         }
     }
 }
 
 impl Default for ApiTable {
     fn default() -> Self {
-        ApiTable { listen: local(8080), advertise: None, provisioning_url: None }
+        ApiTable { listen: local(8080), advertise: None, provisioning_url: None, metrics_token_file: None }
     }
 }
 
 impl Name {
     fn default_site() -> Name {
         Name("default".to_owned())
+    }
+}
+
+impl TryFrom<toml::Value> for Marking {
+    type Error = &'static str;
+
+    fn try_from(value: toml::Value) -> Result<Marking, Self::Error> {
+        let number = value.as_integer().map(|number| number.to_string());
+        number.as_deref().or(value.as_str()).unwrap_or_default().parse().map(Marking)
     }
 }
 

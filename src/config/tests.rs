@@ -32,6 +32,16 @@ fn the_whole_file_and_its_defaults_are_the_same() {
 }
 
 #[test]
+fn a_dscp_is_a_class_name_or_a_number() {
+    let with = |dscp| parse(&WHOLE.replace("[rtp]\n", &format!("[rtp]\ndscp = {dscp}\n")));
+    assert_eq!(with("46"), parse(WHOLE));
+    assert_eq!(with("\"af31\"").unwrap().rtp_dscp, with("26").unwrap().rtp_dscp);
+    for wrong in ["184", "\"voice\"", "true"] {
+        assert!(with(wrong).unwrap_err().contains("give a DSCP class"), "{wrong}");
+    }
+}
+
+#[test]
 fn the_lease_can_be_lengthened_within_limits() {
     let with =
         |lease_ms| parse(&WHOLE.replace("[cluster]\n", &format!("[cluster]\nlease_ms = {lease_ms}\n")));

@@ -6,6 +6,8 @@
 //! therefore produce the ledger, the spend counters and the invoices.
 
 mod calls;
+mod endpoints;
+mod faults;
 mod history;
 mod live;
 mod messages;

@@ -45,13 +45,15 @@ fn switch_config(
         service: service.clone(),
         rtp_listen: config.rtp_listen,
         rtp_advertise: config.rtp_advertise,
+        rtp_dscp: config.rtp_dscp,
+        sip_dscp: config.sip_dscp,
         rtp_ports: config.rtp_ports.first..=config.rtp_ports.last,
         media_workers: std::thread::available_parallelism().map_or(1, usize::from),
         no_media: Duration::from_secs(u64::from(config.no_media_s)),
         calls_max: shares.calls,
         connections_max: shares.phones,
         settings: Default::default(),
-        bounds: Default::default(),
+        bounds: tandem_actors::RegistrarLimits { expires_max_s: config.expires_max_s, ..Default::default() },
         fixtures: config.data.join("fixtures"),
         recordings: config.data.join("recordings"),
         nonce_key: cluster.derived_key("sip digest nonces"),
@@ -68,7 +70,7 @@ impl Switch {
         shares: FileBudget,
         certificates: Certificates,
     ) -> Switch {
-        let shown = ApiAdapter { cluster: cluster.clone(), running: OnceLock::new() };
+        let shown = ApiAdapter { cluster: cluster.clone(), running: OnceLock::new(), line_tests: OnceLock::new() };
         Switch { adapter: Arc::new(shown), services, service, shares, certificates }
     }
 
@@ -118,6 +120,7 @@ impl Switch {
 struct ApiAdapter {
     cluster: Cluster,
     running: OnceLock<tandem_actors::Switch>,
+    line_tests: OnceLock<Arc<dyn tandem_media::line_test::Responder>>,
 }
 
 impl tandem_api::Switch for ApiAdapter {
@@ -219,6 +222,11 @@ impl tandem_api::Switch for ApiAdapter {
             (Some(running), PhoneSocket::Secure(stream, read)) => running.serve_websocket(*stream, read),
             (None, _) => {}
         }
+    }
+
+    fn line_responder(&self) -> Option<Arc<dyn tandem_media::line_test::Responder>> {
+        let running = self.running.get()?;
+        Some(Arc::clone(self.line_tests.get_or_init(|| Arc::new(running.line_responder()))))
     }
 
     fn refresh_gauges(&self) {

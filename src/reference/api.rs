@@ -31,7 +31,7 @@ const COMMON: [&str; 9] =
     ["at_least", "consistent", "limit", "cursor", "q", "filter", "sort", "format", "columns"];
 
 /// The headings of tags whose name is not the usual term.
-const HEADINGS: [(&str, &str); 10] = [
+const HEADINGS: [(&str, &str); 11] = [
     ("appointments", "Scheduled calls"),
     ("cdr_feeds", "CDR feeds"),
     ("cdrs", "CDRs"),
@@ -42,6 +42,7 @@ const HEADINGS: [(&str, &str); 10] = [
     ("numbers", "Numbers (DIDs)"),
     ("objects", "Prompts and other objects"),
     ("rooms", "Conferences"),
+    ("stir_shaken", "STIR/SHAKEN"),
 ];
 
 fn heading(tag: &str) -> String {

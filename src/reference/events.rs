@@ -162,6 +162,11 @@ const CALLS: &[Event] = &[
          own call.",
         &["call", "agents"],
     ),
+    (
+        "quality.reported",
+        "A phone of `extension` published its own measurements of a call (RFC 6035).",
+        &["extension"],
+    ),
     ("appointment.due", "A scheduled call is due, and `node` originates it.", &["appointment", "node"]),
     (
         "appointment.missed",

@@ -4,7 +4,7 @@ use super::{Page, code_list};
 use crate::metric_catalogue::{GROUPS, Metric};
 
 const INTRODUCTION: &str = "\
-Every node serves its metrics at `/metrics` on its API address, in the Prometheus text format and without a token. A \
+Every node serves its metrics at `/metrics` on its API address, in the Prometheus text format, with an optional token. A \
 metric describes that node unless its text says otherwise. Most counters appear with their first event, and all \
 restart from zero with the process. [Monitoring](../operations/monitoring.md) has the alerts and the dashboard.";
 

@@ -11,6 +11,7 @@ pub(crate) mod failover;
 pub(crate) mod invite;
 pub(crate) mod leg;
 pub(crate) mod lifecycle;
+pub(crate) mod media_fault;
 pub(crate) mod monitor;
 pub(crate) mod monitoring;
 pub(crate) mod parties;

@@ -431,6 +431,9 @@ pub enum Command {
     /// Acts on an integration with another system.
     #[n(36, since = 4)]
     Integration(#[n(1)] Box<IntegrationAction>),
+    /// Erases a person's data, or expires archive records.
+    #[n(37, since = 4)]
+    Privacy(#[n(1)] Box<crate::privacy::PrivacyAction>),
 }
 
 impl From<Action> for Command {
@@ -478,6 +481,7 @@ impl Command {
             | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }
             | Command::SetRecording { .. }
+            | Command::Privacy(_)
             | Command::UseClusterKey { .. } => true,
         }
     }
@@ -520,6 +524,7 @@ impl Command {
             | Command::Rerate { .. }
             | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }
+            | Command::Privacy(_)
             | Command::UseClusterKey { .. } => None,
         }
     }

@@ -203,6 +203,9 @@ pub enum EventKind {
     /// `sms.received` and the other events of SMS
     #[n(46, since = 4)]
     Sms(#[n(1)] Box<crate::integrations::sms::SmsEvent>),
+    /// `quality.reported`: a phone has published its measurements of a call
+    #[n(57, since = 4)]
+    QualityReported(#[n(1)] Box<crate::phones::PhoneReport>),
     /// `voicemail.received`: a mailbox has a new voice message
     #[n(48, since = 4)]
     VoicemailReceived {
@@ -287,6 +290,7 @@ impl EventKind {
             EventKind::Control(event) => event.kind.name(),
             EventKind::Chat(event) => event.kind.name(),
             EventKind::Sms(event) => event.name(),
+            EventKind::QualityReported(_) => "quality.reported",
             EventKind::VoicemailReceived { .. } => "voicemail.received",
         }
     }

@@ -193,6 +193,7 @@ pub(crate) fn leg(id: u128, call: u128) -> LegRecord {
         id: LegId(id),
         call: CallId(call),
         control: None,
+        user_agent: String::new(),
         direction: LegDirection::In,
         party: party("101"),
         flow: flow(1, Transport::Udp),
@@ -240,6 +241,7 @@ pub(crate) fn end_call(id: u128, change: CallChange) -> Command {
 
 pub(crate) fn refuse_call(id: u128, cause: Cause) -> Command {
     let refused = RefusedCall {
+        verification: None,
         id: CallId(id),
         tenant: TenantId(1),
         direction: CallDirection::Internal,
@@ -247,6 +249,7 @@ pub(crate) fn refuse_call(id: u128, cause: Cause) -> Command {
         to: party("999"),
         start: ClusterTime(u64::MAX),
         cause,
+        faults: Vec::new(),
         answer: None,
         end: None,
     };

@@ -6,11 +6,15 @@
 mod action;
 pub mod crm;
 mod health;
+pub mod hep;
 pub mod identity;
+pub mod line_test;
 pub mod microsoft;
+pub mod object_store;
 pub mod push;
 pub mod sms;
 pub mod speech;
+pub mod stir;
 pub mod streams;
 pub mod webhook;
 
@@ -42,8 +46,13 @@ pub struct IntegrationTables {
     pub webhook_logs: OrdMap<(TenantId, String), std::sync::Arc<webhook::DeliveryLog>>,
     /// The links between users and their accounts at identity providers.
     pub identities: OrdMap<identity::IdentityKey, String>,
+    /// The files that have an object in a bucket.
+    pub moved_files: object_store::MovedFiles,
+    /// The totals and backups of each object store, by its name.
+    pub store_contents: OrdMap<String, std::sync::Arc<object_store::StoreContents>>,
     pub crm: crm::CrmTables,
     pub sms: sms::SmsTables,
+    pub line_tests: line_test::LineTests,
 }
 
 impl State {
@@ -54,6 +63,7 @@ impl State {
         self.follow_push_service(kind, key);
         match kind {
             Kind::Webhook => self.follow_webhook(owner, key),
+            Kind::ObjectStore => self.follow_object_store(key),
             Kind::IdentityProvider => self.prune_links(owner),
             Kind::User => self.follow_user(owner, key),
             _ => {}
@@ -71,6 +81,7 @@ impl State {
         self.prune_links(TenantId::PROVIDER);
         self.remove_crm_rows(tenant);
         self.remove_sms_of(tenant);
+        self.remove_line_tests(&|link| link.owner == tenant);
         self.remove_chat(tenant);
     }
 }

@@ -14,6 +14,7 @@
 //! - [`tenants`]: tenants, extensions, users, API tokens, desk phones, call forwarding and PINs
 //! - [`registrations`]: SIP bindings, subscriptions (BLF, MWI), failed authentications and bans
 //! - [`numbers`]: DIDs, the number inventory, country calling codes and number classes
+//! - [`phones`]: phone models and firmware, the phones' quality reports and the deny list
 //! - [`trunks`]: SIP trunks, channel limits and carrier health
 //! - [`calls`]: active calls, legs, attempts, CDRs, failover, monitoring and scheduled calls
 //! - [`callflows`]: call flows (IVR) and their prompts
@@ -24,6 +25,7 @@
 //! - [`billing`]: rate decks, accounts, the ledger, invoices, fraud detection and CDR feeds
 //! - [`commerce`]: the catalogue, orders, porting, payments, dunning and sign-up
 //! - [`integrations`]: webhooks, CRMs, speech, push and single sign-on
+//! - [`privacy`]: retention, and the erasure of one person's data
 
 pub mod apply;
 pub mod archive;
@@ -46,6 +48,8 @@ pub mod messaging;
 pub mod nodes;
 pub mod numbers;
 pub mod outcome;
+pub mod privacy;
+pub mod phones;
 pub mod queues;
 pub mod recordings;
 pub mod registrations;
@@ -67,6 +71,7 @@ pub use calls::{
     RefusedCall, StepKind, StreamQuality, response_for, response_for_direction,
 };
 pub use command::{Batch, Command, Origin, Principal, Proposal};
+pub use calls::media_fault::{FAULT_CODES, FaultFinding, MediaFault};
 pub use conferences::{ConferenceChange, ParticipantRecord};
 pub use event::{Event, EventId, EventKind};
 pub use ids::*;

@@ -4,6 +4,7 @@ pub(crate) mod bans;
 pub(crate) mod bind;
 mod binding;
 mod failure;
+mod phones;
 pub(crate) mod subscription;
 
 use std::net::IpAddr;

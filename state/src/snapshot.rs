@@ -122,6 +122,12 @@ tables! {
     45 integrations.sms.daily_parts,
     53 integrations.sms.seen,
     54 integrations.sms.early_receipts,
+    61 privacy.erasures,
+    62 privacy.streams,
+    63 privacy.expired_costs,
+    72 integrations.line_tests,
+    65 integrations.moved_files,
+    66 integrations.store_contents,
 }
 
 /// A resource table's number is this offset plus the number of its resource type.

@@ -15,6 +15,7 @@ use crate::ids::ClusterTime;
 use crate::integrations::IntegrationTables;
 use crate::messaging::chat::ChatTables;
 use crate::nodes::NodeTables;
+use crate::privacy::PrivacyTables;
 use crate::queues::QueueTables;
 use crate::recordings::RecordingTables;
 use crate::registrations::RegistrationTables;
@@ -52,6 +53,7 @@ pub struct State {
     pub commerce: CommerceTables,
     pub integrations: IntegrationTables,
     pub chat: ChatTables,
+    pub privacy: PrivacyTables,
 }
 
 impl Default for State {
@@ -76,6 +78,7 @@ impl Default for State {
             commerce: CommerceTables::default(),
             integrations: IntegrationTables::default(),
             chat: ChatTables::default(),
+            privacy: PrivacyTables::default(),
         }
     }
 }

@@ -8,6 +8,7 @@
 
 mod attempts;
 mod charging;
+mod diagnosis;
 mod end;
 mod failover;
 mod features;
@@ -29,6 +30,7 @@ use tandem_state::{
 
 use self::failover::checkpoint::CheckpointState;
 use crate::machine::{Machine, Now};
+pub(crate) use diagnosis::faults_of_refused_invite;
 pub use failover::retarget::SignallingPath;
 pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
 pub use features::confirmation::{CALLER_NAME_SOURCE, name_recording_id};
@@ -47,6 +49,8 @@ pub use signalling::messages::epoch_of_cseq;
 pub(crate) use signalling::messages::{ALLOW, last_cseq, unsupported_option_tags};
 pub use signalling::push::PushRequest;
 pub(crate) use signalling::session_timer::{MIN_SE_S, is_session_interval_too_small};
+pub use signalling::stir::SigningOrder;
+pub(crate) use signalling::stir::stir_reason;
 pub use tandem_media::plan::EndId;
 
 /// Timeouts, identity and key material that a call is configured with.
@@ -193,6 +197,7 @@ pub struct Call {
     transfer: Option<features::transfer::Transfer>,
     left_queue: Option<Box<features::agent_drop::LeftQueue>>,
     credit: charging::Credit,
+    diagnosis: diagnosis::Diagnosis,
     carrier_rejection: Option<signalling::carrier_rejection::CarrierRejection>,
     recorder: features::recording::Recorder,
     /// The language in which call flows speak numbers.
@@ -317,6 +322,7 @@ impl Call {
             Input::EndMediaTimeout { end, since_ms } => self.ping_silent_leg(now, end, since_ms),
             Input::Handshake { end, handshake } => self.on_dtls_handshake(end, handshake),
             Input::PacketCount(packets) => self.on_agent_packets(now, packets),
+            Input::MediaEvidence(evidence) => self.diagnosis.evidence = evidence,
             Input::MediaStats(quality) => self.on_media_stats(now, quality),
             // Forwarded by a previous owner. Like any CANCEL, it has no effect on an answered call.
             Input::HangUp(Cause::Cancelled) => self.on_cancel(now),

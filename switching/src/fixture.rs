@@ -166,6 +166,8 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
         monitor: None,
         is_forwarded: false,
         owner_lost_at: None,
+        former_endpoints: Vec::new(),
+        verification: None,
         scheduled_call: String::new(),
         id,
         interaction: InteractionId(1),
@@ -187,6 +189,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
     view.calls.active.insert(id, call);
     let record = LegRecord {
         control: None,
+        user_agent: String::new(),
         id: leg,
         call: id,
         direction: LegDirection::Out,
@@ -205,6 +208,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
 pub(crate) fn refused_call(id: u128) -> RefusedCall {
     let party = || Party { number: "101".into(), name: String::new() };
     RefusedCall {
+        verification: None,
         id: CallId(id),
         tenant: TenantId(1),
         direction: CallDirection::Internal,
@@ -212,6 +216,7 @@ pub(crate) fn refused_call(id: u128) -> RefusedCall {
         to: party(),
         start: ClusterTime(1),
         cause: Cause::LimitReached,
+        faults: Vec::new(),
         answer: None,
         end: None,
     }

@@ -6,13 +6,16 @@
 
 pub mod authentication;
 pub(crate) mod challenges;
+mod deny;
 pub(crate) mod failed_logins;
 mod invite;
 mod message;
+mod publish;
 mod register;
 pub mod register_pacing;
 mod register_task;
 pub mod response;
+mod stir;
 mod subscribe;
 pub mod task;
 
@@ -118,6 +121,8 @@ pub(crate) fn is_emergency_invite(ctx: &NodeContext<'_>, request: &Message) -> b
 pub struct RequestHandler {
     config: HandlerConfig,
     rates: CallRates,
+    /// Limits the quality reports that phones publish.
+    report_rates: CallRates,
     used_nonces: UsedNonces,
     challenged: ChallengedClients,
     failed_logins: FailedLogins,
@@ -131,6 +136,7 @@ impl RequestHandler {
     pub fn new(config: HandlerConfig, now: ClusterTime) -> RequestHandler {
         RequestHandler {
             rates: CallRates::default(),
+            report_rates: CallRates::default(),
             used_nonces: UsedNonces::since(now.0, USED_NONCES_MAX),
             challenged: ChallengedClients::default(),
             failed_logins: FailedLogins::default(),
@@ -142,7 +148,8 @@ impl RequestHandler {
 
     /// Handles an out-of-dialog request. The node must hold its lease, unless the request is an emergency call.
     pub fn receive(&mut self, ctx: &NodeContext<'_>, request: Request) {
-        let Some(row) = METHODS.iter().find(|row| row.method == *request.message.method()) else {
+        let row = METHODS.iter().find(|row| row.method == *request.message.method());
+        let Some(row) = row.or_else(|| publish::handler(ctx, &request.message)) else {
             return self.reject_method(request);
         };
         match Uri::parse(request.message.request_uri()) {

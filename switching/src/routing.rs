@@ -14,6 +14,7 @@ mod phones;
 pub mod push;
 pub mod rating;
 pub mod reconnect;
+pub mod stir;
 mod targets;
 pub mod teams;
 pub mod trunks;

@@ -38,7 +38,7 @@ impl Packet {
     }
 
     fn text(&self, chunk: u16) -> String {
-        String::from_utf8_lossy(self.0.get(&chunk).map_or(&[], Vec::as_slice)).into_owned()
+        String::from_utf8_lossy(self.0.get(&chunk).map_or(&[][..], Vec::as_slice)).into_owned()
     }
 
     fn payload(&self) -> String {

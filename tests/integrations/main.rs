@@ -6,6 +6,7 @@
 #[path = "../support/mod.rs"]
 mod support;
 
+mod audio_alarm;
 mod call_control;
 mod call_control_faults;
 mod chat;
@@ -14,14 +15,24 @@ mod crm;
 mod crm_faults;
 mod crm_templates;
 mod event_webhooks;
+mod hep;
+mod metrics;
+mod line_test;
+mod media_faults;
+mod object_stores;
 mod outlook;
+mod postgres_feed;
 mod push;
 mod push_faults;
+mod quality_reports;
 mod single_sign_on;
+mod site_phones;
 mod sms;
 mod sms_faults;
 mod speech;
 mod speech_faults;
+mod stir;
+mod storage_key;
 mod streams;
 mod streams_faults;
 mod teams;

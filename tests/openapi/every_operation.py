@@ -11,11 +11,14 @@ import calls
 import chat
 import commerce
 import crm
+import line_tests
 import logins
 import nodes
+import object_stores
 import resources
 import sms
 import speech
+import stir
 import streams
 import webhooks
 from client import Api
@@ -37,6 +40,7 @@ SCENARIOS = [
     commerce.webhook,
     commerce.invoices,
     commerce.customer,
+    line_tests.link,
     logins.tokens,
     logins.tenant_user,
     logins.provider_user,
@@ -55,6 +59,8 @@ SCENARIOS = [
     calls.prompts,
     speech.speech,
     speech.prompt_sets,
+    object_stores.object_store,
+    stir.profile,
     calls.voicemail,
     calls.recordings,
     nodes.event_streams,

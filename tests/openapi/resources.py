@@ -24,6 +24,11 @@ def reports(api: Api) -> None:
     assert api.items("get_search", q="acme")
     assert api.call("get_tenants", q="acme", sort="-name")["total"] == 1
     assert api.items("get_reports_traffic", timezone="Europe/London")
+    api.call("get_reports_quality", by="carrier")
+    api.call("get_tenants_tenant_reports_quality", TENANT, by="site")
+    api.call("get_registered_phones", model="Yealink *", firmware_max="66.85")
+    call = api.items("get_tenants_tenant_cdrs", TENANT)[0]["call"]
+    assert api.items("get_tenants_tenant_calls_id_quality_reports", TENANT, call) == []
     api.call("get_tenants_tenant_explain", TENANT, from_="101", to="+442079460000")
     api.call("get_tenants_tenant_queues_queue_figures", TENANT, "support")
 
@@ -76,6 +81,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_devices_key", (tenant, "00:15:65:aa:bb:cc"), example("Device", "mac")),
         ("tenants_tenant_microsoft_apps_key", (tenant, "outlook"), microsoft),
         ("push_services_key", ("web",), {"kind": "webpush"}),
+        ("hep_collectors_key", ("homer",), example("HepCollector", "name", address=SANDBOX.removeprefix("http://"))),
         ("tenants_tenant_users_key", (tenant, "ann@example.com"), user),
     ]
 
@@ -98,6 +104,7 @@ def commerce_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("redirect_services_key", ("ymcs",), example("RedirectService", "name", url=f"{SANDBOX}/yealink")),
         ("payment_gateways_key", ("spare",), example("PaymentGateway", "name reseller", url=f"{SANDBOX}/stripe")),
         ("dunning_policies_key", ("strict",), example("DunningPolicy", "name")),
+        ("denied_phones_key", ("t46s-old",), example("DeniedPhone", "name")),
         ("signup_pages_key", ("main",), page),
     ]
 

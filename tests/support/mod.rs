@@ -19,6 +19,7 @@ pub mod namespace;
 pub mod oidc;
 pub mod phone;
 pub mod pjsua;
+pub mod postgres;
 pub mod proxy;
 pub mod rtp;
 pub mod sandbox;

@@ -2,6 +2,7 @@
 
 It registers, plays FOLDER/tone.wav in each call, and records what it hears in FOLDER/heard.wav. It runs the commands
 of its arguments, and then those of its standard input, one per line. A command is a name in `Phone.run`.
+If FOLDER/vad exists, it suppresses silence.
 """
 
 import os
@@ -12,10 +13,10 @@ from pathlib import Path
 from pjsua2 import pjsua2 as pj
 
 
-def start_endpoint(host):
+def start_endpoint(host, has_vad=False):
     endpoint, config = pj.Endpoint(), pj.EpConfig()
     config.uaConfig.threadCnt, config.logConfig.level, config.logConfig.consoleLevel = 0, 4, 4
-    config.medConfig.noVad, config.medConfig.clockRate, config.medConfig.ecTailLen = True, 8000, 0
+    config.medConfig.noVad, config.medConfig.clockRate, config.medConfig.ecTailLen = not has_vad, 8000, 0
     endpoint.libCreate()
     endpoint.libInit(config)
     transport = pj.TransportConfig()
@@ -105,7 +106,7 @@ class Phone(pj.Account):
 
 
 def main(host, server, account, password, folder, *commands):
-    endpoint = start_endpoint(host)
+    endpoint = start_endpoint(host, has_vad=Path(folder, "vad").exists())
     phone = Phone(host, server, account, password, Path(folder))
     while True:
         for command in commands:

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use super::demo::{Account, Demo};
 use super::tone::{self, Recording};
-use super::wan_link::{WanLink, python};
+use super::wan_link::{Site, WanLink, python};
 use super::{baresip, eventually, linphone, pjsua};
 
 /// Allows for several retransmissions on a satellite link.
@@ -41,7 +41,12 @@ pub struct Softphone {
 impl Softphone {
     /// Starts a phone that registers at `node`.
     pub fn start(demo: &Demo, make: Make, node: u8, link: WanLink) -> Softphone {
-        let (account, site, server) = (demo.account(), link.site(demo), demo.sip(node));
+        Softphone::start_at(demo, make, node, link.site(demo), |_| {})
+    }
+
+    /// Like `start`. `configure` may change the files in the phone's folder first.
+    pub fn start_at(demo: &Demo, make: Make, node: u8, site: Site, configure: fn(&Path)) -> Softphone {
+        let (account, server) = (demo.account(), demo.sip(node));
         let hertz = TONES[usize::from(node) - 1];
         tone::write(&site.dir.join("tone.wav"), hertz, 120);
         let program = match make {
@@ -49,6 +54,7 @@ impl Softphone {
             Make::Baresip => baresip::prepare(&site, &account, server),
             Make::Linphone(codec) => linphone::prepare(&site.dir, &account, server, codec),
         };
+        configure(&site.dir);
         let log = std::fs::File::create(site.dir.join("log")).expect("a log");
         let child = Command::new(python())
             .args(site.arguments)

@@ -59,6 +59,14 @@ impl SafeHttpClient {
         })
     }
 
+    /// Like [`SafeHttpClient::new`], but a redirect is the response.
+    pub fn without_redirects(allow_private: Arc<AllowPrivate>) -> Result<SafeHttpClient, HttpClientError> {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        let filter = SsrfFilter(allow_private);
+        let post_client = client(&filter, Follow::Nothing)?;
+        Ok(SafeHttpClient { calendar_client: post_client.clone(), post_client, filter })
+    }
+
     /// Starts a request. Only redirects that keep its method and body are followed.
     pub fn request(&self, method: Method, url: &str) -> Result<RequestBuilder, HttpClientError> {
         Ok(self.post_client.request(method, self.allowed(url)?))

@@ -12,6 +12,7 @@
 
 pub mod clock;
 pub mod dns;
+pub mod dscp;
 pub mod http;
 pub mod redirect;
 pub mod rtp;

@@ -11,6 +11,7 @@ const HOPS_MAX: usize = 5;
 /// The redirects that a client follows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Follow {
+    Nothing,
     /// Only those that keep method and body: 307 and 308.
     SameRequest,
     /// All redirects, for clients that only read.
@@ -25,7 +26,8 @@ pub fn policy(follow: Follow, allowed: impl Fn(&Url) -> bool + Send + Sync + 'st
             matches!(attempt.status(), StatusCode::TEMPORARY_REDIRECT | StatusCode::PERMANENT_REDIRECT);
         let was_secure = attempt.previous().iter().any(|url| url.scheme() == "https");
         let is_safe = attempt.url().scheme() == "https" || !was_secure;
-        let is_wanted = (keeps_request || follow == Follow::All) && attempt.previous().len() <= HOPS_MAX;
+        let is_followed = follow == Follow::All || (follow == Follow::SameRequest && keeps_request);
+        let is_wanted = is_followed && attempt.previous().len() <= HOPS_MAX;
         if is_wanted && is_safe && allowed(attempt.url()) { attempt.follow() } else { attempt.stop() }
     })
 }

@@ -9,7 +9,9 @@ mod counters;
 mod dtls;
 mod identity;
 mod io;
+pub mod line_test;
 mod ports;
+mod rtcp_tap;
 mod session;
 mod worker;
 
@@ -35,6 +37,7 @@ use session::Shared as SessionShared;
 use worker::{Control, WorkerHandle};
 
 pub use counters::RtpCounters;
+pub use rtcp_tap::{RtcpTap, TappedRtcp};
 pub use session::{Closing, PlanRejected, Session, SessionCounters, SessionId};
 
 /// Receives the media events of an engine.
@@ -153,6 +156,7 @@ struct EngineShared {
     sessions: Sessions,
     workers: Vec<WorkerHandle>,
     last_id: AtomicU64,
+    rtcp_tap: Arc<RtcpTap>,
     fingerprint: [u8; 32],
 }
 
@@ -177,7 +181,9 @@ impl Engine {
         let identity = Identity::derive(&config.identity).map_err(StartError::Certificate)?;
         let fingerprint = identity.fingerprint;
         let (handshakes, datagrams) = dtls::open();
+        let rtcp_tap = Arc::new(RtcpTap::default());
         let context = worker::WorkerContext {
+            rtcp_tap: Arc::clone(&rtcp_tap),
             handshakes,
             clock: Arc::clone(&clock),
             ports: Arc::clone(&ports),
@@ -195,7 +201,7 @@ impl Engine {
         let advertise = config.advertise;
         let last_id = AtomicU64::new(0);
         let shared =
-            EngineShared { advertise, clock, ports, counters, sessions, workers, last_id, fingerprint };
+            EngineShared { advertise, clock, ports, counters, sessions, workers, last_id, rtcp_tap, fingerprint };
         Ok((Self { shared: Arc::new(shared) }, receiver))
     }
 
@@ -221,6 +227,11 @@ impl Engine {
     /// The SHA-256 fingerprint of the DTLS certificate.
     pub fn fingerprint(&self) -> [u8; 32] {
         self.shared.fingerprint
+    }
+
+    /// The copies of all sessions' RTCP packets.
+    pub fn rtcp_tap(&self) -> &RtcpTap {
+        &self.shared.rtcp_tap
     }
 
     /// The handle of an open session.

@@ -90,6 +90,8 @@ pub struct Limits {
     pub incoming_max: usize,
     /// The receive buffer size requested for each UDP socket.
     pub receive_buffer_octets: usize,
+    /// The marking of all SIP packets.
+    pub dscp: crate::dscp::Dscp,
 }
 
 /// An event from the transport.
@@ -417,6 +419,7 @@ impl Default for Limits {
             write_queue_max: 256,
             incoming_max: 8_192,
             receive_buffer_octets: 4 << 20,
+            dscp: Default::default(),
         }
     }
 }

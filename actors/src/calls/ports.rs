@@ -55,7 +55,8 @@ impl Ports for CallPorts {
         self.call.to_string()
     }
 
-    fn execute(&self, slot: &Arc<Slot<Call>>, output: call::Output) {
+    fn execute(&self, slot: &Arc<Slot<Call>>, mut output: call::Output) {
+        crate::sip::stir::sign(&self.calls, slot, &mut output);
         // If the call has returned to this node, its transactions belong to the new machine. Do not abandon them.
         if output == call::Output::Abandon && !self.calls.registry.is_current(&self.call, slot) {
             return;
@@ -233,7 +234,11 @@ impl CallPorts {
     fn propose(&self, slot: &Arc<Slot<Call>>, kind: call::Proposal, command: Command) {
         let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
         tokio::spawn(async move {
+            let faults = super::media_faults::codes(&command);
             let outcome = calls.node.propose(command).await;
+            if matches!(outcome, Some(Ok(_))) {
+                faults.into_iter().for_each(super::media_faults::count);
+            }
             if let Some(Err(refusal)) = &outcome {
                 tracing::info!(%call, ?kind, %refusal, "a call's proposal was refused");
             }
@@ -274,6 +279,7 @@ impl CallPorts {
         let (closing, slot) = (self.media.close(), Arc::clone(slot));
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
+            counters.iter().filter_map(super::media_faults::evidence).for_each(|input| slot.answer(input));
             let quality = counters.map(|counters| quality_stats(&counters)).unwrap_or_default();
             slot.answer(call::Input::MediaStats(quality));
         });
@@ -310,6 +316,7 @@ fn resolve_targets(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, targe
     let resolved = calls.env.decide(|ctx| routing::resolve_targets(ctx, tenant, target_request, open));
     let dialogs = || resolved.iter().flat_map(|resolved| &resolved.phones).map(|phone| phone.leg.into());
     calls.sockets.trace.link_legs(call, dialogs().collect());
+    calls.sockets.hep.link_legs(slot, dialogs());
     calls.env.dialogs.insert(dialogs().collect(), slot);
     slot.answer(call::Input::TargetsResolved(resolved));
 }
@@ -345,6 +352,8 @@ fn quality_stats(counters: &SessionCounters) -> Quality {
         media_bytes: counters.ends.iter().map(|end| end.received.octets + end.sent.octets).sum(),
         from_caller: stream_quality(counters.ends.iter().take(1)),
         from_callee: stream_quality(counters.ends.iter().skip(1)),
+        caller_xr: super::xr::last_report(counters.ends.iter().take(1)),
+        callee_xr: super::xr::last_report(counters.ends.iter().skip(1)),
     }
 }
 

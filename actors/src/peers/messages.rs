@@ -23,6 +23,9 @@ pub(crate) enum CallPeerMessage {
         /// The sender's lease epoch, if it has a lease.
         #[n(3)]
         lease_epoch: Option<NodeEpoch>,
+        /// The ID by which a HEP collector joins the legs of the message's call. Empty without a collector.
+        #[n(4, since = 4)]
+        correlation_id: String,
     },
     /// Passes a SIP message from a phone to the owner of its call.
     #[n(2)]

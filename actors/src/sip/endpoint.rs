@@ -97,8 +97,8 @@ impl EndpointState {
                 self.input(input);
             }
             EndpointCommand::Input(input) => self.input(input),
-            EndpointCommand::Lookup(LookupNews::Release(held)) => {
-                self.held.release(held).into_iter().for_each(|new| self.start_call(new));
+            EndpointCommand::Lookup(LookupNews::Release(held, verification)) => {
+                self.held.release(held, verification).into_iter().for_each(|new| self.start_call(new));
             }
             EndpointCommand::Lookup(LookupNews::LateName(call, name)) => {
                 caller_lookup::name_late(&self.dispatch.calls, call, name);
@@ -151,7 +151,7 @@ impl EndpointState {
     }
 
     fn deliver_to_dialog(&mut self, dialog: DialogId, event: Event) {
-        if let Some(new) = self.held.release(dialog) {
+        if let Some(new) = self.held.release(dialog, None) {
             return self.abandon_held_call(new, &event);
         }
         let request = match &event {
@@ -197,6 +197,7 @@ impl EndpointState {
             requests::Output::Begin(new) => self.look_up_and_start(*new),
             requests::Output::Join(joins) => self.join_call(*joins),
             requests::Output::Refused(refused) => {
+                refused.faults.iter().for_each(|fault| crate::calls::media_faults::count(fault.finding.code()));
                 tracing::info!(
                     call = %refused.id, tenant = %refused.tenant, from = %refused.from.number,
                     to = %refused.to.number, cause = ?refused.cause, "call refused"
@@ -221,7 +222,7 @@ impl EndpointState {
         }
     }
 
-    /// Starts a call, after a short hold if a CRM is asked for the caller's name.
+    /// Starts a call, after a short hold if a CRM is asked for the caller's name or a signature is verified.
     fn look_up_and_start(&mut self, new: NewCall) {
         let view = self.dispatch.client.node.cluster.view();
         if !caller_lookup::is_wanted(&view, &new) {
@@ -291,6 +292,7 @@ impl EndpointState {
                 self.endpoint.link_invite(joiner.key.clone(), dialog);
             }
             dispatch.client.sockets.trace.link_legs(call, [dialog].into());
+            dispatch.client.sockets.hep.link_legs(&member.slot, [dialog]);
             dispatch.client.env.dialogs.insert(vec![dialog], &member.slot);
             member.slot.answer(call::Input::Pickup(Box::new(joiner)));
         }

@@ -23,6 +23,7 @@ pub(crate) struct Sockets {
     pub(crate) service: ServiceAddresses,
     pub(crate) authenticated_hosts: AuthenticatedHosts,
     pub(crate) trace: Trace,
+    pub(crate) hep: crate::hep::Capture,
     /// This node's UDP addresses, the service addresses first.
     here: ThisNode,
     /// The same without the service addresses.
@@ -38,6 +39,7 @@ impl Sockets {
         let here = ThisNode { node: node.id, udp: served.chain(locals.iter().copied()).collect() };
         let here_unserved = ThisNode { node: node.id, udp: locals };
         Sockets {
+            hep: crate::hep::Capture::new(node.cluster.clone()),
             node,
             transport,
             service,
@@ -71,6 +73,7 @@ impl Sockets {
             flow: flow.clone(),
             bytes: bytes.to_vec(),
             lease_epoch: self.node.lease.epoch(),
+            correlation_id: self.hep.correlation_id_to_relay(&bytes),
         };
         self.node.cluster.send_to_peer(holder, encode(&message)).map_err(|error| {
             tracing::debug!(%error, node = %holder, "cannot relay a SIP message to its flow node");
@@ -110,6 +113,7 @@ impl Sockets {
         let sent = self.transport.send(&path(flow), bytes.clone());
         if sent.is_ok() {
             self.trace.capture(self.node.cluster.now(), true, flow, &bytes);
+            self.hep.capture(true, flow, &bytes);
         }
         if sent == Err(SendError::Fenced) {
             // The peer has not failed, so its transaction must not end.

@@ -76,6 +76,10 @@ pub struct Config {
     pub rtp_advertise: IpAddr,
     /// The port range for RTP and RTCP.
     pub rtp_ports: RangeInclusive<u16>,
+    /// The marking of RTP and RTCP packets.
+    pub rtp_dscp: tandem_transport::dscp::Dscp,
+    /// The marking of SIP packets.
+    pub sip_dscp: tandem_transport::dscp::Dscp,
     /// The number of RTP worker threads.
     pub media_workers: usize,
     /// The media timeout: an answered call without any media for this long is ended.
@@ -148,6 +152,7 @@ fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::R
         media_timeout: config.no_media,
         identity: config.browser_key,
     })?;
+    engine.set_dscp(config.rtp_dscp);
     let recordings =
         Recordings::open(Arc::clone(node), config.recordings.clone()).map_err(StartError::Recordings)?;
     let media = Media {
@@ -166,7 +171,7 @@ fn bind_sip(
     config: &Config,
 ) -> Result<(Sockets, mpsc::Receiver<Incoming>), StartError> {
     let Config { udp, tcp, tls, certificate, service, connections_max, .. } = config.clone();
-    let limits = Limits { connections_max, unauthenticated_max: connections_max / 4, ..Limits::default() };
+    let limits = Limits { connections_max, unauthenticated_max: connections_max / 4, dscp: config.sip_dscp, ..Limits::default() };
     let gate: Arc<dyn Gate> = Arc::new(Authority::new(&node.cluster, Arc::clone(dialogs)));
     let client_tls = ClientTls { certificate: Arc::clone(&config.client_certificate), roots: None };
     let sip = SipConfig { udp, tcp, tls, certificate, client_tls, limits };
@@ -246,6 +251,7 @@ fn assemble(
         registry: call_registry,
         unnotified: Default::default(),
         pushes: Default::default(),
+        verifier: tandem_integrations::stir::Verifier::new(tandem_integrations::Outside::new(node.cluster.clone())),
     });
     let followers = Arc::new(Followers {
         client: client.clone(),
@@ -293,6 +299,9 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
     services.spawn("trunk-registrations", with(&dispatch.trunk_registrations, registration::serve));
     services.spawn("connection-keepalives", with(&dispatch.calls, crate::sip::connections::serve));
     services.spawn("recordings", with(&media.recordings, recordings::serve));
+    services.spawn("hep", with(&dispatch.calls, crate::hep::export::serve));
+    let watched = (node.cluster.clone(), media.engine.clone());
+    services.spawn("audio-alarm", with(&watched, crate::media::alarm::serve));
     services.spawn(
         "rate-decks",
         with(&(node.clone(), env.rate_decks.clone()), |(node, decks)| rate_decks::serve(node, decks)),

@@ -38,6 +38,8 @@ pub(crate) async fn list(
         alerts.extend(of_cluster(view, &api.cluster.status().await));
         alerts.extend(view.all_of::<Trunk>(TenantId::PROVIDER).flat_map(|trunk| of_trunk(view, &trunk.name)));
         alerts.extend(of_tasks(view));
+        alerts.extend(super::stir::alerts(view));
+        alerts.extend(super::object_stores::alerts(view));
     }
     for (id, account) in view.billing.accounts.iter().filter(|(id, _)| session.can_see_tenant(**id)) {
         alerts.extend(view.tenant(*id).into_iter().flat_map(|tenant| of_account(tenant, account)));
@@ -63,7 +65,13 @@ fn of_cluster(view: &State, status: &Status) -> Vec<AlertView> {
         let message = "The cluster has no quorum. It refuses changes, and new calls except emergency calls.";
         alert(AlertKind::NoQuorum, Critical, "cluster", message.to_owned())
     });
-    no_quorum.into_iter().chain(status.nodes.iter().filter_map(|node| of_node(view, node))).collect()
+    let of_nodes = status.nodes.iter().flat_map(|node| [of_node(view, node), of_audio(node)]);
+    no_quorum.into_iter().chain(of_nodes.flatten()).collect()
+}
+
+fn of_audio(node: &NodeStatus) -> Option<AlertView> {
+    let message = format!("Calls on node {} may sound choppy: {}.", node.name, node.audio_alarm.as_ref()?);
+    Some(alert(AlertKind::AudioAtRisk, Warning, &node.name, message))
 }
 
 fn of_node(view: &State, node: &NodeStatus) -> Option<AlertView> {

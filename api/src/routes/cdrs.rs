@@ -7,6 +7,7 @@ use tandem_state::{ClusterTime, TenantId};
 use utoipa::IntoParams;
 
 use super::Shared;
+use super::quality_reports::PartyConditions;
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
@@ -41,6 +42,9 @@ pub(crate) struct CdrConditions {
     status: Option<String>,
     /// Only calls with this hangup cause, such as `busy`.
     cause: Option<String>,
+    /// Only calls with this media fault, such as `no_rtp` or `sip_alg`. `any` selects all calls with a fault.
+    #[param(example = "any")]
+    fault: Option<String>,
     /// `internal`, `inbound` or `outbound`.
     direction: Option<String>,
     /// Only the attempts of the call with this ID. They come on one page.
@@ -61,10 +65,12 @@ impl CdrConditions {
         Ok(CdrFilter {
             tenants: None,
             extension: None,
+            endpoint: Default::default(),
             number: given(&self.number),
             from: given(&self.from),
             to: given(&self.to),
             trunk: given(&self.trunk),
+            fault: given(&self.fault).map(fault_code).transpose()?,
             cause: given(&self.cause).map(|name| variant("cause", name)).transpose()?,
             is_answered: given(&self.status).map(is_answered).transpose()?,
             direction: given(&self.direction).map(|name| variant("direction", name)).transpose()?,
@@ -72,6 +78,14 @@ impl CdrConditions {
             text: given(&self.q),
         })
     }
+}
+
+fn fault_code(code: String) -> Result<String, Problem> {
+    if code == CdrFilter::ANY_FAULT || tandem_state::FAULT_CODES.contains(&code.as_str()) {
+        return Ok(code);
+    }
+    let known = tandem_state::FAULT_CODES.join(", ");
+    Err(Problem::bad_parameter("fault", format!("fault must be any, or one of {known}")))
 }
 
 /// Parses the name of an enum's variant. The error lists the valid names.
@@ -83,15 +97,17 @@ fn variant<T: DeserializeOwned>(parameter: &str, name: String) -> Result<T, Prob
 ///
 /// Returns the call detail records of all tenants, or of a reseller and its customers, newest first. A page of a search
 /// can be short or empty although more follow, so continue until `next_cursor` is `null`.
-#[utoipa::path(get, path = "/v1/cdrs", tag = "cdrs", params(CdrConditions, PageQuery, ReadConsistency),
+#[utoipa::path(get, path = "/v1/cdrs", tag = "cdrs", 
+    params(CdrConditions, PartyConditions, PageQuery, ReadConsistency),
     responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list_all(
     api: Shared,
     session: Session,
     Query(conditions): Query<CdrConditions>,
+    Query(party): Query<PartyConditions>,
     Query(page): Query<PageQuery>,
 ) -> Cdrs {
-    read(&api, &session, None, &conditions, &page).await
+    read(&api, &session, None, &conditions, party, &page).await
 }
 
 /// List a tenant's CDRs
@@ -99,17 +115,18 @@ pub(crate) async fn list_all(
 /// Returns call detail records, newest first. Users see only those of their own extension. A page of a search can be
 /// short or empty although more follow, so continue until `next_cursor` is `null`.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/cdrs", tag = "cdrs",
-    params(("tenant" = String, Path), CdrConditions, PageQuery, ReadConsistency),
+    params(("tenant" = String, Path), CdrConditions, PartyConditions, PageQuery, ReadConsistency),
         responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list(
     api: Shared,
     session: Session,
     Path(tenant): Path<String>,
     Query(conditions): Query<CdrConditions>,
+    Query(party): Query<PartyConditions>,
     Query(page): Query<PageQuery>,
 ) -> Cdrs {
     let (tenant, _) = session.tenant(&tenant)?;
-    read(&api, &session, Some(tenant), &conditions, &page).await
+    read(&api, &session, Some(tenant), &conditions, party, &page).await
 }
 
 async fn read(
@@ -117,6 +134,7 @@ async fn read(
     session: &Session,
     tenant: Option<TenantId>,
     conditions: &CdrConditions,
+    party: PartyConditions,
     page: &PageQuery,
 ) -> Cdrs {
     let query = CdrQuery {
@@ -127,6 +145,7 @@ async fn read(
         limit: page.limit()?,
     };
     let mut filter = conditions.filter()?;
+    filter.endpoint = party.filter(session)?;
     filter.extension = session.only_extension().map(str::to_owned);
     if tenant.is_none() && !session.is_operator() {
         let all = session.view.tenants.by_name.values().copied();
@@ -135,7 +154,11 @@ async fn read(
     let archive = api.cluster.archive();
     let found = super::blocking(move || archive.search_cdrs(&query, &filter)).await??;
     let view = if session.is_operator() { CdrView::for_operator } else { CdrView::of };
-    let items = found.items.iter().map(|cdr| view(&session.view, cdr)).collect();
+    let mut items: Vec<CdrView> = found.items.iter().map(|cdr| view(&session.view, cdr)).collect();
+    if session.only_extension().is_some() {
+        // A colleague's site may be a home.
+        items.iter_mut().flat_map(|cdr| &mut cdr.phones).for_each(|phone| phone.site = None);
+    }
     Ok(session.respond(List { items, next_cursor: found.next_cursor }))
 }
 

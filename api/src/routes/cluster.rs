@@ -73,6 +73,7 @@ pub(crate) async fn doctor(api: Shared, session: Session) -> Result<JsonResponse
         Err(why) if api.cluster.role() == Role::Witness => Finding::ok("phones", why),
         Err(why) => Finding::bad("phones", Level::Warning, why, ""),
     });
+    findings.extend(super::phone_failover::finding(&session).await);
     let report = DoctorView::of(&session.view, api.cluster.node_id(), findings);
     Ok(session.respond(report))
 }

@@ -10,6 +10,7 @@ pub enum AlertKind {
     NoQuorum,
     NodeDown,
     NodeDisk,
+    AudioAtRisk,
     TrunkDown,
     TrunkUnregistered,
     TrunkDemoted,
@@ -20,6 +21,8 @@ pub enum AlertKind {
     InvoiceOverdue,
     PortActionRequired,
     IntegrationFailing,
+    StirCertificateExpiring,
+    BackupTooOld,
 }
 
 /// How urgent an alert is: `critical` if calls fail or money is at risk now, and otherwise `warning`.

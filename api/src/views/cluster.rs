@@ -151,6 +151,10 @@ pub struct MemberView {
     /// Example: `"No space left on device"`.
     #[serde(default)]
     pub storage_error: Option<String>,
+    /// Audio alarm. Why the audio of the node's calls is at risk: late timers or CPU steal. Normally `null`.
+    /// Example: `"7 % of the media timers were late by 20 ms or more"`.
+    #[serde(default)]
+    pub audio_alarm: Option<String>,
     /// Join progress. How far the node has caught up. `null` unless it is joining.
     #[serde(default)]
     pub joining: Option<JoiningView>,
@@ -259,6 +263,7 @@ impl From<NodeStatus> for MemberView {
             registrations: node.registrations,
             storage: variant_name(node.storage),
             storage_error: node.storage_error,
+            audio_alarm: node.audio_alarm,
             joining: node.joining.map(|at| JoiningView { step: variant_name(at.step), percent: at.percent }),
             refused: node.refused,
             drain_reason: node.drain_reason,

@@ -292,6 +292,7 @@ impl EventView {
             EventKind::ExtensionUnblocked(extension) => self.extension = Some(extension.clone()),
             EventKind::Commerce(event) => self.fill_commerce(event),
             EventKind::Sms(event) => self.sms = Some(super::sms::SmsView::of_event(event)),
+            EventKind::QualityReported(report) => self.extension = Some(report.extension.clone()),
             EventKind::Stream(news) => {
                 self.call = Some(EventCallView::of(state, &news.call));
                 self.stream = Some(news.key().sid());

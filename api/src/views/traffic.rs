@@ -136,6 +136,6 @@ impl Row {
 
 /// A quotient with two decimal places.
 #[expect(clippy::cast_precision_loss, reason = "the counts are far below 2^53")]
-fn ratio(sum: u64, count: u64) -> Option<f64> {
+pub(super) fn ratio(sum: u64, count: u64) -> Option<f64> {
     (count > 0).then(|| (sum as f64 * 100.0 / count as f64).round() / 100.0)
 }

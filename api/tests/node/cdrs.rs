@@ -57,6 +57,7 @@ pub fn cdr(nth: u64, tenants: &[TenantId]) -> Cdr {
         cost: is_answered.then_some(Money(i64::from(billed_s) * 300)),
         currency: "GBP".into(),
         cause,
+        faults: Vec::new(),
         trunk: trunk.into(),
         node: NodeId(1),
         epoch: CallEpoch(1),
@@ -64,6 +65,8 @@ pub fn cdr(nth: u64, tenants: &[TenantId]) -> Cdr {
             .then(|| Quality { media_bytes: u64::from(billed_s) * 34_400, ..Quality::default() }),
         charge: None,
         carriers: (pick(nth, 9, 10) == 0).then_some(failed).into_iter().chain([last]).collect(),
+        verification: None,
+        endpoints: Vec::new(),
         carrier_cost: is_answered.then(|| CarrierCost {
             amount: Money(i64::from(billed_s) * 100),
             currency: carrier_currency.into(),

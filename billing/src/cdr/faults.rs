@@ -99,7 +99,8 @@ fn describe(fault: &MediaFault, party: &str, [first, second]: [String; 2]) -> St
         FaultFinding::ClockFast => format!("the RTP clock of {party} ran {} fast over {total} s.", drift()),
         FaultFinding::ClockSlow => format!("the RTP clock of {party} ran {} slow over {total} s.", drift()),
         FaultFinding::WrongPayloadType => {
-            format!("{party} sent {amount} packets with payload type {}, but the SDP allows only {text}.", named(*total))
+            let sent = named(*total);
+            format!("{party} sent {amount} packets with payload type {sent}, but the SDP allows only {text}.")
         }
         FaultFinding::CodecsRejected => format!("{party} rejected the offered codecs ({text}) with {amount}."),
         FaultFinding::CodecsNotAnswered => format!("{party} answered with none of the offered codecs ({text})."),
@@ -160,7 +161,7 @@ fn advice(fault: &MediaFault) -> &'static str {
              router."
         }
         ClockFast | ClockSlow => {
-            "The listener hears clicks or growing delay. Check the sample rate of the headset or sound card, the \
+            "The listener hears clicks or growing delay. Check the sample rate of the headset or audio device, the \
              phone's firmware, and the clock of a virtual machine."
         }
         WrongPayloadType => "Enable only the negotiated codecs on the device, or update its firmware.",

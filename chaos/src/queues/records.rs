@@ -37,6 +37,7 @@ pub(super) fn leg(id: LegId, call: CallId, number: &str) -> LegRecord {
         id,
         call,
         control: None,
+        user_agent: String::new(),
         direction: LegDirection::In,
         party: Party { number: number.to_owned(), name: String::new() },
         flow: flow(),

@@ -53,6 +53,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::LiftBan { .. } => "LiftBan",
         Command::SetTrunkRegistration { .. } => "SetTrunkRegistration",
         Command::JoinInteraction { .. } => "JoinInteraction",
+        Command::Privacy(_) => "Privacy",
         Command::Checkpoint { .. } => "Checkpoint",
         Command::EndCall { .. } => "EndCall",
         Command::RefuseCall { .. } => "RefuseCall",

@@ -18,7 +18,7 @@ use crate::leadership::election::{self, SharedLossReports};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
 use crate::leadership::quorum::LastContact;
 use crate::leadership::{leader, slow_disk, transfer};
-use crate::membership::identity::{DirectoryLock, Identity, IdentityError, increment_incarnation};
+use crate::membership::identity::{DirectoryLock, Identity, IdentityError, has_run, increment_incarnation};
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
 use crate::membership::newest_seen::NewestSeen;
@@ -37,6 +37,7 @@ use crate::rpc::client::{Connector, Peers};
 use crate::rpc::handshake::{Client, ProcessStart, random_number};
 use crate::rpc::net::{Listener, PREVIOUS_PROCESS_WAIT, bind_with_retry};
 use crate::rpc::server::serve;
+use crate::security::encryption::Encryption;
 use crate::security::secrets::{Secrets, SecretsError, was_removed};
 use crate::security::{keys, renewal};
 use crate::shared::Shared;
@@ -63,6 +64,7 @@ pub(crate) struct Running {
 struct Storage {
     disk: Arc<dyn Disk>,
     health: Arc<Health>,
+    encryption: Arc<Encryption>,
 }
 
 struct Stores {
@@ -80,6 +82,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     }
     let lock = take_lock(data).await?;
     let identity = Identity::load(data)?;
+    let encryption = Encryption::open(data, &config.storage_key)?;
     let secrets = Arc::new(Secrets::open(data, identity.cluster, identity.node)?);
     renewal::renew_at_start(&secrets, config.timing.certificate)?;
     let listen_error = |source| StartError::Listen { address: config.listen, source };
@@ -91,9 +94,12 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let disk = faults.disk();
     #[cfg(not(feature = "faults"))]
     let disk = crate::storage::disk::system();
-    let storage = Storage { disk, health: Arc::default() };
+    let storage = Storage { disk, health: Arc::default(), encryption: Arc::clone(&encryption) };
     let health = Arc::clone(&storage.health);
     let (stores, files) = open_stores(data, config.timing, storage).await?;
+    // A new key must not be created if the snapshot needs another one.
+    stores.snapshots.newest()?;
+    encryption.start(identity.is_bootstrap && !has_run(data))?;
     // Only after the log is created: a node that has ever run must have a log.
     let incarnation = increment_incarnation(data, &lock)?;
     let record = record(&config, &identity, incarnation, address);
@@ -145,6 +151,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         secrets: Arc::clone(&secrets),
         start,
         log: stores.log.clone(),
+        encryption,
         rejection: rejection_rx,
         removed: watch::Sender::new(Vec::new()),
         stop,
@@ -175,6 +182,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "file-replication", files::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);
+    tasks::restarted(&node, "storage-encryption", crate::raft::compaction::encrypt_when_possible);
     tasks::restarted(&node, "node-names", names::maintain_cache);
     tasks::restarted(&node, "lost-nodes", lost::probe_lost_voters);
     tasks::restarted(&node, "ledger-reconciliation", reconciliation::reconcile_continuously);
@@ -238,17 +246,17 @@ async fn take_lock(data: &Path) -> Result<DirectoryLock, StartError> {
 async fn open_stores(data: &Path, timing: Timing, storage: Storage) -> Result<(Stores, Files), StartError> {
     let data = data.to_owned();
     let open = move || {
-        let Storage { disk, health } = storage;
+        let Storage { disk, health, encryption } = storage;
         let damaged = |e: SegmentError| StartError::from(e);
         let bytes = timing.segment_bytes;
         let files = data.join("files");
         let files = Files::open(&disk, files.clone())
             .map_err(|source| StartError::Io { path: files.display().to_string(), source })?;
         let stores = Stores {
-            log: Log::of_node(&disk, &health, &data, bytes).map_err(damaged)?,
+            log: Log::of_node(&disk, &health, &encryption, &data, bytes).map_err(damaged)?,
             archive: ArchiveStore::open(&disk, &health, &data.join("archive"), bytes)
                 .map_err(|e| StartError::Damaged(e.to_string()))?,
-            snapshots: SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(damaged)?,
+            snapshots: SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(damaged)?.with(&encryption),
         };
         Ok((stores, files))
     };

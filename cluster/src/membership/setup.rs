@@ -153,6 +153,9 @@ pub async fn join(data: &Path, token: &str, name: &str) -> Result<Joined, JoinEr
     let certificate = request.with_certificate(grant.certificate, grant.until_s).map_err(InitError::from)?;
     let secrets = NodeSecrets { keys: grant.keys, authority: grant.authority, certificate };
     secrets.store(data).map_err(|e| io_error(data, e))?;
+    if grant.encrypts {
+        crate::security::encryption::request(data).map_err(|e| io_error(data, e))?;
+    }
     let identity = Identity {
         cluster: token.cluster,
         generation: grant.generation,

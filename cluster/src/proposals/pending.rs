@@ -54,7 +54,7 @@ impl Pending {
         table.last_seq += 1;
         let seq = table.last_seq;
         table.waiting.insert(seq, Waiting { principal, idempotency, command, reply });
-        metrics::gauge!("tandem_proposals_pending").set(table.waiting.len() as f64);
+
         Some((seq, receiver))
     }
 

@@ -66,6 +66,7 @@ impl Machine {
     }
 
     fn publish(&self) {
+        self.archive.follow(&self.state);
         self.shared.publish(&self.state, self.applied.map_or(0, |id| id.index), &self.membership);
     }
 

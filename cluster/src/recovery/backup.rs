@@ -134,7 +134,8 @@ const PART_BYTES: usize = 512 * 1024;
 impl Node {
     /// See `Cluster::backup`.
     pub(crate) fn backup(&self, passphrase: &str, to: impl Write) -> Result<BackupHead, BackupError> {
-        let state: Arc<State> = self.shared.view.load_full();
+        let pinned = self.archive.pin(&self.shared.view);
+        let (_pin, state) = pinned.map_err(|e| BackupError::Archive(e.to_string()))?;
         let count = |stream| state.streams.get(&stream).map_or(0, |head| head.count);
         let head = BackupHead {
             cluster_id: self.identity.cluster,
@@ -185,8 +186,9 @@ impl Node {
                 return Err(BackupError::Archive(format!("{stream:?} has only {seq} of {count} records")));
             }
             let wanted = usize::try_from(count - seq).unwrap_or(usize::MAX);
+            let floor = found.first().and_then(StoredRecord::as_floor);
             let records: Vec<Vec<u8>> = found.into_iter().take(wanted).map(|stored| stored.0).collect();
-            seq += records.len() as u64;
+            seq = floor.map_or(seq + records.len() as u64, |floor| floor.count);
             put(to, &BackupPart::Records(stream, records))?;
         }
         Ok(())

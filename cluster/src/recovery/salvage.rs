@@ -62,7 +62,7 @@ async fn all_cdrs(data: &Path, replayed: &[Archived]) -> Result<Vec<Cdr>, StartE
         ArchiveStore::open(&disk, &health, &data.join("archive"), bytes).map_err(|e| damaged(&e))?;
     let mut cdrs = Vec::new();
     let count = archive.head(Stream::Cdrs).count;
-    let mut seq = 0;
+    let mut seq = archive.reader().first_retained(Stream::Cdrs);
     while seq < count {
         let found =
             archive.reader().shared.stored_from(Stream::Cdrs, seq, CHUNK_BYTES).map_err(|e| damaged(&e))?;

@@ -56,6 +56,9 @@ impl Finding {
     }
 }
 
+/// The check under which a node warns that its audio is at risk. The cluster's status shows that warning too.
+pub const AUDIO_CHECK: &str = "audio";
+
 /// Problems reported by other parts of the node, by check name.
 #[derive(Debug, Default)]
 pub(crate) struct Warnings(Mutex<BTreeMap<&'static str, Finding>>);
@@ -68,6 +71,11 @@ impl Warnings {
             true => all.remove(check),
             false => all.insert(check, Finding::bad(check, Level::Warning, faults.join("; "), todo)),
         };
+    }
+
+    /// The cause of the audio alarm, while it is raised.
+    pub(crate) fn audio_alarm(&self) -> Option<String> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(AUDIO_CHECK).map(|found| found.what.clone())
     }
 
     fn all(&self) -> Vec<Finding> {
@@ -113,6 +121,8 @@ impl Node {
         found.push(carriers(&view));
         found.extend(calendars(&view));
         found.extend(integrations(&view));
+        found.extend(super::stir::findings(&view, self.shared.now()));
+        found.extend(super::object_stores::findings(&view, self.shared.now()));
         found.extend(self.warnings.all());
         found.extend(self.shared.refused().map(|why| {
             let todo = "the node retries automatically: see deploy/runbooks/node-lost.md, step 4";
@@ -120,6 +130,7 @@ impl Node {
         }));
         found.extend(forks(self.identity.generation, self.identity.fork, &self.other_forks()));
         found.push(certificate(self.secrets.current().certificate.until_s, wall_s()));
+        found.push(self.encryption_finding());
         for record in peers.iter().chain([&self.record]) {
             found.push(resolves(&record.name, &record.cluster_address).await);
         }

@@ -133,6 +133,7 @@ impl Archive {
 impl Reconciler {
     /// Reads one chunk. Returns the mismatched accounts once all records up to `state` are read.
     fn step(&mut self, archive: &Archive, state: &State) -> Result<Option<Vec<String>>, ArchiveError> {
+        self.skip_expired(state);
         let mut is_done = true;
         for tally in &mut self.tallies {
             let end = state.streams.get(&tally.stream).map_or(0, |head| head.count);
@@ -148,6 +149,20 @@ impl Reconciler {
             }
         }
         Ok(is_done.then(|| self.mismatches(state)))
+    }
+
+    /// Starts again at the state's floor if CDRs have expired that were not read. The state has their sums.
+    fn skip_expired(&mut self, state: &State) {
+        let first = state.privacy.first_retained(Stream::Cdrs);
+        if self.tallies.iter().all(|tally| tally.stream != Stream::Cdrs || tally.cursor.number() >= first) {
+            return;
+        }
+        *self = Reconciler::default();
+        for tally in self.tallies.iter_mut().filter(|tally| tally.stream == Stream::Cdrs) {
+            tally.cursor = Cursor::at(first);
+        }
+        let costs = state.privacy.expired_costs.iter();
+        self.sums = costs.map(|(payer, cost)| (*payer, Sums { entries: 0, calls: cost.0.into() })).collect();
     }
 
     fn mismatches(&self, state: &State) -> Vec<String> {
@@ -166,7 +181,13 @@ impl Reconciler {
 
 impl StreamTally {
     fn read_chunk(&mut self, archive: &Archive) -> Result<(), ArchiveError> {
-        for record in archive.shared.reader(self.stream)?.scan(&mut self.cursor)? {
+        let mut cursor = self.cursor;
+        let records = archive.shared.reader(self.stream)?.scan(&mut cursor)?;
+        if cursor.number() != self.cursor.number() + records.len() as u64 {
+            return Err(ArchiveError::Storage("CDRs have expired since this state".into()));
+        }
+        self.cursor = cursor;
+        for record in records {
             let (tenant, sums) = match StoredRecord(record.payload).decode()?.payload {
                 ArchivePayload::Cdr(cdr) => {
                     let sums = |cost: Option<Money>| Sums {

@@ -71,6 +71,8 @@ pub struct NodeStatus {
     pub storage: StorageState,
     /// The disk error, if any.
     pub storage_error: Option<String>,
+    /// Why its audio is at risk, if it is.
+    pub audio_alarm: Option<String>,
     /// Its progress while it joins.
     pub joining: Option<Joining>,
     /// Why the cluster refuses it, as it reports.

@@ -133,6 +133,7 @@ impl Node {
             index_rebuild_percent: pong.as_ref().and_then(|pong| pong.index_percent),
             storage: pong.as_ref().map_or(StorageState::Unknown, |pong| pong.storage),
             storage_error: pong.as_ref().and_then(|pong| pong.storage_error.clone()),
+            audio_alarm: pong.as_ref().and_then(|pong| pong.audio_alarm.clone()),
             version: match (&pong, record) {
                 (Some(pong), _) => pong.version.clone(),
                 (None, Some(record)) => record.version.clone(),
@@ -297,6 +298,7 @@ mod tests {
             wall_ms: 0,
             storage: StorageState::Ok,
             storage_error: None,
+            audio_alarm: None,
             joining: None,
             index_percent: None,
             has_quorum: None,

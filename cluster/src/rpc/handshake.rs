@@ -158,6 +158,9 @@ pub(crate) struct Grant {
     /// The node stays a Raft learner.
     #[n(9)]
     pub(crate) non_voting: bool,
+    /// The inviting node encrypts its storage, so the new node does so from its first start.
+    #[n(10)]
+    pub(crate) encrypts: bool,
 }
 
 /// Why a node refuses a connection. Both sides show the same text.

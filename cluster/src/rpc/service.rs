@@ -71,6 +71,9 @@ pub(crate) struct Pong {
     /// It was invited as non-voting, so the leader does not promote it by itself.
     #[n(17)]
     pub(crate) non_voting: bool,
+    /// Why its audio is at risk, if it is.
+    #[n(18)]
+    pub(crate) audio_alarm: Option<String>,
 }
 
 impl Pong {
@@ -149,6 +152,7 @@ impl Admission for Node {
             until_s,
             authority,
             keys: held.keys,
+            encrypts: self.encryption.is_active(),
             generation: self.identity.generation,
             role,
             members: self.member_addresses(),
@@ -297,6 +301,7 @@ impl Node {
             is_slowing: self.health.is_slowing(),
             missing_addresses: self.missing_addresses(),
             non_voting: self.identity.non_voting,
+            audio_alarm: self.warnings.audio_alarm(),
         }
     }
 

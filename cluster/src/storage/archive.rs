@@ -4,11 +4,17 @@
 //! them to one segment store per stream and then to the [`index`]. Reads use the index and verify each record's
 //! checksum. A lost, corrupt or bloated index is rebuilt from the segments while the node runs ([`rebuild`]).
 //! Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`]. Searches and reports use the
-//! [`catalog`].
+//! [`catalog`]. Reads omit expired and erased data ([`edits`]), until a [`cleanup`] removes it from the disk.
 
 mod catalog;
 mod chat;
+mod cleanup;
+mod edits;
+mod endpoints;
 pub(crate) mod index;
+mod index_slot;
+mod periods;
+mod quality;
 mod queue;
 mod rebuild;
 pub(crate) mod record;
@@ -26,6 +32,9 @@ use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, Tenant
 
 use self::index::Index as _;
 use crate::storage::segment::SegmentError;
+pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
+pub use endpoints::EndpointFilter;
+pub use quality::{QualityDimension, QualityGroup, QualityReport, QualityTotals};
 pub use search::CdrFilter;
 pub use traffic::{Dimension, Group, Totals, Traffic};
 pub(crate) use verify::STILL_VERIFYING;
@@ -133,9 +142,12 @@ impl Archive {
         self.shared.current_index()?.cdrs_of_call(call)?.into_iter().map(|seq| self.cdr(seq)).collect()
     }
 
-    /// CDRs in creation order, from sequence number `first`.
+    /// CDRs in creation order, from sequence number `first`, which must not have expired.
     pub fn cdrs_from(&self, first: u64, limit: usize) -> Result<Vec<Cdr>, ArchiveError> {
         let (_, next) = self.shared.current_index()?.range(Stream::Cdrs)?;
+        if first < self.first_retained(Stream::Cdrs) {
+            return Err(ArchiveError::Storage(format!("CDR {first} has expired")));
+        }
         (first..next).take(limit).map(|seq| self.cdr(seq)).collect()
     }
 
@@ -147,13 +159,14 @@ impl Archive {
         limit: usize,
     ) -> Result<EventsRead, ArchiveError> {
         let index = self.shared.current_index()?;
-        if let (Some(after), Some((oldest, seq))) = (after, index.oldest_event()?)
-            && seq > 0
-            && after < oldest
-        {
+        let floor = self.shared.privacy.load().edits(Stream::Events).floor;
+        let expired = (floor.head.count > 0).then_some(floor.last_event);
+        if after.is_some() && after < expired {
+            let next = EventId { index: floor.last_event.index.saturating_add(1), ..floor.last_event };
+            let oldest = index.events_after(expired, 1)?.pop().map_or(next, |(id, _)| id);
             return Ok(EventsRead::Reset { oldest });
         }
-        let found = index.events_after(after, EVENTS_SCANNED_MAX + 1)?;
+        let found = index.events_after(after.max(expired), EVENTS_SCANNED_MAX + 1)?;
         let mut events = Vec::new();
         let mut last = None;
         for (scanned, (id, seq)) in found.into_iter().enumerate() {
@@ -175,6 +188,7 @@ impl Archive {
         let before =
             cursor.map(|text| text.parse::<u64>().map_err(|_| ArchiveError::BadCursor)).transpose()?;
         let (oldest, next) = self.shared.current_index()?.range(Stream::Audit)?;
+        let oldest = oldest.max(self.first_retained(Stream::Audit));
         let end = before.unwrap_or(next).min(next);
         let count = end.saturating_sub(oldest).min(limit as u64);
         let mut items = Vec::new();
@@ -219,8 +233,7 @@ impl Archive {
     }
 
     fn record(&self, stream: Stream, seq: u64) -> Result<ArchiveRecord, ArchiveError> {
-        let bytes = self.shared.stored(stream, seq)?;
-        bytes.decode()
+        self.visible(&self.shared.stored(stream, seq)?)
     }
 }
 

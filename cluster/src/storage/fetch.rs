@@ -83,12 +83,10 @@ fn verified_records(
     let missing = usize::try_from(wanted.count.saturating_sub(head.count)).unwrap_or(usize::MAX);
     records.truncate(missing);
     for stored in &records {
-        head = head.after(stored.record());
-        if stored.chain() != Some(head.chain) {
-            return None;
-        }
+        head = stored.follow(head)?;
     }
-    let matches_head = head.count < wanted.count || head.chain == wanted.chain;
+    // A peer's floor may be beyond the wanted head.
+    let matches_head = head.count != wanted.count || head.chain == wanted.chain;
     (matches_head && !records.is_empty()).then_some(records)
 }
 

@@ -1,9 +1,9 @@
 //! Append-only, checksummed segment files, which store the Raft log and the archive.
 //!
-//! A store is a directory of files, each named by the number of its first record. Records are immutable and numbered
-//! without gaps. Each carries a checksum and a *durable mark*: every record below the mark had been synced when this
-//! one was written. If a record is damaged, a later intact one therefore shows whether it had been acknowledged
-//! (corruption: the node stops) or was interrupted by a crash (a torn tail: it is truncated).
+//! A store is a directory of files, each named by the number of its first record. Records are numbered without gaps,
+//! and only an erasure changes one (`rewrite`). Each carries a checksum and a *durable mark*: every record below the
+//! mark had been synced when this one was written. If a record is damaged, a later intact one therefore shows whether
+//! it had been acknowledged (corruption: the node stops) or was interrupted by a crash (a torn tail: it is truncated).
 //!
 //! After a failed sync, a file is trusted only up to its last successful sync. The later records are rewritten to a new
 //! file, named after the first of them. A file therefore ends where the next one begins, whatever bytes follow. At
@@ -15,6 +15,7 @@
 
 mod frame;
 mod reader;
+mod rewrite;
 mod scan;
 mod store;
 

@@ -10,6 +10,7 @@ const TITLES: Record<Alert["kind"], string> = {
   no_quorum: "No quorum",
   node_down: "Node down",
   node_disk: "Disk problem",
+  audio_at_risk: "Audio at risk",
   trunk_down: "Trunk down",
   trunk_unregistered: "Trunk not registered",
   trunk_demoted: "Poor trunk quality",
@@ -18,6 +19,8 @@ const TITLES: Record<Alert["kind"], string> = {
   low_balance: "Low balance",
   task_failing: "Task failing",
   integration_failing: "Integration failing",
+  stir_certificate_expiring: "STIR/SHAKEN certificate",
+  backup_too_old: "Backup too old",
   invoice_overdue: "Invoice overdue",
   port_action_required: "Port order needs action",
 };
@@ -27,6 +30,8 @@ export const keyOf = ({ kind, tenant, subject }: Alert) => `${kind}/${tenant}/${
 
 export function causePath({ kind, tenant, subject }: Alert): string {
   if (kind === "task_failing") return "/tasks";
+  if (kind === "backup_too_old") return "/object-stores";
+  if (kind === "stir_certificate_expiring") return "/stir-shaken";
   if (tenant && kind === "invoice_overdue") return `${tenantPath(tenant)}?tab=invoices`;
   if (tenant && kind === "port_action_required") return tenantPath(tenant, "port-orders", subject);
   if (tenant) return tenantPath(tenant);

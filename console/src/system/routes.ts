@@ -1,4 +1,4 @@
-import { AudioLines, KeyRound, ScrollText, Server, Settings, ShieldBan, UserCog, Zap } from "lucide-react";
+import { KeyRound, ScrollText, Server, Settings, ShieldBan, UserCog, Zap } from "lucide-react";
 import type { PageRoute } from "../shell/route";
 
 /** `tandem demo` creates this user. */
@@ -11,12 +11,6 @@ export const routes: PageRoute[] = [
     when: ({ email }) => email === DEMO_VISITOR,
     load: () => import("./demo/DemoPage"),
     nav: { group: "overview", label: "Failover demo", icon: Zap, order: 40 },
-  },
-  {
-    path: "/phone-quality",
-    needs: "GET /v1/phone-models",
-    load: () => import("./PhoneModels"),
-    nav: { group: "calls", label: "Phone quality", icon: AudioLines, order: 60 },
   },
   {
     path: "/cluster",

@@ -69,9 +69,13 @@ impl Relay {
 
     /// The jitter that the stream to `sink` has before it leaves this node; `None` if it is unknown.
     fn upstream_jitter_us(&self, now_us: u64, sink: EndId) -> Option<u64> {
-        let mut others = (0..).map(EndId).zip(&self.ends).filter(|(id, end)| {
-            *id != sink && end.carries == MediaKind::Audio
-        });
+        // Audio that is regrouped into another packet time leaves in bursts.
+        let has_other_ptime = |end: &End| end.packetizer.is_some() || end.watch.has_unusual_ptime();
+        if self.has_processors() && self.ends.iter().any(has_other_ptime) {
+            return None;
+        }
+        let is_other = |(id, end): &(EndId, &End)| *id != sink && end.carries == MediaKind::Audio;
+        let mut others = (0..).map(EndId).zip(&self.ends).filter(is_other);
         others.try_fold(0, |most: u64, (_, end)| Some(most.max(end.watch.recent_jitter_us(now_us)?)))
     }
 

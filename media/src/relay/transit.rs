@@ -16,6 +16,8 @@ pub(super) struct Transit {
     transit_us: i64,
     /// When the stream last had DTMF, comfort noise or a jump, which distort the jitter that a receiver reports.
     pub(super) disturbed_us: Option<u64>,
+    /// The packet time, once two packets have arrived in order.
+    pub(super) ptime_us: Option<i64>,
     second: Second,
 }
 
@@ -57,6 +59,10 @@ impl Transit {
         // Some phones stop their RTP clock between talk spurts.
         match is_jump || header.marker || last.payload_type != header.payload_type {
             true => self.second.is_broken = true,
+            false if header.sequence == last.sequence.wrapping_add(1) => {
+                self.ptime_us = Some(sent_us);
+                self.note_change(change_us);
+            }
             false => self.note_change(change_us),
         }
     }

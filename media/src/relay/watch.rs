@@ -78,7 +78,8 @@ pub(super) fn is_voice(packet: &[u8]) -> bool {
 impl Watch {
     /// `expects_audio` is false before the answer and on hold.
     pub(super) fn apply(&mut self, plan: Option<&EndPlan>, expects_audio: bool, now: Reading) {
-        plan.into_iter().for_each(|plan| self.learn(plan, now));
+        // A plan names no party while its SDP is awaited.
+        plan.into_iter().filter(|plan| plan.expected.party != 0).for_each(|plan| self.learn(plan, now));
         let plan = plan.filter(|plan| expects_audio && plan.carries == MediaKind::Audio);
         // A browser may not send until its DTLS handshake is complete, which fails if its packets are blocked.
         let should_send = plan.is_some_and(|plan| plan.may_send || (self.uses_ice && plan.srtp.is_none()));
@@ -112,6 +113,9 @@ impl Watch {
         let mapped = plan.payloads.iter().fold(0, |all, payload| all | bit(payload.number));
         let payload_types = self.expected.payload_types | plan.expected.payload_types | mapped;
         self.expected = Expected { payload_types, ..plan.expected.clone() };
+        if !plan.payloads.is_empty() {
+            self.expected.clock_rates.clear();
+        }
         self.uses_ice = plan.ice.is_some();
         self.evidence.has_carried_fax |= plan.carries == MediaKind::Datagrams;
         if std::mem::replace(&mut self.sdp_address, plan.remote) != plan.remote {
@@ -190,6 +194,10 @@ impl Watch {
         let is_disturbed = |at_us: u64| now_us.saturating_sub(at_us) < DISTURBED_US;
         let [last, before] = self.jitter_us;
         (!self.transit.disturbed_us.is_some_and(is_disturbed)).then_some(last.max(before))
+    }
+
+    pub(super) fn has_unusual_ptime(&self) -> bool {
+        self.transit.ptime_us.is_some_and(|ptime_us| ptime_us != 20_000)
     }
 
     /// Judges the time since the last sample. Call about once per second.

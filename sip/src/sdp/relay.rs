@@ -145,10 +145,12 @@ pub fn answer_with_common_codecs(
 }
 
 /// Matches an answer's m-lines to the offer's, for when the other party answered with fewer lines or in another order.
-/// Extra lines are dropped.
+/// Extra lines are dropped. An offer of RTCP-XR is accepted.
 pub fn align_answer(answer: Sdp, offer: &Sdp) -> Sdp {
     let (media, _) = match_lines(answer.media, &offer.media);
-    Sdp { media, ..answer }
+    let mut answer = Sdp { media, ..answer };
+    super::xr::request_metrics(&mut answer, offer);
+    answer
 }
 
 /// Matches a new offer's m-lines to our previous SDP `last`: no line may be removed or change its type (RFC 3264

@@ -113,6 +113,7 @@ impl<'a> CallMaker<'a> {
             cost: None,
             currency: self.view.tenant(tenant).map(|config| config.currency.clone()).unwrap_or_default(),
             cause: Cause::Cancelled,
+            faults: Vec::new(),
             trunk: if direction == CallDirection::Inbound { MAIN_TRUNK.to_owned() } else { String::new() },
             node: self.node,
             epoch: CallEpoch(1),
@@ -120,6 +121,8 @@ impl<'a> CallMaker<'a> {
             charge: None,
             carriers: Vec::new(),
             carrier_cost: None,
+            endpoints: Vec::new(),
+            verification: None,
         }
     }
 
@@ -129,6 +132,8 @@ impl<'a> CallMaker<'a> {
         (cdr.answer, cdr.end) = (Some(answer), answer.plus_ms(u64::from(talk_s) * 1_000));
         (cdr.duration_s, cdr.billed_s, cdr.cause) = (cdr.duration_s + talk_s, talk_s, Cause::NormalClearing);
         cdr.quality = Some(self.quality(&cdr.trunk, talk_s));
+        cdr.faults = super::faults::of(cdr);
+        cdr.endpoints = super::endpoints::of(cdr);
         if cdr.direction == CallDirection::Outbound {
             cdr.charge = charge(self.view, cdr.tenant, &cdr.to.number, talk_s);
             cdr.cost = cdr.charge.as_ref().and_then(|charge| charge.price(answer, talk_s));
@@ -186,6 +191,8 @@ impl<'a> CallMaker<'a> {
             media_bytes: (arrived(from_caller) + arrived(from_callee)) * 2 * PACKET_BYTES,
             from_caller: Some(from_caller),
             from_callee: Some(from_callee),
+            caller_xr: None,
+            callee_xr: None,
         }
     }
 

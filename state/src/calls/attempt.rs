@@ -7,6 +7,7 @@ use super::{CallDirection, Party};
 use crate::billing::money::Money;
 use crate::billing::{CarrierCost, Charge};
 use crate::ids::*;
+use crate::integrations::stir::Verification;
 use crate::trunks::CarrierResponse;
 
 /// One try of one destination within a call. It becomes one CDR.
@@ -174,6 +175,12 @@ pub struct Quality {
     /// The audio that arrived from the callee, if any did.
     #[n(9, since = 3)]
     pub from_callee: Option<StreamQuality>,
+    /// The caller's last RTCP-XR report on the audio that it received.
+    #[n(76, since = 4)]
+    pub caller_xr: Option<crate::phones::PhoneMetrics>,
+    /// The callee's last RTCP-XR report on the audio that it received.
+    #[n(77, since = 4)]
+    pub callee_xr: Option<crate::phones::PhoneMetrics>,
 }
 
 /// The quality of one direction of a call. The units are those of [`Quality`].
@@ -213,6 +220,11 @@ pub struct RefusedCall {
     /// Set if the call took place.
     #[n(9, since = 2)]
     pub end: Option<ClusterTime>,
+    #[n(72, since = 4)]
+    pub faults: Vec<crate::MediaFault>,
+    /// The STIR/SHAKEN result of an inbound call.
+    #[n(66, since = 4)]
+    pub verification: Option<Verification>,
 }
 
 /// A call detail record (CDR) as it is archived: one attempt from one party to one destination.
@@ -277,12 +289,24 @@ pub struct Cdr {
     /// `None` if the attempt is unanswered, or its trunk has no rate deck.
     #[n(23, since = 3)]
     pub carrier_cost: Option<CarrierCost>,
+    /// The media faults of both legs.
+    #[n(72, since = 4)]
+    pub faults: Vec<crate::MediaFault>,
+    /// The phones and carriers of the call. Only one CDR of an answered call has them.
+    #[n(76, since = 4)]
+    pub endpoints: Vec<crate::phones::Endpoint>,
+    /// The STIR/SHAKEN result of an inbound call.
+    #[n(66, since = 4)]
+    pub verification: Option<Verification>,
 }
 
 impl Cdr {
     /// The final SIP status: the last carrier's, or else the one that stands for the cause.
     pub fn sip_code(&self) -> u16 {
         let of_cause = || super::response_for_direction(self.direction, self.cause).status;
+        if let Some(status) = self.verification.and_then(Verification::rejection) {
+            return status;
+        }
         match self.answer {
             Some(_) => 200,
             None => self.last_carrier().and_then(CarrierResponse::failure).unwrap_or_else(of_cause),

@@ -10,6 +10,7 @@ use super::{Attempt, Invite, LegRecord, MonitorSession};
 use crate::conferences::ParticipantRecord;
 use crate::config::ScheduledCall;
 use crate::ids::*;
+use crate::integrations::stir::Verification;
 use crate::queues::Queued;
 use crate::recordings::RecordingStatus;
 
@@ -141,6 +142,12 @@ pub struct CallChange {
     /// Reservations to extend: the new `paid_s` by attempt number.
     #[n(8, since = 2)]
     pub paid_s: BTreeMap<u32, u32>,
+    /// Media faults by attempt number. Only `EndCall` reads them.
+    #[n(72, since = 4)]
+    pub faults: BTreeMap<u32, Vec<crate::MediaFault>>,
+    /// The STIR/SHAKEN result of an inbound call.
+    #[n(66, since = 4)]
+    pub verification: Option<Verification>,
 }
 
 /// The phase of a call.
@@ -258,6 +265,12 @@ pub struct Call {
     /// owner.
     #[n(23, since = 2)]
     pub owner_lost_at: Option<ClusterTime>,
+    /// The endpoints that have left the call, for its CDR.
+    #[n(76, since = 4)]
+    pub former_endpoints: Vec<crate::phones::Endpoint>,
+    /// The STIR/SHAKEN result of an inbound call.
+    #[n(66, since = 4)]
+    pub verification: Option<Verification>,
 }
 
 /// The call flow name of a call that Tandem originates, until it is answered. Its step's ID is the scheduled call's ID.

@@ -40,6 +40,7 @@ impl State {
         let inbound_trunk =
             self.calls.active.get(&id).map_or_else(String::new, |call| self.inbound_trunk(call));
         self.remove_streams(step, id);
+        let mut endpoints = self.endpoints(id);
         let Some(mut call) = self.take_call(id) else { return 0 };
         let mut stream_attempts =
             call.attempts.split_off(crate::integrations::streams::STREAM_ATTEMPTS.start());
@@ -76,10 +77,14 @@ impl State {
         end_attempts(&mut call.attempts, at, cause);
         let currency = self.tenant(call.tenant).map_or_else(String::new, |t| t.currency.clone());
         let mut last = Cause::Internal;
+        let with_endpoints = call.attempt_with_endpoints();
         for attempt in call.attempts.values() {
             self.record_attempt_end(step, attempt);
             let mut cdr = cdr_of(&call, attempt, &currency, step.now);
             self.name_originator(&call, &mut cdr);
+            if with_endpoints == Some(attempt.number) {
+                cdr.endpoints = std::mem::take(&mut endpoints);
+            }
             if self.apply_version < 3 {
                 cdr.carriers.clear();
             }
@@ -197,6 +202,7 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
         cost: attempt.cost(end),
         currency: currency.to_owned(),
         cause,
+        faults: Vec::new(),
         trunk: attempt.trunk.clone(),
         node: call.owner,
         epoch: call.epoch,
@@ -204,6 +210,8 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
         charge: attempt.charge.clone(),
         carriers: attempt.carriers.iter().map(|one| CarrierResponse { rate: None, ..one.clone() }).collect(),
         carrier_cost: attempt.carrier_cost(billed_s),
+        endpoints: Vec::new(),
+        verification: call.verification.filter(|_| direction == CallDirection::Inbound),
     }
 }
 
@@ -229,6 +237,7 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         cost: None,
         currency,
         cause: refused.cause,
+        faults: super::media_fault::bounded(&refused.faults),
         trunk: String::new(),
         node: step.origin.node,
         epoch: CallEpoch(1),
@@ -236,6 +245,8 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         charge: None,
         carriers: Vec::new(),
         carrier_cost: None,
+        endpoints: Vec::new(),
+        verification: refused.verification,
     }
 }
 

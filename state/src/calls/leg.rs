@@ -39,6 +39,9 @@ pub struct LegRecord {
     /// `None` unless call control or a handover has changed the leg.
     #[n(11, since = 4)]
     pub control: Option<Box<LegControl>>,
+    /// The `User-Agent` of a phone, truncated; empty until the phone has sent its INVITE or 2xx.
+    #[n(76, since = 4)]
+    pub user_agent: String,
 }
 
 /// The side that sent the leg's initial INVITE.

@@ -65,6 +65,8 @@ impl State {
             scheduled_call: scheduled_call_id.unwrap_or_default().to_owned(),
             is_forwarded: scheduled.is_some_and(|one| one.is_forwarded),
             owner_lost_at: None,
+            former_endpoints: Vec::new(),
+            verification: None,
         };
         let change = self.validate_change(&call, &new_call.change, step.now);
         let change = change.inspect_err(|refusal| limit_hit(step, new_call.tenant, refusal))?;
@@ -147,6 +149,7 @@ impl State {
         let parties = self.event_parties(id);
         self.put_call(call);
         let count = self.close_call(step, id, None, step.now);
+        super::media_fault::add_to_cdrs(step, id, &change.faults);
         step.name_last_parties(parties);
         Ok(Reply::Ended(count))
     }
@@ -203,6 +206,7 @@ impl State {
         }
         merge_attempts(&mut call, &change.attempts, now);
         set_phase(&mut call, change.phase, now);
+        call.verification = call.verification.or(change.verification);
         for (number, paid_s) in &change.paid_s {
             let charge = call.attempts.get_mut(number).and_then(|attempt| attempt.charge.as_mut());
             charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));
@@ -220,6 +224,7 @@ impl State {
         event: Option<CallEvent>,
     ) {
         self.follow_leg_controls(step, &mut changed.call, &changed.legs);
+        self.remember_endpoints(&mut changed.call, &changed.removed_legs);
         let tenant = changed.call.tenant;
         let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
         let left = self.calls.active.get(&changed.call.id).and_then(room);

@@ -150,6 +150,10 @@ impl State {
     }
 
     pub(crate) fn allow_emergency_callback(&mut self, tenant: TenantId) {
+        // A STIR/SHAKEN policy can reject any tenant's calls, also those of a tenant without a row.
+        if !self.config.stir_shaken.is_empty() {
+            self.commerce.customers.entry(tenant).or_default();
+        }
         if let Some(customer) = self.commerce.customers.get_mut(&tenant) {
             customer.callback_until = Some(self.time.plus_ms(DAY_MS));
         }

@@ -31,13 +31,15 @@ impl State {
         rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
     }
 
-    /// The hashes of all files that resources refer to. The nodes must keep these files.
+    /// The hashes of all files that resources refer to. The nodes or an object store must keep these files.
     pub fn files(&self) -> impl Iterator<Item = FileHash> {
+        self.movable_files().map(|(hash, _)| hash).chain(self.unmovable_files())
+    }
+
+    /// The files that never move to an object store.
+    pub fn unmovable_files(&self) -> impl Iterator<Item = FileHash> {
         let objects = self.config.objects.values().map(|object| object.hash);
-        let messages = self.config.messages.values().map(|message| message.sound);
         objects
-            .chain(messages)
-            .chain(self.config.recordings.values().map(|recording| recording.sound))
             .chain(self.config.rate_tables.values().map(|table| table.file))
             .chain(self.config.system_prompts.values().map(|prompt| prompt.hash))
             .chain(self.integrations.transcripts.values().filter_map(|transcript| transcript.file))

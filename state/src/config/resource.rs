@@ -19,7 +19,7 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
 pub use crate::billing::address::{PostalAddress, check_vat_id};
-pub use crate::billing::cdr_feed::{CdrFeed, CdrFormat};
+pub use crate::billing::cdr_feed::{CdrFeed, CdrFormat, DatabaseUrl, SslMode};
 pub use crate::billing::exchange_rate::ExchangeRate;
 pub use crate::billing::invoice::Invoice;
 pub use crate::billing::issuer::Issuer;
@@ -43,11 +43,14 @@ pub use crate::commerce::signup::{ProbationTerms, SignupPage};
 pub use crate::conferences::room::Conference;
 pub use crate::config::credentials::Login;
 pub use crate::integrations::crm::{Contact, Crm, CrmTemplate};
+pub use crate::integrations::hep::{HepCollector, HepTransport};
 pub use crate::integrations::identity::IdentityProvider;
 pub use crate::integrations::microsoft::MicrosoftApp;
+pub use crate::integrations::object_store::ObjectStore;
 pub use crate::integrations::push::{PushKeys, PushKind, PushService};
 pub use crate::integrations::sms::{SmsGateway, SmsGatewayKind, SmsRate};
 pub use crate::integrations::speech::{SpeechService, SpeechSettings, SystemPrompt};
+pub use crate::integrations::stir::StirShaken;
 pub use crate::integrations::streams::token::StreamToken;
 pub use crate::integrations::webhook::Webhook;
 pub use crate::messaging::chat::ChatGroup;
@@ -58,6 +61,8 @@ pub use crate::messaging::voicemail::VoicemailMessage;
 pub use crate::numbers::did::{Number, NumberSms, NumberTarget};
 pub use crate::numbers::range::NumberRange;
 pub use crate::numbers::supplier::{NumberSupplier, SupplierKind};
+pub use crate::privacy::retention::Retention;
+pub use crate::phones::DeniedPhone;
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
 pub use crate::recordings::recording::{Recording, RecordingMode, RecordingQuota, StoredAudio};
 pub use crate::registrations::subscription::{EventPackage, Subscription};
@@ -137,6 +142,11 @@ macro_rules! for_each_provider_resource {
             45 speech_services SpeechService,
             48 push_services PushService,
             43 crm_templates CrmTemplate,
+            56 hep_collectors HepCollector,
+            53 retention Retention,
+            57 denied_phones DeniedPhone,
+            55 stir_shaken StirShaken,
+            54 object_stores ObjectStore,
         }
     };
 }
@@ -336,6 +346,12 @@ pub trait ResourceEnv {
 
     /// Whether this is a known IANA time zone.
     fn is_time_zone(&self, name: &str) -> bool;
+
+    /// Validates a STIR/SHAKEN profile's certificates and key, and returns its certificate's expiry. An environment
+    /// without cryptography takes them as they are.
+    fn check_stir_certificates(&self, _profile: &StirShaken) -> Result<Option<ClusterTime>, ValidationError> {
+        Ok(None)
+    }
 
     /// Validates a push service's private key, and derives its public key. For Web Push, an empty key is generated. An
     /// environment without cryptography takes the key as it is.

@@ -30,6 +30,14 @@ pub enum IntegrationAction {
     Sms(#[n(1)] super::sms::SmsAction),
     #[n(10)]
     Push(#[n(1)] Box<super::push::PushAction>),
+    /// Publishes a quality report from one of the tenant's phones.
+    #[n(14)]
+    QualityReport(#[n(1)] crate::ids::TenantId, #[n(2)] Box<crate::phones::PhoneReport>),
+    #[n(15)]
+    LineTest(#[n(1)] Box<super::line_test::LineTestAction>),
+    /// A command about the object store with this name.
+    #[n(12)]
+    ObjectStore(#[n(1)] String, #[n(2)] super::object_store::ObjectStoreAction),
 }
 
 impl From<IntegrationAction> for Command {
@@ -57,6 +65,9 @@ impl State {
             IntegrationAction::Push(action) => self.push_action(step, action),
             IntegrationAction::Chat(action) => self.chat_action(step, action),
             IntegrationAction::Sms(action) => self.sms_action(step, action),
+            IntegrationAction::QualityReport(tenant, report) => self.publish_phone_report(step, *tenant, report),
+            IntegrationAction::LineTest(action) => self.line_test_action(step, action),
+            IntegrationAction::ObjectStore(store, action) => self.object_store_action(step, store, action),
             IntegrationAction::NoteError(counterpart, error) => {
                 self.note_error(counterpart, error, step.now);
                 Ok(Reply::Done)

@@ -7,6 +7,7 @@
 //! and only that node can put it back into the queue, so no message is sent twice.
 
 mod action;
+mod erasure;
 mod expiry;
 mod gateway;
 mod inbound;

@@ -73,8 +73,9 @@ impl State {
         is_lost: impl Fn(&Flow) -> bool,
     ) {
         self.fail_over_addresses(step, node);
-        self.fail_over_calls(step, node, at, exit_confirmed);
         let lost = |binding: &Binding| binding.spec.flow.node == node && is_lost(&binding.spec.flow);
+        self.move_legs_to_other_flows(node, &lost);
+        self.fail_over_calls(step, node, at, exit_confirmed);
         self.remove_bindings(step, UnbindReason::ConnectionLost, lost);
     }
 

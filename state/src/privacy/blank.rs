@@ -12,6 +12,7 @@ use crate::command::Principal;
 use crate::event::{CallInfo, EventKind, QueueEventKind};
 use crate::messaging::chat::{ChatMessage, ChatRecord, ConversationKey};
 use crate::numbers::class::country;
+use crate::phones::EndpointRole;
 use crate::queues::Absence;
 use crate::registrations::{BindingKey, NewBinding};
 
@@ -87,9 +88,12 @@ impl Blanker<'_> {
     fn cdr(&mut self, cdr: &mut Cdr) {
         let is_pstn = cdr.direction == CallDirection::Outbound && cdr.to.number.starts_with('+');
         let code = Some(country(&cdr.to.number)).filter(|code| is_pstn && *code != cdr.to.number).map(str::to_owned);
-        self.party(&mut cdr.from);
+        if self.party(&mut cdr.from) {
+            blank_phone(cdr, EndpointRole::Caller);
+        }
         if self.party(&mut cdr.to) {
             cdr.to.number = code.unwrap_or_default();
+            blank_phone(cdr, EndpointRole::Callee);
         }
         let mut level = cdr.charge.as_mut();
         while let Some(charge) = level {
@@ -126,6 +130,10 @@ impl Blanker<'_> {
                 if let (true, Some(Absence::Paused(reason))) = (self.number(extension), absence) {
                     reason.clear();
                 }
+            }
+            EventKind::QualityReported(report) if self.person.is_in(&report.extension) => {
+                self.clear(&mut report.extension);
+                report.sip_call_id.clear();
             }
             EventKind::Chat(event) => self.conversation(&mut event.conversation),
             EventKind::Sms(event) if self.person.is_in(&event.remote) => {
@@ -184,6 +192,16 @@ impl Blanker<'_> {
         let action = nouns.zip(audit.action.split(' ')).map(shown).collect::<Vec<&str>>().join(" ");
         self.has_changed |= action != audit.action;
         audit.action = action;
+    }
+}
+
+/// Removes the addresses and the phone of one party. A former party may have been the same person.
+fn blank_phone(cdr: &mut Cdr, role: EndpointRole) {
+    for endpoint in cdr.endpoints.iter_mut().filter(|one| [role, EndpointRole::Former].contains(&one.role)) {
+        (endpoint.user_agent, endpoint.address, endpoint.dialog) = Default::default();
+    }
+    for fault in cdr.faults.iter_mut().filter(|fault| fault.is_callee == (role == EndpointRole::Callee)) {
+        fault.addresses.clear();
     }
 }
 

@@ -24,6 +24,9 @@ pub struct CarrierResponse {
     /// The SIP status of a failure that concerns the callee, such as 486 or 404. It does not count against the trunk.
     #[n(5, since = 3)]
     pub rejected: Option<u16>,
+    /// The STIR/SHAKEN signature with which the call was sent.
+    #[n(66, since = 4)]
+    pub signature: Option<crate::integrations::stir::Signature>,
 }
 
 impl CarrierResponse {

@@ -223,6 +223,7 @@ pub(super) fn leg() -> impl Strategy<Value = LegRecord> {
     (1u128..8, call_id(), party(), flow(), of(time()), text()).prop_map(
         |(id, call, party, flow, answered, sdp)| LegRecord {
             control: None,
+            user_agent: String::new(),
             id: LegId(id),
             call,
             direction: LegDirection::In,
@@ -272,6 +273,8 @@ pub(super) fn change() -> impl Strategy<Value = CallChange> {
             }),
             event,
             paid_s: longer,
+            faults: BTreeMap::new(),
+            verification: None,
         },
     )
 }
@@ -313,6 +316,7 @@ pub(super) fn new_call() -> impl Strategy<Value = NewCall> {
 
 pub(super) fn refused() -> impl Strategy<Value = RefusedCall> {
     (call_id(), tenant_id(), party(), party(), time()).prop_map(|(id, tenant, from, to, start)| RefusedCall {
+        verification: None,
         id,
         tenant,
         direction: CallDirection::Internal,
@@ -320,6 +324,7 @@ pub(super) fn refused() -> impl Strategy<Value = RefusedCall> {
         to,
         start,
         cause: Cause::ClassNotAllowed,
+        faults: Vec::new(),
         answer: None,
         end: None,
     })
@@ -475,6 +480,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::LiftBan { .. }
         | Command::SetTrunkRegistration { .. }
         | Command::JoinInteraction { .. }
+        | Command::Privacy(_)
         | Command::PostEntry { .. }
         | Command::LiftBlock { .. }
         | Command::Rerate { .. }

@@ -11,6 +11,8 @@ mod golden;
 mod properties;
 mod sample_commerce;
 mod sample_crm;
+mod sample_faults;
 mod sample_log;
 mod sample_log_v3;
 mod sample_log_v4;
+mod sample_privacy;

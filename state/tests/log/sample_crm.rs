@@ -8,6 +8,7 @@ const ACME: TenantId = TenantId(1);
 pub(crate) fn missed_call(id: u128) -> Command {
     let party = |number: &str| Party { number: number.into(), name: String::new() };
     let refused = RefusedCall {
+        verification: None,
         id: CallId(id),
         tenant: ACME,
         direction: CallDirection::Inbound,
@@ -15,6 +16,7 @@ pub(crate) fn missed_call(id: u128) -> Command {
         to: party("101"),
         start: ClusterTime(2_000),
         cause: Cause::Busy,
+        faults: Vec::new(),
         answer: None,
         end: None,
     };

@@ -133,6 +133,7 @@ pub(crate) fn leg(id: u128, call: u128) -> LegRecord {
         id: LegId(id),
         call: CallId(call),
         control: None,
+        user_agent: String::new(),
         direction,
         party: party("101"),
         flow: flow(1, Transport::Udp),
@@ -208,6 +209,7 @@ fn answered() -> Command {
 
 fn refused() -> Command {
     let refused = RefusedCall {
+        verification: None,
         id: CallId(9),
         tenant: TenantId(1),
         direction: CallDirection::Internal,
@@ -215,6 +217,7 @@ fn refused() -> Command {
         to: party("999"),
         start: ClusterTime(2_900),
         cause: Cause::UnknownNumber,
+        faults: Vec::new(),
         answer: None,
         end: None,
     };
@@ -239,6 +242,7 @@ fn salvaged() -> Cdr {
         cost: Some(tandem_state::billing::money::Money(-5)),
         currency: "GBP".into(),
         cause: Cause::NormalClearing,
+        faults: Vec::new(),
         trunk: "carrier-a".into(),
         node: NodeId(8),
         epoch: CallEpoch(1),
@@ -246,6 +250,8 @@ fn salvaged() -> Cdr {
         charge: None,
         carriers: Vec::new(),
         carrier_cost: None,
+        endpoints: Vec::new(),
+        verification: None,
     }
 }
 
@@ -311,6 +317,7 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
     let tries = |nth: u64| Command::RefuseCall {
         node_epoch: NodeEpoch(1),
         refused: RefusedCall {
+        verification: None,
             id: CallId(u128::from(nth) + 500),
             tenant: TenantId(1),
             direction: CallDirection::Outbound,
@@ -318,6 +325,7 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
             to: Party { number: "+449001234567".into(), name: String::new() },
             start: ClusterTime(9_000),
             cause: Cause::ClassNotAllowed,
+            faults: Vec::new(),
             answer: None,
             end: None,
         },

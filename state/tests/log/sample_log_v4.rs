@@ -204,8 +204,64 @@ fn commands() -> Vec<Command> {
         crate::sample_crm::logged(4_201),
         crate::sample_crm::named(4_202),
         put::<tandem_state::config::VoicemailMessage>("acme", json!({"id": "new", "extension": "101"})),
+        put::<ObjectStore>(
+            "",
+            json!({"name": "s3", "url": "https://s3.example", "bucket": "audio", "access_key_id": "id",
+                "secret_access_key": "key", "backup_interval": "1d", "backup_passphrase": "a long passphrase"}),
+        ),
+        IntegrationAction::ObjectStore(
+            "s3".into(),
+            tandem_state::integrations::object_store::ObjectStoreAction::Upload(vec![Default::default()]),
+        )
+        .into(),
+        line_test(0),
+        line_test(1),
+        line_test(2),
+        put::<tandem_state::config::StirShaken>(
+            "",
+            json!({"name": "us", "sign_trunks": ["teams"], "certificate": "certificate", "private_key": "key",
+            "public_url": "https://voice.example", "verify_trunks": ["teams"], "trusted_roots": "roots"}),
+        ),
+        put::<tandem_state::config::DeniedPhone>(
+            "",
+            json!({"name": "old", "model": "Yealink T46S", "firmware_max": "66.85", "reason": "Echo"}),
+        ),
+        tandem_state::integrations::IntegrationAction::QualityReport(
+            ACME,
+            Box::new(tandem_state::phones::PhoneReport {
+                extension: "101".into(),
+                sip_call_id: "a@192.0.2.9".into(),
+                codec: "PCMA".into(),
+                metrics: tandem_state::phones::PhoneMetrics { mos_lq_x100: Some(410), ..Default::default() },
+            }),
+        )
+        .into(),
+        put::<Retention>("", json!({"name": "cdrs", "keep": "1s", "allow_short": true})),
+        crate::sample_privacy::erase(),
+        crate::sample_privacy::report(),
+        crate::sample_privacy::expire(),
+        put::<tandem_state::config::HepCollector>(
+            "",
+            json!({"name": "homer", "address": "homer.example", "transport": "tcp", "password": "key", "agent_id": 7}),
+        ),
+        put::<CdrFeed>("", json!({"name": "warehouse", "url": "postgres://tandem@db.example", "table": "cdrs"})),
+        crate::sample_faults::call_with_fault(7_201),
         // more commands
     ]
+}
+
+/// The commands that create a line test, start a run and store its first sample.
+fn line_test(nth: usize) -> Command {
+    use tandem_state::integrations::line_test::{Direction, LineTest, LineTestAction, Run, Sample};
+    let (id, run) = ("link".to_owned(), "run".to_owned());
+    let link = LineTest { name: "Bakery".into(), calls: 5, expires: ClusterTime(u64::MAX), ..LineTest::default() };
+    let up = Direction { packets: 490, lost: 10, jitter_us: 2_000, mos_x100: 420 };
+    let sample = Sample { calls: 1, duration_ms: 10_000, up, down: up, ..Sample::default() };
+    Command::from(match nth {
+        0 => LineTestAction::Create(id, LineTest { owner: TenantId::PROVIDER, ..link }),
+        1 => LineTestAction::Start(id, Run { id: run, calls_max: 5, ..Run::default() }),
+        _ => LineTestAction::Measure { id, run, sample, interrupted_ms: 0, is_last: false },
+    })
 }
 
 pub(crate) fn entries() -> Vec<Batch> {

@@ -308,8 +308,10 @@ impl Call {
             to: self.to.clone(),
             start: self.start,
             cause: self.attempt.end.as_ref().map_or(Cause::Internal, |end| end.cause),
+            faults: self.media_faults().into_values().flatten().collect(),
             answer: self.attempt.answer.filter(|_| self.is_emergency),
             end: self.attempt.end.as_ref().map(|end| end.at).filter(|_| self.is_emergency),
+            verification: self.caller.verification(),
         }
     }
 

@@ -110,6 +110,8 @@ pub enum Input {
     ConferenceHost { at: NodeId },
     /// The media statistics that [`Effect::CloseMedia`] requested.
     MediaStats(Quality),
+    /// The evidence of media faults at each end. It precedes [`Input::MediaStats`].
+    MediaEvidence(Vec<tandem_media::relay::Evidence>),
     /// The number of RTP packets that [`Effect::CountPackets`] requested.
     PacketCount(u64),
     /// An operator, a tenant administrator or the node ends the call.

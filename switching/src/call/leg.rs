@@ -29,6 +29,8 @@ pub struct Leg {
     pub(super) party: Party,
     /// The party withholds its caller ID.
     pub(super) is_private: bool,
+    /// The peer's product name, from its INVITE or its 2xx.
+    pub(super) user_agent: String,
     pub(super) connected: super::signalling::connected_line::ConnectedLine,
     pub(super) flow: Flow,
     /// The `host:port` of the flow node, as the peer knows it.
@@ -38,6 +40,8 @@ pub struct Leg {
     /// The trunk, if the peer is a carrier.
     pub(super) trunk_line: Option<Arc<TrunkLine>>,
     pub(super) challenge: Option<Challenge>,
+    /// The caller's STIR/SHAKEN result, as our INVITE shows it to a phone.
+    pub(super) shown_verification: Option<tandem_state::integrations::stir::Verification>,
     /// Set if the peer is an extension's user in Microsoft Teams.
     pub(super) teams: Option<Arc<crate::routing::teams::TeamsLine>>,
     /// Set if a push notification can wake the phone.

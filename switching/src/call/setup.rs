@@ -257,6 +257,7 @@ impl Call {
             left_queue: None,
             credit: Default::default(),
             carrier_rejection: None,
+            diagnosis: Default::default(),
             recorder: Default::default(),
             language: Default::default(),
             monitoring: None,
@@ -280,6 +281,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     leg.set_teams(setup.teams.clone());
     leg.is_private = caller_id::requests_privacy(&setup.invite);
     leg.connected.read_allow(&setup.invite);
+    leg.read_user_agent(&setup.invite);
     leg.media.remote = messages::sdp_body(&setup.invite);
     leg.filter_trunk_codecs();
     leg.enable_srtp_if_offered(&setup.settings.secret);
@@ -341,12 +343,14 @@ pub(super) fn leg(
         direction,
         party,
         is_private: false,
+        user_agent: String::new(),
         connected: Default::default(),
         flow,
         sent_by,
         fallbacks: Default::default(),
         trunk_line: None,
         challenge: None,
+        shown_verification: None,
         teams: None,
         push: None,
         is_ringing: false,

@@ -15,4 +15,5 @@ pub(super) mod push;
 pub(super) mod redirect;
 pub(super) mod reinvite;
 pub(super) mod session_timer;
+pub(super) mod stir;
 pub(super) mod teams;

@@ -3,6 +3,7 @@
 mod control;
 mod events;
 mod harness;
+mod media_faults;
 mod phone;
 mod push;
 mod random;

@@ -171,6 +171,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::TranscriptReady(_)
         | EventKind::Chat(_)
         | EventKind::Sms(_)
+        | EventKind::QualityReported(_)
         | EventKind::VoicemailReceived { .. }
         | EventKind::ExtensionUnblocked(_)
         | EventKind::AccountLow(_)

@@ -19,6 +19,10 @@ pub(crate) fn messages_of(state: &State, tenant: TenantId, extension: &str) -> V
 pub(crate) fn update_command(state: &State, tenant: TenantId, id: &str, is_deleted: bool) -> Option<Command> {
     let message =
         state.find::<VoicemailMessage>(tenant, id).filter(|message| is_deleted || !message.heard)?;
+    // The caller may have heard silence, so the message stays new.
+    if !is_deleted && state.is_in_failing_store(message.sound) {
+        return None;
+    }
     let tenant = state.tenant(tenant)?.name.clone();
     let change = match is_deleted {
         true => ConfigChange::remove::<VoicemailMessage>(tenant, id),

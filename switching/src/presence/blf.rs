@@ -340,7 +340,11 @@ fn binding_of<'a>(state: &'a State, tenant: TenantId, subscription: &Subscriptio
     let there = host_port(&subscription.contact);
     let bound = || state.bindings_of(tenant, &subscription.by);
     let same = bound().find(|binding| there.is_some() && host_port(&binding.spec.contact) == there);
-    same.or_else(|| bound().max_by_key(|binding| binding.revision))
+    let found = same.or_else(|| bound().max_by_key(|binding| binding.revision))?;
+    // The phone may have a flow at another site.
+    let is_up = |binding: &&Binding| state.is_flow_up(&binding.spec.flow);
+    let others = std::iter::once_with(bound).flatten().filter(|binding| binding.is_same_phone(found));
+    std::iter::once(found).chain(others).find(is_up).or(Some(found))
 }
 
 /// The flow to the phone, if this node is responsible for notifying it.

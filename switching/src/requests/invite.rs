@@ -21,7 +21,7 @@ use crate::endpoint::Request;
 use crate::endpoint::dialog::DialogId;
 use crate::features::linked_calls;
 use crate::features::scheduled_call::Originate;
-use crate::metric::Count;
+
 use crate::refusal;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
@@ -147,6 +147,7 @@ impl RequestHandler {
             Some(user) => Some((user, request)),
             None => self.admit(ctx, request),
         };
+        let admitted = admitted.and_then(|(user, request)| self.screen_call(ctx, user, request));
         admitted.into_iter().for_each(|(user, request)| self.on_extension_call(ctx, user, request));
     }
 
@@ -390,8 +391,9 @@ impl RequestHandler {
         (direction, to): (CallDirection, Party),
         cause: Cause,
     ) {
+        let faults = call::faults_of_refused_invite(&request.message, cause, direction == CallDirection::Inbound);
         let answer = refusal::response_for_direction(direction, cause);
-        self.count(Count::of("tandem_calls_total").by("result", answer.metric));
+
         let retry = answer.retry_after_s.map(|seconds| seconds.to_string());
         self.answer(request, Answer::of(answer.status).with_optional(Header::RetryAfter, retry));
         let refused = RefusedCall {
@@ -402,8 +404,10 @@ impl RequestHandler {
             to,
             start: ctx.now.cluster,
             cause,
+            faults,
             answer: None,
             end: None,
+            verification: None,
         };
         self.emit(Output::Refused(Box::new(refused)));
     }
@@ -436,7 +440,7 @@ impl RequestHandler {
     /// Creates the call. `media` has our RTP address for the caller, followed by those for the targets. Without a media
     /// session, or if the INVITE cannot form a dialog, rejects the INVITE and returns `None`.
     pub fn begin(&mut self, ctx: &NodeContext<'_>, new: NewCall, media: &[SocketAddr]) -> Option<Call> {
-        let NewCall { id, user, route, request, trunk_line, originate } = new;
+        let NewCall { id, user, route, request, trunk_line, originate } = self.apply_stir_policy(ctx, new)?;
         let interaction = originate.as_ref().and_then(|originate| originate.interaction);
         let [towards_caller, towards_targets @ ..] = media else {
             self.reject_invite(ctx, request, &user, (route.direction, route.to), Cause::Internal);

@@ -25,10 +25,21 @@ impl RequestHandler {
             }
             Err(status) => return self.answer(request, Answer::of(status)),
         };
+        self.commit_and_answer(ctx, request, command, answer_to);
+    }
+
+    /// Proposes a command if the pacer has room, and responds according to its outcome.
+    pub(super) fn commit_and_answer(
+        &mut self,
+        ctx: &NodeContext<'_>,
+        request: Request,
+        command: Command,
+        answer_to: fn(Option<Outcome>) -> Answer,
+    ) {
         match self.ask_pacer(|intake| intake.acquire(ctx.now.steady_ms, ctx.local.random())) {
             Ok(()) => {
                 let task =
-                    MessageTask { request: Some(request), command: Some(command), outputs: VecDeque::new() };
+                    MessageTask { request: Some(request), command: Some(command), answer_to, outputs: VecDeque::new() };
                 self.emit(HandlerOutput::QueueTask(Box::new(task)));
             }
             Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
@@ -36,11 +47,12 @@ impl RequestHandler {
     }
 }
 
-/// The task that commits an instant message.
+/// The task that commits an instant message or a quality report.
 #[derive(Debug)]
 struct MessageTask {
     request: Option<Request>,
     command: Option<Command>,
+    answer_to: fn(Option<Outcome>) -> Answer,
     outputs: VecDeque<Output>,
 }
 
@@ -70,7 +82,7 @@ impl RequestTask for MessageTask {
         let output = match input {
             Input::Start => self.command.take().map(|command| Output::Propose(Box::new(command))),
             Input::Proposed(outcome) => {
-                self.request.take().map(|request| Output::Answer(Box::new(request), answer_to(outcome)))
+                self.request.take().map(|request| Output::Answer(Box::new(request), (self.answer_to)(outcome)))
             }
             Input::CaughtUp(_) | Input::Phones(_) => None,
         };

@@ -45,6 +45,12 @@ impl RequestHandler {
                 return self.answer(request, Answer::of(status).with_optional(Header::MinExpires, min));
             }
         };
+        // A denied phone may still remove its bindings.
+        if changes.iter().any(|change| matches!(change, Change::Bind { .. } | Change::Refresh { .. }))
+            && let Some(answer) = self.denial(ctx, &user, &request.message)
+        {
+            return self.answer(request, answer);
+        }
         let is_refresh = |change: &Change| matches!(change, Change::Refresh { .. });
         if !may_be_outdated(&request.message, &changes) && changes.iter().all(is_refresh) {
             let granted: Vec<Granted> = granted(&changes);

@@ -8,6 +8,8 @@ use tandem_sip::message::Message;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answer {
     pub status: u16,
+    /// Replaces the standard reason phrase.
+    pub reason: Option<&'static str>,
     pub headers: Vec<(Header<'static>, String)>,
     /// The To tag, if the response creates a dialog.
     pub tag: Option<String>,
@@ -18,7 +20,7 @@ pub struct Answer {
 
 impl Answer {
     pub fn of(status: u16) -> Answer {
-        Answer { status, headers: Vec::new(), tag: None, is_stateless: false }
+        Answer { status, reason: None, headers: Vec::new(), tag: None, is_stateless: false }
     }
 
     /// A stateless 503 with `Retry-After`.
@@ -53,7 +55,10 @@ impl Answer {
 
     /// Builds the message. `None` if the request's headers do not give a valid response.
     pub(crate) fn response(&self, request: &Message, tag: &str, product: &str) -> Option<Message> {
-        let response = ResponseBuilder::to(request, self.status, tag);
+        let response = match self.reason {
+            Some(reason) => ResponseBuilder::with_reason(request, self.status, reason, tag),
+            None => ResponseBuilder::to(request, self.status, tag),
+        };
         let headers = self.headers.iter();
         let response = headers.fold(response, |response, (header, value)| response.header(*header, value));
         response.header(Header::Server, product).build().ok()

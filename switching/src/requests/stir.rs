@@ -44,6 +44,7 @@ impl RequestHandler {
             to: new.route.to,
             start: ctx.now.cluster,
             cause,
+            faults: Vec::new(),
             answer: None,
             end: None,
             verification: Some(verification),

@@ -71,10 +71,9 @@ pub(crate) struct Caller<'a> {
 
 /// Applies the module's table to a call to `called` at a carrier's `host`, in the trunk's dialect.
 pub(crate) fn outbound(host: &str, called: &str, trunk: &Trunk, caller: Caller<'_>) -> OutboundCallerId {
-    let Caller { own, original, is_private, .. } = caller;
+    let Caller { own, is_private, .. } = caller;
     let Dialect { caller: format, from_user, identity_header, .. } = trunk.dialect();
-    let first =
-        original.filter(|first| trunk.shows == ForwardedCallerId::Caller && first.number.starts_with('+'));
+    let first = forwarded_caller(trunk, caller);
     let (presented, forwarder) = (first.or(own), own.filter(|_| first.is_some()));
     let number = |party: &Party| NumberingPlan::of(&trunk.country).format(&party.number, format);
     let uri = |party: &Party| format!("<sip:{}@{host}>", number(party));
@@ -92,6 +91,11 @@ pub(crate) fn outbound(host: &str, called: &str, trunk: &Trunk, caller: Caller<'
         diversion: forwarder.map(|own| format!("{};reason=unconditional", uri(own))),
         history: forwarder.map(|own| format!("{};index=1, <sip:{called}@{host}>;index=1.1;mp=1", uri(own))),
     }
+}
+
+/// The external caller of a forwarded call, if the trunk presents that caller.
+pub(super) fn forwarded_caller<'a>(trunk: &Trunk, caller: Caller<'a>) -> Option<&'a Party> {
+    caller.original.filter(|first| trunk.shows == ForwardedCallerId::Caller && first.number.starts_with('+'))
 }
 
 pub(crate) fn anonymous() -> Identity {

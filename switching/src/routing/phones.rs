@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use tandem_sip::uri::Uri;
 use tandem_state::config::Extension;
-use tandem_state::{Binding, BindingKey, Flow, State, TenantId};
+use tandem_state::{Binding, Flow, State, TenantId};
 
 use super::{TARGETS_MAX, Target, ThisNode};
 use crate::call::SignallingPath;
@@ -13,8 +13,8 @@ use crate::context::NodeContext;
 use crate::features::linked_calls;
 use crate::routing::{pbx, push, teams};
 
-/// An extension's phones, by descending `q` and then newest registration first. The flows of one instance form one
-/// target. A PBX gets `called` in the Request-URI.
+/// An extension's phones, by descending `q` and then newest registration first. The flows of one phone form one target,
+/// and those at a lost node come last. A PBX gets `called` in the Request-URI.
 pub(super) fn targets_of(
     state: &State,
     here: &ThisNode,
@@ -43,18 +43,16 @@ pub(crate) fn is_reachable(ctx: &NodeContext<'_>, tenant: TenantId, extension: &
 fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) -> Vec<Target> {
     let desks = state.ringing_extensions(tenant, number);
     let mut bindings: Vec<&Binding> = desks.flat_map(|desk| state.bindings_of(tenant, desk)).collect();
-    bindings.sort_by_key(|b| (Reverse(b.spec.q_milli), Reverse(b.revision)));
-    let mut phones: Vec<(Option<&str>, Target)> = Vec::new();
+    bindings.sort_by_key(|b| Reverse((state.is_flow_up(&b.spec.flow), b.spec.q_milli, b.revision)));
+    let mut phones: Vec<(&Binding, Target)> = Vec::new();
     for binding in bindings {
         let Some(target) = target(state, here, binding) else { continue };
-        let instance = instance_of(&binding.spec.key);
-        let is_same = |(other, phone): &(Option<&str>, Target)| {
-            (instance.is_some() && *other == instance) || share_a_socket(phone, &target)
-        };
+        let is_same =
+            |(other, phone): &(&Binding, Target)| other.is_same_phone(binding) || share_a_socket(phone, &target);
         let same_phone = phones.iter_mut().find(|phone| is_same(phone));
         match same_phone {
             Some((_, phone)) => phone.fallbacks.push(target),
-            None => phones.push((instance, Target { push: push::of_binding(state, binding), ..target })),
+            None => phones.push((binding, Target { push: push::of_binding(state, binding), ..target })),
         }
     }
     let mut phones: Vec<Target> = phones.into_iter().map(|(_, phone)| phone).collect();
@@ -69,13 +67,6 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
 fn share_a_socket(one: &Target, other: &Target) -> bool {
     let is_direct = one.path.is_empty() && other.path.is_empty();
     is_direct && (one.flow.transport, one.flow.remote) == (other.flow.transport, other.flow.remote)
-}
-
-fn instance_of(key: &BindingKey) -> Option<&str> {
-    match key {
-        BindingKey::Instance(instance, _) => Some(instance),
-        BindingKey::Contact(_) => None,
-    }
 }
 
 /// `None` if the phone's connection was on a node that is down. The phone is unreachable until it reconnects.
@@ -139,12 +130,10 @@ pub fn signalling_paths(
             |contact: &Uri<'_>| Uri::parse(&binding.spec.contact).is_ok_and(|own| own.is_same(contact));
         binding.spec.contact == phone.contact || contact.as_ref().is_some_and(is_same_uri)
     };
-    let instances: Vec<&str> =
-        bound().filter(has_contact).filter_map(|binding| instance_of(&binding.spec.key)).collect();
-    let is_same = |binding: &&Binding| {
-        has_contact(binding)
-            || instance_of(&binding.spec.key).is_some_and(|instance| instances.contains(&instance))
-    };
+    // A proxy's flow carries many phones, so it identifies none.
+    let has_flow = |binding: &Binding| binding.spec.flow == *phone.flow && binding.spec.path.is_empty();
+    let known: Vec<&Binding> = bound().filter(|binding| has_contact(binding) || has_flow(binding)).collect();
+    let is_same = |binding: &&Binding| known.iter().any(|known| known.is_same_phone(binding));
     let registered = bound().filter(is_same).map(|binding| binding.spec.flow.clone());
     let registered = registered.filter(is_up);
     let substitute_flow = substitute_flow(here, phone.flow);
@@ -189,7 +178,7 @@ fn host_port(host: &str, port: u16) -> String {
 mod tests {
     use super::*;
     use crate::fixture::{self, apply, here};
-    use tandem_state::{Command, NewBinding, NodeEpoch, NodeId};
+    use tandem_state::{BindingKey, Command, NewBinding, NodeEpoch, NodeId};
 
     /// Binds extension 101 of acme to node 1.
     fn bind(state: &mut State, key: BindingKey, contact: &str, flow: Flow) {

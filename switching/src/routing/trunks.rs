@@ -5,7 +5,7 @@ mod inbound;
 mod lcr;
 mod registration;
 
-pub(crate) use inbound::inbound_parties;
+pub(crate) use inbound::{called_did, inbound_parties};
 pub use inbound::{InboundCall, identify_inbound};
 pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates};
 pub use registration::{NO_RESPONSE, RegistrationStatus, TrunkRegistration};
@@ -61,6 +61,7 @@ pub struct TrunkLine {
     pub(crate) networks: Vec<Network>,
     /// How long the caller's audio passes before the answer.
     pub(crate) early_media_ms: Option<u64>,
+    pub stir: routing::stir::StirLine,
 }
 
 /// The early media limit of a trunk that sets none. It is enough for the first choices in an IVR that does not answer.
@@ -170,7 +171,7 @@ fn route_outbound(
         // An emergency call does not wait for a channel reservation.
         let has_channel_limit = offer.trunk.channels.is_some() && !is_emergency;
         let rate = rating::carrier_rate(ctx, tenant, offer.trunk, &to.number);
-        let hops = targets(ctx, offer.trunk, &to, caller, (charge.as_ref(), rate.as_ref())).into_iter();
+        let hops = targets(ctx, (tenant, offer.trunk), &to, caller, (charge.as_ref(), rate.as_ref())).into_iter();
         hops.map(move |hop| Target { has_channel_limit, ..hop })
     });
     let mut hops: Vec<Target> = hops.collect();
@@ -199,12 +200,13 @@ pub fn unavailable_reason(ctx: &NodeContext<'_>, trunk: &Trunk) -> Option<&'stat
 
 fn targets(
     ctx: &NodeContext<'_>,
-    trunk: &Trunk,
+    (tenant, trunk): (TenantId, &Trunk),
     to: &Party,
     caller: Caller<'_>,
     (charge, carrier_rate): (Option<&Charge>, Option<&CarrierRate>),
 ) -> Vec<Target> {
     let number = called_number(trunk, &to.number);
+    let stir = routing::stir::outbound(ctx, tenant, trunk, &to.number, caller);
     let target = |(proxy, hop): (Proxy<'_>, Hop)| {
         let (host, port) = (domain(trunk, &proxy), proxy.port.filter(|_| trunk.domain.is_empty()));
         let port = port.map(|port| format!(":{port}")).unwrap_or_default();
@@ -213,6 +215,7 @@ fn targets(
             called: format!("sip:{number}@{host}"),
             charge: charge.cloned(),
             carrier_rate: carrier_rate.cloned().map(Box::new),
+            stir: stir.clone(),
             ..trunk_line(trunk)
         });
         let flow = flow(ctx, hop, proxy.host)?;
@@ -375,6 +378,7 @@ impl TrunkLine {
             headers: BTreeMap::new(),
             networks: Vec::new(),
             early_media_ms: None,
+            stir: Default::default(),
         }
     }
 }

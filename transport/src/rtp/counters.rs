@@ -21,6 +21,10 @@ pub struct RtpCounters {
     pub events_dropped: u64,
     /// Sessions closed after a panic.
     pub failed: u64,
+    /// Periods of 20 ms in which a worker had sessions, summed over the workers.
+    pub rounds: u64,
+    /// Those of the periods that passed while a worker's round was overdue.
+    pub late_rounds: u64,
     /// Sessions that are open.
     pub sessions: u64,
     /// Port pairs that are free or cooling down.
@@ -38,6 +42,8 @@ pub(super) struct Counters {
     pub(super) send_failed: AtomicU64,
     pub(super) events_dropped: AtomicU64,
     pub(super) failed: AtomicU64,
+    pub(super) rounds: AtomicU64,
+    pub(super) late_rounds: AtomicU64,
     pub(super) sessions: AtomicU64,
 }
 
@@ -79,6 +85,8 @@ impl Counters {
             send_failed: get(&self.send_failed),
             events_dropped: get(&self.events_dropped),
             failed: get(&self.failed),
+            rounds: get(&self.rounds),
+            late_rounds: get(&self.late_rounds),
             sessions: get(&self.sessions),
             ports_free: 0,
         }

@@ -155,6 +155,8 @@ impl Connection {
 
     fn prepare(&self, stream: &TcpStream) -> io::Result<()> {
         stream.set_nodelay(true)?;
+        // A WebSocket comes from the API's listener, which marks nothing.
+        self.shared.limits.dscp.mark(stream, self.path.local.ip());
         let timeout_ms = u32::try_from(self.shared.limits.write_timeout.as_millis()).unwrap_or(u32::MAX);
         Ok(rustix::net::sockopt::set_tcp_user_timeout(stream, timeout_ms)?)
     }

@@ -69,6 +69,10 @@ impl Connections {
         &self.inner.counters
     }
 
+    pub(super) fn dscp(&self) -> crate::dscp::Dscp {
+        self.inner.limits.dscp
+    }
+
     pub(super) fn client_tls(&self) -> ClientTls {
         self.inner.client_tls.clone()
     }
@@ -173,6 +177,7 @@ impl Connections {
         }
         let (socket, bound) =
             outgoing_socket(host, remote).map_err(|error| ConnectError::Io(error.kind()))?;
+        self.dscp().mark(&socket, host);
         let local = SocketAddr::new(bound.ip(), listening_port.unwrap_or(bound.port()));
         let transport = if name.is_some() { Transport::Tls } else { Transport::Tcp };
         let connection = self.register(transport, local, remote);

@@ -60,6 +60,8 @@ pub(super) async fn accept(
     connections: Connections,
     certificate: Option<Certificate>,
 ) {
+    // Accepted connections inherit the marking, so it covers their handshakes too.
+    listener.local_addr().into_iter().for_each(|local| connections.dscp().mark(&listener, local.ip()));
     restarting(connections.counters(), || accept_each(&listener, &connections, certificate.as_ref())).await;
 }
 

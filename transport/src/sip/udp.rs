@@ -71,6 +71,7 @@ impl UdpSockets {
     /// Binds another socket and returns its address, including the assigned port.
     pub(super) fn open(&self, at: SocketAddr, mode: BindMode) -> io::Result<SocketAddr> {
         let socket = listener::bind_udp(at, mode)?;
+        self.limits.dscp.mark(&socket, at.ip());
         let wanted = self.limits.receive_buffer_octets;
         // The kernel caps the size at net.core.rmem_max. A smaller buffer does not prevent startup.
         if let Err(error) = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, wanted) {

@@ -66,6 +66,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::LiftBan { .. }
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
+            | Command::Privacy(_)
             | Command::PostEntry { .. }
             | Command::LiftBlock { .. }
             | Command::Rerate { .. }

@@ -60,6 +60,7 @@ impl Admission for TestServer {
             members: Vec::new(),
             fork: self.fork,
             non_voting: false,
+            encrypts: false,
         })
     }
 }

@@ -32,6 +32,10 @@ pub(super) enum Term<'a> {
     Number(&'a str),
     Trunk(&'a str),
     Cause(Cause),
+    /// An endpoint had poor audio or a media fault.
+    Impaired,
+    /// The code of a media fault, or [`super::CdrFilter::ANY_FAULT`].
+    Fault(&'a str),
 }
 
 impl Term<'_> {
@@ -41,6 +45,8 @@ impl Term<'_> {
             Term::Number(number) => (b'n', plain_number(number).into_bytes()),
             Term::Trunk(name) => (b't', name.as_bytes().to_vec()),
             Term::Cause(cause) => (b'c', encode(&cause)),
+            Term::Impaired => (b'i', Vec::new()),
+            Term::Fault(code) => (b'f', code.as_bytes().to_vec()),
         };
         [&[b'W', kind], value.as_slice(), &[0]].concat()
     }
@@ -59,7 +65,9 @@ pub(super) fn plain_number(number: &str) -> String {
 fn terms(cdr: &Cdr) -> impl Iterator<Item = Term<'_>> {
     let trunk = (!cdr.trunk.is_empty()).then_some(Term::Trunk(&cdr.trunk));
     let numbers = [Term::Number(&cdr.from.number), Term::Number(&cdr.to.number)];
-    numbers.into_iter().chain(trunk).chain(Term::of_cause(cdr.cause))
+    let faults = cdr.faults.iter().flat_map(|fault| [fault.finding.code(), super::CdrFilter::ANY_FAULT]);
+    let impaired = super::endpoints::is_impaired(cdr).then_some(Term::Impaired);
+    numbers.into_iter().chain(impaired).chain(trunk).chain(Term::of_cause(cdr.cause)).chain(faults.map(Term::Fault))
 }
 
 impl Archive {
@@ -72,24 +80,25 @@ impl Archive {
     /// The index, once its catalogue has every CDR that was applied before the call.
     pub(super) fn current_catalog(&self) -> Result<Arc<SledIndex>, ArchiveError> {
         let index = self.shared.current_index()?;
-        let (done, end) = (position(&index)?, index.range(Stream::Cdrs)?.1);
+        let (done, end) = (self.position(&index)?, index.range(Stream::Cdrs)?.1);
         if end.saturating_sub(done) > QUERY_LAG_MAX {
             return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
         }
-        while position(&index)? < end {
+        while self.position(&index)? < end {
             self.add_batch(&index, end)?;
         }
         Ok(index)
     }
 
-    fn add_batch(&self, index: &SledIndex, end: u64) -> Result<u64, ArchiveError> {
+    pub(super) fn add_batch(&self, index: &SledIndex, end: u64) -> Result<u64, ArchiveError> {
         let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
-        let first = position(index)?;
+        let first = self.position(index)?;
         if first >= end {
             return Ok(0);
         }
         let stored = self.shared.stored_from(Stream::Cdrs, first, BATCH_BYTES)?;
         let (mut rows, mut rollups, mut next) = (Vec::new(), BTreeMap::<Vec<u8>, Totals>::new(), first);
+        let mut quality = super::quality::QualityRollups::default();
         for (seq, stored) in (first..end).zip(stored).take(BATCH_CDRS) {
             if let ArchivePayload::Cdr(cdr) = stored.decode()?.payload {
                 let key = |term: Term<'_>| {
@@ -97,6 +106,7 @@ impl Archive {
                 };
                 rows.extend(terms(&cdr).map(|term| (key(term), cdr.tenant.0.to_be_bytes().to_vec())));
                 traffic::roll_up(&cdr, &mut rollups);
+                quality.add(&cdr);
             }
             next = seq + 1;
         }
@@ -107,14 +117,16 @@ impl Archive {
             totals.add(&index.get(&key)?.map(|bytes| read_totals(&bytes)).transpose()?.unwrap_or_default());
             rows.push((key, encode(&totals)));
         }
+        quality.write(index, &mut rows)?;
         rows.push((POSITION_KEY.to_vec(), next.to_be_bytes().to_vec()));
         index.insert_all(rows)?;
         Ok(end - next)
     }
-}
 
-fn position(index: &SledIndex) -> Result<u64, ArchiveError> {
-    Ok(index.get_u64(POSITION_KEY)?.unwrap_or(0))
+    /// The next CDR to add.
+    fn position(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
+        Ok(index.get_u64(POSITION_KEY)?.unwrap_or(0).max(self.shared.floor(Stream::Cdrs).count))
+    }
 }
 
 pub(super) fn read_totals(bytes: &[u8]) -> Result<Totals, ArchiveError> {

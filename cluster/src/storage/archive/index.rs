@@ -26,6 +26,8 @@ pub(crate) enum IndexKey {
         attempt: u32,
     },
     Event(EventId),
+    /// An event with a phone's quality report.
+    PhoneReport(EventId, TenantId, tandem_state::phones::DialogKey),
     Audit,
     /// A ledger entry, with its number within the account.
     Entry {
@@ -46,7 +48,12 @@ impl From<&ArchiveRecord> for IndexKey {
             ArchivePayload::Cdr(cdr) => {
                 IndexKey::Cdr { tenant: cdr.tenant, start: cdr.start, call: cdr.call, attempt: cdr.attempt }
             }
-            ArchivePayload::Event(event) => IndexKey::Event(event.id),
+            ArchivePayload::Event(event) => match (&event.kind, event.tenant) {
+                (tandem_state::EventKind::QualityReported(report), Some(tenant)) => {
+                    IndexKey::PhoneReport(event.id, tenant, report.dialog())
+                }
+                _ => IndexKey::Event(event.id),
+            },
             ArchivePayload::Audit(_) => IndexKey::Audit,
             ArchivePayload::Entry(entry) => IndexKey::Entry { tenant: entry.tenant, number: entry.number },
             ArchivePayload::Chat(chat) => match &**chat {
@@ -99,6 +106,4 @@ pub(crate) trait Index: Send + Sync {
     /// The events after an id, oldest first.
     fn events_after(&self, after: Option<EventId>, limit: usize)
     -> Result<Vec<(EventId, u64)>, ArchiveError>;
-    /// The oldest event.
-    fn oldest_event(&self) -> Result<Option<(EventId, u64)>, ArchiveError>;
 }

@@ -9,6 +9,10 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::store::PendingRecord;
+use super::writer::Writer;
+
+/// Work that only the writer thread can do.
+pub(crate) type Task = Box<dyn FnOnce(&mut Writer) + Send>;
 
 #[derive(Default)]
 pub(crate) struct Queue {
@@ -34,6 +38,7 @@ pub(crate) struct WriteBatch {
     pub(crate) appends: Vec<Vec<PendingRecord>>,
     /// Callers waiting until these records are durable.
     pub(crate) syncs: Vec<oneshot::Sender<Result<(), String>>>,
+    pub(crate) tasks: Vec<Task>,
     /// The caller waiting for the thread to exit.
     pub(crate) stop: Option<oneshot::Sender<()>>,
 }
@@ -70,6 +75,11 @@ impl Queue {
     /// Requests that everything queued so far be made durable.
     pub(crate) fn sync(&self, reply: oneshot::Sender<Result<(), String>>) -> Result<(), Closed> {
         self.request(|batch| batch.syncs.push(reply))
+    }
+
+    /// Requests that the thread run a task after everything queued so far.
+    pub(crate) fn run(&self, task: Task) -> Result<(), Closed> {
+        self.request(|batch| batch.tasks.push(task))
     }
 
     /// Requests that the thread exit.
@@ -149,7 +159,7 @@ impl Queue {
 
 impl WriteBatch {
     fn is_empty(&self) -> bool {
-        self.appends.is_empty() && self.syncs.is_empty() && self.stop.is_none()
+        self.appends.is_empty() && self.syncs.is_empty() && self.tasks.is_empty() && self.stop.is_none()
     }
 }
 

@@ -104,7 +104,7 @@ impl RebuildState {
         let mut cursors = [Cursor::at(0); STREAMS.len()];
         for ((stream, store), cursor) in STREAMS.into_iter().zip(stores).zip(&mut cursors) {
             let (_, next) = index.range(stream)?;
-            *cursor = Cursor::at(next.max(store.oldest()));
+            *cursor = Cursor::at(next.max(store.floor().count));
         }
         let already = cursors.iter().map(Cursor::number).sum();
         Ok(RebuildState::Index { index, cursors, already })

@@ -1,6 +1,10 @@
 //! The form in which a record is stored and replicated: its chain hash, then its encoding.
+//!
+//! No encoding starts with a byte below 4, which leaves room for two other forms. A *blanked* record has its original
+//! hash and size, and zeros before its shorter encoding. A *floor* stands for all expired records in a backup or in a
+//! peer's response: their chain hash, the byte 2, and their number.
 
-use tandem_state::archive::{ArchiveRecord, Stream};
+use tandem_state::archive::{ArchiveRecord, Stream, StreamHead};
 
 use super::ArchiveError;
 use crate::version::read_stored;
@@ -34,6 +38,8 @@ pub(crate) fn directory(stream: Stream) -> &'static str {
     }
 }
 
+const FLOOR: u8 = 2;
+
 /// The segment payload of one record: the 32-byte chain hash that includes the record, then the record.
 #[derive(Debug, Clone)]
 pub(crate) struct StoredRecord(pub(crate) Vec<u8>);
@@ -51,7 +57,41 @@ impl StoredRecord {
     }
 
     pub(crate) fn record(&self) -> &[u8] {
+        let padding = self.body().iter().take_while(|byte| **byte == 0).count();
+        self.body().get(padding..).unwrap_or_default()
+    }
+
+    fn body(&self) -> &[u8] {
         self.0.get(32..).unwrap_or_default()
+    }
+
+    pub(super) fn is_blanked(&self) -> bool {
+        self.body().first() == Some(&0)
+    }
+
+    /// This record with another encoding. `None` unless that is shorter.
+    pub(super) fn blanked(&self, record: &[u8]) -> Option<StoredRecord> {
+        let padding = self.body().len().checked_sub(record.len()).filter(|padding| *padding > 0)?;
+        Some(StoredRecord::new(self.chain()?, &[vec![0; padding].as_slice(), record].concat()))
+    }
+
+    pub(super) fn of_floor(floor: StreamHead) -> StoredRecord {
+        StoredRecord::new(floor.chain, &[[FLOOR].as_slice(), &floor.count.to_be_bytes()].concat())
+    }
+
+    pub(crate) fn as_floor(&self) -> Option<StreamHead> {
+        let count = self.body().strip_prefix(&[FLOOR])?.try_into().ok()?;
+        Some(StreamHead { count: u64::from_be_bytes(count), chain: self.chain()? })
+    }
+
+    /// The stream's head after this record, or `None` if it does not continue `head`. Blanked records and floors pass
+    /// here, and `verify` compares them with the state.
+    pub(crate) fn follow(&self, head: StreamHead) -> Option<StreamHead> {
+        if let Some(floor) = self.as_floor() {
+            return (floor.count > head.count).then_some(floor);
+        }
+        let next = StreamHead { count: head.count + 1, chain: self.chain()? };
+        (self.is_blanked() || head.after(self.record()) == next).then_some(next)
     }
 
     pub(crate) fn decode(&self) -> Result<ArchiveRecord, ArchiveError> {

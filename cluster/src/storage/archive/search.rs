@@ -21,9 +21,12 @@ pub struct CdrFilter {
     pub to: Option<String>,
     pub trunk: Option<String>,
     pub cause: Option<Cause>,
+    /// The code of a media fault, or [`CdrFilter::ANY_FAULT`].
+    pub fault: Option<String>,
     pub is_answered: Option<bool>,
     pub direction: Option<CallDirection>,
     pub call: Option<CallId>,
+    pub endpoint: super::EndpointFilter,
     /// A part of a number, a name, the trunk or the ID, in any case.
     pub text: Option<String>,
 }
@@ -41,10 +44,13 @@ const CHUNK_MAX: usize = 2_000;
 type Position = (ClusterTime, u64);
 
 impl CdrFilter {
+    pub const ANY_FAULT: &str = "any";
+
     fn term(&self) -> Option<Term<'_>> {
         let number =
             self.from.as_ref().or(self.to.as_ref()).or(self.number.as_ref()).or(self.extension.as_ref());
-        let cause = self.cause.and_then(Term::of_cause);
+        let cause = self.fault.as_deref().map(Term::Fault).or(self.cause.and_then(Term::of_cause));
+        let cause = cause.or(self.endpoint.needs_impairment().then_some(Term::Impaired));
         number.map(|number| Term::Number(number)).or(cause).or(self.trunk.as_deref().map(Term::Trunk))
     }
 
@@ -57,8 +63,12 @@ impl CdrFilter {
             && (is(&self.number, &from) || is(&self.number, &to))
             && is(&self.from, &from)
             && is(&self.to, &to)
+            && self.endpoint.matches(cdr)
             && self.trunk.as_ref().is_none_or(|trunk| *trunk == cdr.trunk)
             && self.cause.is_none_or(|cause| cause == cdr.cause)
+            && self.fault.as_deref().is_none_or(|code| {
+                cdr.faults.iter().any(|fault| code == Self::ANY_FAULT || code == fault.finding.code())
+            })
             && self.is_answered.is_none_or(|is_answered| is_answered == cdr.answer.is_some())
             && self.direction.is_none_or(|direction| direction == cdr.direction)
             && self.text.as_deref().is_none_or(|text| contains_text(cdr, text, [&from, &to]))

@@ -8,6 +8,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tandem_encoding::encode;
@@ -25,6 +26,8 @@ use crate::version::read_stored;
 #[derive(Debug)]
 pub(crate) struct SledIndex {
     db: sled::Db,
+    /// The rows of earlier CDRs have expired. They stay until the next index replaces this one.
+    first_cdr: AtomicU64,
 }
 
 /// A key and its value.
@@ -60,7 +63,21 @@ impl SledIndex {
             std::thread::sleep(Duration::from_millis(50));
             opened = catch_panic(|| config(directory).open());
         }
-        Ok(SledIndex { db: opened? })
+        Ok(SledIndex { db: opened?, first_cdr: AtomicU64::new(0) })
+    }
+
+    pub(super) fn flush(&self) -> Result<(), ArchiveError> {
+        catch_panic(|| self.db.flush()).map(drop)
+    }
+
+    pub(super) fn hide_cdrs_below(&self, first: u64) {
+        self.first_cdr.fetch_max(first, Ordering::Relaxed);
+    }
+
+    /// Whether a row whose key ends with a CDR's sequence number is retained. An error passes.
+    fn is_retained(&self, row: &sled::Result<Row>) -> bool {
+        let seq = row.as_ref().ok().and_then(|(key, _)| key.last_chunk().copied()).map(u64::from_be_bytes);
+        seq.is_none_or(|seq| seq >= self.first_cdr.load(Ordering::Relaxed))
     }
 
     /// Deletes the index that [`SledIndex::discard`] moved away.
@@ -126,7 +143,7 @@ impl SledIndex {
             return Ok(Vec::new());
         }
         let mut found = Vec::new();
-        for row in self.db.range(from..to).rev().take(limit) {
+        for row in self.db.range(from..to).rev().filter(|row| self.is_retained(row)).take(limit) {
             let (key, value) = row.map_err(storage_error)?;
             let start = number(&key, prefix.len()).zip(number(&key, prefix.len() + 8));
             let tenant = value.first_chunk().map(|id| TenantId(u32::from_be_bytes(*id)));
@@ -157,8 +174,8 @@ impl SledIndex {
             let row = row.transpose().map_err(storage_error)?;
             Ok::<_, ArchiveError>(row.and_then(|(key, _)| number(&key, 1)).map(ClusterTime))
         };
-        let (first, last) =
-            (start(self.db.scan_prefix(b"A").next())?, start(self.db.scan_prefix(b"A").next_back())?);
+        let rows = || self.db.scan_prefix(b"A").filter(|row| self.is_retained(row));
+        let (first, last) = (start(rows().next())?, start(rows().next_back())?);
         Ok(first.zip(last).map(|(first, last)| first..last.plus_ms(1)))
     }
 
@@ -167,7 +184,7 @@ impl SledIndex {
     }
 }
 
-fn remove(path: &Path) -> std::io::Result<()> {
+pub(super) fn remove(path: &Path) -> std::io::Result<()> {
     match path.symlink_metadata() {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(error),
@@ -192,6 +209,10 @@ impl Index for SledIndex {
                     );
                 }
                 IndexKey::Event(id) => batch.insert(event_key(id), &seq(record.seq)),
+                IndexKey::PhoneReport(id, tenant, dialog) => {
+                    batch.insert(event_key(id), &seq(record.seq));
+                    batch.insert(super::endpoints::report_key(tenant, dialog, record.seq), &[]);
+                }
                 IndexKey::Audit => {}
                 IndexKey::Entry { tenant, number } => {
                     batch.insert(join(b'G', &[&tenant.0.to_be_bytes(), &seq(number)]), &seq(record.seq));
@@ -233,7 +254,7 @@ impl Index for SledIndex {
 
     fn cdrs_of_call(&self, call: CallId) -> Result<Vec<u64>, ArchiveError> {
         let mut found = Vec::new();
-        for row in self.db.scan_prefix(join(b'C', &[&call.0.to_be_bytes()])) {
+        for row in self.db.scan_prefix(join(b'C', &[&call.0.to_be_bytes()])).filter(|row| self.is_retained(row)) {
             found.extend(number(&row.map_err(storage_error)?.0, 1 + 16 + 4));
         }
         Ok(found)
@@ -279,10 +300,6 @@ impl Index for SledIndex {
             found.extend(event_id(&key).zip(number(&value, 0)));
         }
         Ok(found)
-    }
-
-    fn oldest_event(&self) -> Result<Option<(EventId, u64)>, ArchiveError> {
-        Ok(self.events_after(None, 1)?.pop())
     }
 }
 

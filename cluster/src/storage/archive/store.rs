@@ -4,7 +4,10 @@ use std::path::Path;
 use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
+use arc_swap::ArcSwap;
+use tandem_state::State;
 use tandem_state::archive::{Archived, Stream, StreamHead};
+use tandem_state::privacy::PrivacyTables;
 use tokio::sync::oneshot;
 
 use super::index::{Index, IndexKey};
@@ -14,7 +17,7 @@ use super::record::{PerStream, STREAMS, StoredRecord, directory, ordinal};
 use super::sled_index::SledIndex;
 use super::verify::VerifiedHeads;
 use super::writer::Writer;
-use super::{Archive, ArchiveError};
+use super::{Archive, ArchiveError, index_slot};
 use crate::membership::names::{self, Names};
 use crate::storage::disk::Disk;
 use crate::storage::health::Health;
@@ -31,6 +34,12 @@ pub(crate) struct ArchiveShared {
     pub(super) progressed: Condvar,
     /// Held while the CDR catalogue is being changed.
     pub(super) catalog_writer: Mutex<()>,
+    /// The expired records and the erasures, as of the last applied entry.
+    pub(super) privacy: ArcSwap<PrivacyTables>,
+    /// Held during a [`cleanup`](super::cleanup).
+    pub(super) cleanup: Mutex<()>,
+    /// Backups read-lock it, and a cleanup write-locks it to change a file.
+    pub(super) backups: RwLock<()>,
 }
 
 /// Whether the index can be queried.
@@ -76,14 +85,15 @@ impl ArchiveStore {
         let mut stores = Vec::new();
         for (stream, head) in STREAMS.into_iter().zip(&mut heads) {
             let directory = path.join(directory(stream));
-            let store = Segments::open(disk, &directory, segment_bytes, false, &mut |_, _, _| Ok(()))?;
-            if store.oldest() > 0 {
-                return Err(missing_records(&directory, 0, store.oldest()));
+            let mut store = Segments::open(disk, &directory, segment_bytes, false, &mut |_, _, _| Ok(()))?;
+            store.load_floor()?;
+            if store.oldest() > store.floor().count {
+                return Err(missing_records(&directory, store.floor().count, store.oldest()));
             }
             *head = last_head(&store)?;
             stores.push(store);
         }
-        let index_path = path.join("index");
+        let index_path = index_slot::selected(path);
         let (index, rebuild) = open_index(&index_path, &stores);
         let readers = reader_array(&stores)?;
         let shared = Arc::new(ArchiveShared {
@@ -94,9 +104,12 @@ impl ArchiveStore {
             progress: Mutex::default(),
             progressed: Condvar::new(),
             catalog_writer: Mutex::default(),
+            privacy: ArcSwap::default(),
+            cleanup: Mutex::default(),
+            backups: RwLock::default(),
         });
         let health = Arc::clone(health);
-        let writer = Writer { stores, shared: Arc::clone(&shared), health, index_path, rebuild };
+        let writer = Writer { stores, shared: Arc::clone(&shared), health, index_path, rebuild, moves: 0 };
         thread::start(writer).map_err(|e| ArchiveError::Storage(e.to_string()))?;
         Ok(ArchiveStore { heads, fetched_names: Names::new(), shared })
     }
@@ -104,6 +117,11 @@ impl ArchiveStore {
     /// A handle for readers.
     pub(crate) fn reader(&self) -> Archive {
         Archive { shared: Arc::clone(&self.shared) }
+    }
+
+    /// Hides the records that have expired or are erased in this state.
+    pub(crate) fn follow(&self, state: &State) {
+        self.shared.follow(state);
     }
 
     /// A stream's head, including queued records.
@@ -148,15 +166,17 @@ impl ArchiveStore {
     ) -> Result<(), ArchiveError> {
         let mut pending = Vec::new();
         for stored in records {
-            let record = stored.decode()?;
+            let record = if stored.as_floor().is_some() { None } else { Some(stored.decode()?) };
             let head = self.head_mut(stream);
-            let next = head.after(stored.record());
-            if record.stream != stream || record.seq != head.count || stored.chain() != Some(next.chain) {
+            let is_next = record.as_ref().is_none_or(|record| record.stream == stream && record.seq == head.count);
+            let Some(next) = stored.follow(*head).filter(|_| is_next) else {
                 return Err(ArchiveError::Storage("a fetched record is not the next of its stream".into()));
-            }
+            };
             *head = next;
-            self.fetched_names.extend(names::named_in(&record));
-            pending.push(PendingRecord { stream, key: IndexKey::from(&record), stored });
+            self.fetched_names.extend(record.as_ref().and_then(names::named_in));
+            // A floor is not indexed.
+            let key = record.as_ref().map_or(IndexKey::Audit, IndexKey::from);
+            pending.push(PendingRecord { stream, key, stored });
         }
         self.enqueue(pending)
     }
@@ -202,7 +222,7 @@ fn missing_records(directory: &Path, from: u64, end: u64) -> ArchiveError {
     SegmentError::Missing { path: directory.to_owned(), what }.into()
 }
 
-fn closed() -> ArchiveError {
+pub(super) fn closed() -> ArchiveError {
     ArchiveError::Storage("the archive is closed".into())
 }
 
@@ -231,7 +251,10 @@ impl ArchiveSync {
 impl ArchiveShared {
     pub(crate) fn index(&self) -> Result<Arc<SledIndex>, ArchiveError> {
         match &*self.index.read().unwrap_or_else(PoisonError::into_inner) {
-            IndexState::Ready(index) => Ok(Arc::clone(index)),
+            IndexState::Ready(index) => {
+                index.hide_cdrs_below(self.first_visible(Stream::Cdrs));
+                Ok(Arc::clone(index))
+            }
             IndexState::Rebuilding(percent) => Err(ArchiveError::Rebuilding { percent: *percent }),
             IndexState::Closed => Err(closed()),
         }
@@ -239,9 +262,15 @@ impl ArchiveShared {
 
     /// The index, after waiting for it to include the records queued before this call.
     pub(crate) fn current_index(&self) -> Result<Arc<SledIndex>, ArchiveError> {
-        let index = self.index()?;
+        self.index()?;
         self.wait_indexed();
-        Ok(index)
+        self.index()
+    }
+
+    /// Ends long work once the node stops.
+    pub(super) fn check_open(&self) -> Result<(), ArchiveError> {
+        let is_closed = matches!(*self.index.read().unwrap_or_else(PoisonError::into_inner), IndexState::Closed);
+        if is_closed { Err(closed()) } else { Ok(()) }
     }
 
     pub(super) fn set_index(&self, state: IndexState) {
@@ -270,7 +299,8 @@ impl ArchiveShared {
         }
     }
 
-    /// Records from `seq` on, up to about `bytes_max` bytes; fewer when there are no more. Needs no index.
+    /// Records from `seq` on, up to about `bytes_max` bytes; fewer when there are no more. For an expired record,
+    /// the result is the floor alone. Needs no index.
     pub(crate) fn stored_from(
         &self,
         stream: Stream,
@@ -278,6 +308,10 @@ impl ArchiveShared {
         bytes_max: usize,
     ) -> Result<Vec<StoredRecord>, ArchiveError> {
         self.wait_indexed();
+        let floor = self.floor(stream);
+        if seq < floor.count {
+            return Ok(vec![StoredRecord::of_floor(floor)]);
+        }
         let mut cursor = match self.index().and_then(|index| index.location(stream, seq)) {
             Ok(Some(location)) => Cursor::from(seq, location),
             Ok(None) | Err(_) => Cursor::at(seq),
@@ -317,6 +351,9 @@ fn reader_array(stores: &[Segments]) -> Result<PerStream<Reader>, ArchiveError> 
 
 /// Derives a stream's head from its last record.
 fn last_head(store: &Segments) -> Result<StreamHead, ArchiveError> {
+    if store.next() == store.floor().count {
+        return Ok(store.floor());
+    }
     let last = store.next().saturating_sub(1).max(store.oldest());
     let scanned = store.reader().scan(&mut Cursor::at(last))?.pop();
     let chain = scanned.and_then(|record| StoredRecord(record.payload).chain());
@@ -330,7 +367,7 @@ const STARTUP_CATCH_UP_MAX: u64 = 20_000;
 /// prevents the node from starting.
 fn open_index(path: &Path, stores: &[Segments]) -> (IndexState, Option<Rebuild>) {
     // An earlier process may have discarded an index and exited before deleting it.
-    if let Err(error) = SledIndex::remove_discarded(path) {
+    if let Err(error) = SledIndex::remove_discarded(path).and(index_slot::remove(&index_slot::other(path))) {
         tracing::warn!(%error, "cannot delete a discarded archive index");
     }
     let opened = SledIndex::open(path).and_then(|index| check_and_catch_up(Arc::new(index), path, stores));
@@ -348,10 +385,10 @@ fn check_and_catch_up(
     let mut behind = 0;
     for (stream, store) in STREAMS.into_iter().zip(stores) {
         let (oldest, next) = index.range(stream)?;
-        if next > store.next() || (oldest < next && oldest > store.oldest()) {
+        if next > store.next() || (oldest < next && oldest > store.floor().count) {
             return Err(ArchiveError::Storage(format!("the index does not match the stored {stream:?}")));
         }
-        behind += store.next() - next.max(store.oldest());
+        behind += store.next() - next.max(store.floor().count);
     }
     if index.is_bloated(stores.iter().map(Segments::bytes).sum()) {
         return Err(ArchiveError::Storage("the index is much larger than the records".into()));

@@ -24,6 +24,8 @@ pub(crate) struct Writer {
     pub(crate) index_path: PathBuf,
     /// Set while the index is behind or unusable.
     pub(crate) rebuild: Option<Rebuild>,
+    /// Counts the times that records have moved to another file.
+    pub(crate) moves: u64,
 }
 
 /// A stream is synced once it has more unsynced bytes than this, because they are kept in memory.
@@ -66,7 +68,7 @@ impl Writer {
     }
 
     fn write_batch(&mut self, round: WriteBatch) -> Option<oneshot::Sender<()>> {
-        let WriteBatch { appends, syncs, stop } = round;
+        let WriteBatch { appends, syncs, tasks, stop } = round;
         let count = appends.len() as u64;
         let result = self.write(appends, !syncs.is_empty() || stop.is_some()).map_err(|e| e.to_string());
         if let Err(why) = &result {
@@ -80,6 +82,9 @@ impl Writer {
         self.shared.progressed.notify_all();
         for reply in syncs {
             let _ = reply.send(outcome.clone());
+        }
+        if outcome.is_ok() {
+            tasks.into_iter().for_each(|task| task(self));
         }
         stop
     }
@@ -123,6 +128,10 @@ impl Writer {
         let mut records = Vec::new();
         for pending in appends.into_iter().flatten() {
             let Some(store) = self.stores.get_mut(ordinal(pending.stream)) else { continue };
+            if let Some(floor) = pending.stored.as_floor() {
+                health.persist(StoreKind::Archive, || store.raise_floor(floor))?;
+                continue;
+            }
             let seq = store.next();
             let location = store.append(&pending.stored.0)?;
             records.push(IndexEntry { stream: pending.stream, seq, location, key: pending.key });
@@ -140,11 +149,12 @@ impl Writer {
 
     /// Reindexes records that moved to a new file after a failed sync, including those of earlier batches. A rebuild in
     /// progress may have indexed their old locations, so it restarts.
-    fn reindex_moved(&mut self) -> Result<(), ArchiveError> {
+    pub(super) fn reindex_moved(&mut self) -> Result<(), ArchiveError> {
         let mut entries = Vec::new();
         for (stream, store) in STREAMS.into_iter().zip(&mut self.stores) {
             let first = store.take_moved().iter().map(|moved| moved.number).min();
             if let Some(first) = first {
+                self.moves += 1;
                 let mut cursor = Cursor::at(first);
                 while cursor.number() < store.next() {
                     entries.extend(index_entries(stream, store.reader().scan(&mut cursor)?)?);

@@ -6,18 +6,24 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use tandem_state::archive::StreamHead;
+
 use super::{Location, SegmentError, frame, scan};
 use crate::storage::disk::Disk;
 
 /// The files that a store's readers have open, by first record number.
 pub(crate) type OpenFiles = Arc<Mutex<BTreeMap<u64, Arc<File>>>>;
 
+/// The store's floor, below which records have expired.
+pub(crate) type SharedFloor = Arc<Mutex<StreamHead>>;
+
 /// A read handle for a store.
 #[derive(Debug, Clone)]
 pub(crate) struct Reader {
-    disk: Arc<dyn Disk>,
-    directory: PathBuf,
-    files: OpenFiles,
+    pub(super) disk: Arc<dyn Disk>,
+    pub(super) directory: PathBuf,
+    pub(super) files: OpenFiles,
+    floor: SharedFloor,
 }
 
 /// The position of a sequential read.
@@ -63,8 +69,13 @@ const CHUNK: usize = 1024 * 1024;
 const FILES_MAX: usize = 32;
 
 impl Reader {
-    pub(crate) fn new(disk: &Arc<dyn Disk>, directory: &Path, files: &OpenFiles) -> Reader {
-        Reader { disk: Arc::clone(disk), directory: directory.to_owned(), files: Arc::clone(files) }
+    pub(crate) fn new(disk: &Arc<dyn Disk>, directory: &Path, files: &OpenFiles, floor: &SharedFloor) -> Reader {
+        let (files, floor) = (Arc::clone(files), Arc::clone(floor));
+        Reader { disk: Arc::clone(disk), directory: directory.to_owned(), files, floor }
+    }
+
+    pub(crate) fn floor(&self) -> StreamHead {
+        *self.floor.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The store's directory.
@@ -72,8 +83,22 @@ impl Reader {
         &self.directory
     }
 
-    /// Reads about one chunk of records and advances the cursor. An empty result means the end of the store.
+    /// Reads about one chunk of records and advances the cursor. Skips expired records. An empty result means the end
+    /// of the store.
     pub(crate) fn scan(&self, cursor: &mut Cursor) -> Result<Vec<ScannedRecord>, SegmentError> {
+        loop {
+            let first = self.floor().count;
+            let mut moved = if cursor.number < first { Cursor::at(first) } else { *cursor };
+            let records = self.scan_files(&mut moved);
+            // Otherwise the files may have been zeroed or removed during the read.
+            if self.floor().count == first {
+                *cursor = moved;
+                return records;
+            }
+        }
+    }
+
+    fn scan_files(&self, cursor: &mut Cursor) -> Result<Vec<ScannedRecord>, SegmentError> {
         let firsts = scan::list(&*self.disk, &self.directory)?;
         let mut records = Vec::new();
         while records.is_empty() {

@@ -1,11 +1,13 @@
 //! The segment store. It has one writer and no thread of its own, so callers decide when to write and when to sync.
 
+mod floor;
+
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 use tandem_encoding::Record;
 
-use super::reader::{OpenFiles, Reader};
+use super::reader::{OpenFiles, Reader, SharedFloor};
 use super::{SegmentError, frame, scan};
 use crate::storage::disk::{Disk, DiskFile, rename_durably};
 
@@ -66,6 +68,7 @@ pub(crate) struct Segments {
     sync_failed: bool,
     moved: Vec<Moved>,
     files: OpenFiles,
+    floor: SharedFloor,
     next: u64,
     durable: u64,
     marked: u64,
@@ -124,6 +127,7 @@ impl Segments {
             sync_failed: false,
             moved: Vec::new(),
             files: OpenFiles::default(),
+            floor: SharedFloor::default(),
             next: tail.next,
             durable: tail.durable,
             marked: 0,
@@ -253,9 +257,12 @@ impl Segments {
     pub(crate) fn remove_below(&mut self, number: u64) -> Result<(), SegmentError> {
         let mut removed = false;
         while self.firsts.get(1).is_some_and(|second| *second <= number) {
-            let first = self.firsts.remove(0);
+            let first = self.oldest();
             let path = scan::file_path(&self.directory, first);
             self.disk.remove(&path).map_err(|e| SegmentError::io(&path, e))?;
+            self.firsts.remove(0);
+            // An open file would keep its blocks on the disk.
+            self.files.lock().unwrap_or_else(PoisonError::into_inner).remove(&first);
             removed = true;
         }
         if !removed {
@@ -266,7 +273,7 @@ impl Segments {
 
     /// A reader of this store.
     pub(crate) fn reader(&self) -> Reader {
-        Reader::new(&self.disk, &self.directory, &self.files)
+        Reader::new(&self.disk, &self.directory, &self.files, &self.floor)
     }
 
     fn segment(&self) -> u64 {

@@ -7,6 +7,7 @@ import { DescriptionList, EmptyState, Loaded, Loading, Page, Section, useParam }
 import { formatBytes, formatDateTime, formatDuration, humanize } from "../../kit";
 import PhoneQuality from "../../quality-reports/PhoneQuality";
 import { type Cdr, CustomerLink, Outcome, formatDelay, partyText } from "../display";
+import { CallerIdentity } from "../../stir/CallerIdentity";
 import { CallState } from "../liveCall";
 import { scopedPath, useScope } from "../scope";
 import { sipStatus } from "../sipCodes";
@@ -94,6 +95,7 @@ export default function CallPage() {
           {decisive && <Details cdr={decisive} start={first.start} />}
         </SimpleGrid>
       )}
+      <CallerIdentity attempts={attempts} />
       {parties && may("GET /v1/sip/trace") && <SipTrace call={id} carriers={carriers} isLive={Boolean(active)} />}
       {withAudio && <Quality cdr={withAudio} />}
       {withAudio && <PhoneQuality cdr={withAudio} />}

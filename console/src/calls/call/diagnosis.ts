@@ -39,6 +39,10 @@ function carrierRefusal({ carriers = [], sip_code: code = 0 }: Cdr): Omit<Diagno
 export function diagnose(cdr: Cdr): Diagnosis {
   const cause = causeOf(cdr.cause);
   if (cdr.answer) return { ...cause, heading: isFailure(cdr) ? "Why was this call cut off?" : "This call connected" };
+  if (cdr.stir_shaken?.rejected) {
+    const meaning = "The provider rejects calls whose caller ID cannot be verified, and this one could not be.";
+    return { meaning, advice: "See the reason under “Caller ID authentication”.", heading: "Why did this call fail?" };
+  }
   if (!isFailure(cdr)) return { ...cause, heading: "Why was this call not answered?" };
   const isFromCarrier = cdr.direction === "outbound" && cdr.trunk && CARRIER_CAUSES.includes(cdr.cause);
   return { ...(isFromCarrier ? carrierRefusal(cdr) : cause), heading: "Why did this call fail?" };

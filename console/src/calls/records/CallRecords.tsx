@@ -1,12 +1,13 @@
 // The CDRs of the provider, of a tenant, or of the user's own extension.
 
-import { Button } from "@mantine/core";
+import { Button, Stack } from "@mantine/core";
 import { History, SearchX } from "lucide-react";
 import { useSession } from "../../api";
 import { type Column, DataTable, Page, type TableFilter, setUrlParams } from "../../kit";
-import { formatDuration, formatMoney, humanize } from "../../kit";
+import { StatusBadge, formatDuration, formatMoney, humanize } from "../../kit";
 import { CAUSE_OPTIONS } from "../causes";
 import { type Cdr, CustomerLink, Outcome, Party, StartTime } from "../display";
+import { FAULT_OPTIONS, faultLabel, faultTone } from "../faults";
 import { scopedPath, useScope } from "../scope";
 import { csvFields } from "./csvFields";
 import { RecordFilters, useRecordQuery } from "./RecordFilters";
@@ -17,6 +18,7 @@ const FILTERS: TableFilter[] = [
   { field: "direction", label: "Direction", isParameter: true, options: options("inbound", "outbound", "internal") },
   { field: "status", label: "Status", isParameter: true, options: options("answered", "not_answered") },
   { field: "cause", label: "Result", isParameter: true, options: CAUSE_OPTIONS },
+  { field: "fault", label: "Media fault", isParameter: true, options: FAULT_OPTIONS },
 ];
 
 const NO_CALLS = {
@@ -35,6 +37,17 @@ const NO_MATCHES = {
   ),
 };
 
+/** The outcome, above the first media fault. */
+function Result({ cdr }: { cdr: Cdr }) {
+  const fault = cdr.faults?.[0];
+  return (
+    <Stack gap={4} align="flex-start">
+      <Outcome cdr={cdr} />
+      {fault && <StatusBadge tone={faultTone(fault.code)}>{faultLabel(fault)}</StatusBadge>}
+    </Stack>
+  );
+}
+
 function columnsOf(isProviderWide: boolean, isOperator: boolean): (Column<Cdr> | false)[] {
   return [
     { header: "Time", cell: (cdr) => <StartTime at={cdr.start} /> },
@@ -42,7 +55,7 @@ function columnsOf(isProviderWide: boolean, isOperator: boolean): (Column<Cdr> |
     { header: "From", cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
     { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
     { header: "Direction", secondary: true, cell: (cdr) => humanize(cdr.direction) },
-    { header: "Result", cell: (cdr) => <Outcome cdr={cdr} /> },
+    { header: "Result", cell: (cdr) => <Result cdr={cdr} /> },
     isOperator && { header: "SIP code", secondary: true, cell: (cdr) => cdr.sip_code || undefined },
     isOperator && { header: "Trunk", secondary: true, cell: (cdr) => cdr.trunk },
     {

@@ -12,9 +12,10 @@ const MEDIA = [
   "caller_packets",
   "callee_packets",
   "media_bytes",
+  "fault",
 ];
 const ORIGIN = ["tenant", "trunk", "id", "interaction", "call", "attempt", "node", "epoch"];
-const NESTED = ["tariff", "quality.from_caller", "quality.from_callee"];
+const NESTED = ["tariff", "faults", "quality.from_caller", "quality.from_callee"];
 
 export function csvFields(isProviderWide: boolean, isOperator: boolean) {
   const csv = ["start", ...(isProviderWide ? ["tenant"] : []), ...CALL, ...CHARGE, ...(isOperator ? CARRIER : [])];

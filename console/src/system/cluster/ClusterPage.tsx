@@ -6,6 +6,7 @@ import { Loaded, Page, Section, Stat, StatGrid, formatNumber } from "../../kit";
 import { Checkup } from "./Checkup";
 import { type Cluster, ClusterBadges, ClusterMap } from "./ClusterMap";
 import { NodeDetails } from "./NodeDetails";
+import { PhoneFailover } from "./PhoneFailover";
 
 /** The causes of calls that neither party wanted to end. */
 const FAULTS = ["node_lost", "node_shutdown", "no_media", "internal"];
@@ -74,6 +75,7 @@ export default function ClusterPage() {
           </>
         )}
       </Loaded>
+      <PhoneFailover />
       <Checkup />
     </Page>
   );

@@ -70,6 +70,7 @@ export function NodeDetails({ node, cluster }: { node: Member; cluster: Cluster 
           { label: "Version", value: node.version },
           { label: "Disk", value: node.storage_error ?? (node.storage === "ok" ? "OK" : humanize(node.storage)) },
           { label: "Round trip", value: typeof rtt_ms === "number" ? `${formatNumber(rtt_ms)} ms` : null },
+          !!node.audio_alarm && { label: "Audio", value: node.audio_alarm.replace(/^t/, "T") },
           addresses.length > 0 && { label: "Service addresses", value: addresses.join(", ") },
           !!node.drain_reason && { label: "Drain reason", value: node.drain_reason },
           !!node.refused && { label: "Refused", value: node.refused },

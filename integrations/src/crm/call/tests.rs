@@ -40,6 +40,7 @@ fn cdr(from: &str, to: &str, answer_s: Option<u64>, cause: Cause) -> Cdr {
         cost: None,
         currency: String::new(),
         cause,
+        faults: Vec::new(),
         trunk: String::new(),
         node: NodeId(1),
         epoch: CallEpoch(1),
@@ -47,6 +48,8 @@ fn cdr(from: &str, to: &str, answer_s: Option<u64>, cause: Cause) -> Cdr {
         charge: None,
         carriers: Vec::new(),
         carrier_cost: None,
+        endpoints: Vec::new(),
+        verification: None,
     }
 }
 

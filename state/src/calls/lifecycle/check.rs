@@ -41,6 +41,7 @@ pub(super) fn leg(leg: &LegRecord, call: CallId) -> Result<(), Refusal> {
         return Err(invalid("change.legs", "name another call"));
     }
     dialog(&leg.dialog)?;
+    check_len("leg.user_agent", &leg.user_agent, USER_AGENT_MAX)?;
     leg.control.iter().try_for_each(|control| control.check())?;
     check_len("leg.media.local_sdp", &leg.media.local_sdp, SDP_MAX)?;
     check_len("leg.media.remote_sdp", &leg.media.remote_sdp, SDP_MAX)?;

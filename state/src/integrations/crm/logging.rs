@@ -48,7 +48,7 @@ impl State {
         }
     }
 
-    pub(super) fn advance_crm_log(
+    pub(crate) fn advance_crm_log(
         &mut self,
         tenant: TenantId,
         crm: &str,

@@ -60,6 +60,7 @@ pub const EVENT_NAMES: &[&str] = &[
     "payment.reversed",
     "payment.succeeded",
     "port.changed",
+    "quality.reported",
     "queue.abandoned",
     "queue.answered",
     "queue.callback",

@@ -55,7 +55,7 @@ impl State {
             .map(|((.., key), _)| key)
     }
 
-    pub(super) fn tenant_conversations(
+    pub(crate) fn tenant_conversations(
         &self,
         tenant: TenantId,
     ) -> impl Iterator<Item = (&ConversationKey, &Conversation)> {
@@ -107,7 +107,7 @@ impl State {
         }
     }
 
-    pub(super) fn close_conversation(&mut self, tenant: TenantId, key: &ConversationKey) {
+    pub(crate) fn close_conversation(&mut self, tenant: TenantId, key: &ConversationKey) {
         let closed = self.chat.conversations.remove(&(tenant, key.clone()));
         for member in closed.into_iter().flat_map(|conversation| conversation.members) {
             self.chat.memberships.remove(&(tenant, member, key.clone()));

@@ -19,7 +19,7 @@ const BAD_SECONDS: u32 = 3;
 const UNCONFIRMED_PACKETS: u64 = 200;
 /// The same for reports without a block from a party that has sent blocks, because it may send both kinds.
 const UNREPORTED_PACKETS: u64 = 750;
-/// Nobody stays this long in a call with one-way audio, so a party that has sent no block by then never does.
+/// A call with one-way audio ends sooner, so a party that has sent no block by then never does.
 const ONE_WAY_MAX_MS: u64 = 60_000;
 /// Loss counts from 2.5 %, so that a short call on a line with 5 % is still named.
 const LOSS_PER_MILLE: u64 = 25;

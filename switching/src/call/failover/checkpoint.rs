@@ -140,6 +140,7 @@ impl Call {
         let ringing = self.callees.iter().filter(|leg| self.replicates_invite && leg.is_open_attempt());
         CallChange {
             phase: Some(CallPhase::Trying),
+            verification: self.caller.verification(),
             legs: std::iter::once(&self.caller).chain(ringing).map(|leg| self.leg_record(leg)).collect(),
             legs_removed: self.discarded_legs.clone(),
             attempts: self.attempts().cloned().collect(),
@@ -161,6 +162,7 @@ impl Call {
         let legs = std::iter::once(&self.caller).chain(bridged).chain(ringing);
         CallChange {
             phase: Some(self.replicated_phase()),
+            verification: self.caller.verification(),
             legs: legs.map(|leg| self.leg_record(leg)).collect(),
             legs_removed: self.losers(),
             attempts: self.checkpoint_attempts().cloned().collect(),
@@ -212,7 +214,8 @@ impl Call {
 
     /// The last change: all attempts with their end times and causes.
     pub(in crate::call) fn final_change(&self) -> CallChange {
-        CallChange { attempts: self.attempts().cloned().collect(), ..CallChange::default() }
+        let (attempts, faults) = (self.attempts().cloned().collect(), self.media_faults());
+        CallChange { attempts, faults, ..CallChange::default() }
     }
 
     /// Ends the current attempt. If it has already ended, the first cause is kept.
@@ -274,6 +277,7 @@ impl Call {
             held: leg.hold == Hold::Held,
             control: (leg.control != Default::default()).then(|| Box::new(leg.control.clone())),
             answered: leg.answered,
+            user_agent: leg.user_agent.clone(),
             dialog: DialogRecord {
                 call_id: dialog.call_id.to_string(),
                 local: dialog.local.to_string(),

@@ -164,6 +164,7 @@ impl Call {
             left_queue: None,
             credit: Default::default(),
             carrier_rejection: None,
+            diagnosis: Default::default(),
             recorder: Default::default(),
             language: Default::default(),
             monitoring,
@@ -368,6 +369,7 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
         hold: if record.held { Hold::Held } else { Hold::Active },
         answered: record.answered,
         control: record.control.map(|control| *control).unwrap_or_default(),
+        user_agent: record.user_agent,
         ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)
     };
     leg.apply_path();

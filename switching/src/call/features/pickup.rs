@@ -229,6 +229,7 @@ fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
     leg.set_teams(teams);
     leg.is_private = caller_id::requests_privacy(&invite);
     leg.connected.read_allow(&invite);
+    leg.read_user_agent(&invite);
     leg.enable_srtp_if_offered(&settings.secret);
     leg.init_webrtc(settings);
     leg.stage = Stage::Invited { key, invite };

@@ -18,6 +18,7 @@ impl Leg {
         };
         plan.carries = if line.is_fax() { MediaKind::Datagrams } else { MediaKind::Audio };
         plan.ptime_ms = line.receive_ptime_ms();
+        plan.expected = self.expected_media(line);
         let plan = self.with_remote_media(plan, &sdp, line);
         if let Some(plan) = self.webrtc_plan(&plan) {
             return plan;

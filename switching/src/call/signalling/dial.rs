@@ -70,6 +70,7 @@ impl Call {
         let needs_own_codecs =
             self.callees.get(index).is_some_and(may_use_none) && self.supports_caller_codec();
         let Some(leg) = self.callees.get_mut(index) else { return false };
+        leg.show_verification(self.caller.verification());
         leg.offers_own_codecs |= needs_own_codecs || (leg.is_teams() && offer.is_none());
         leg.init_webrtc(&self.settings);
         match leg.wants_srtp && leg.media.webrtc.is_none() {
@@ -172,7 +173,7 @@ impl Call {
     }
 
     /// The attempt that a trunk leg belongs to.
-    fn trunk_attempt(&mut self, id: LegId) -> Option<&mut Attempt> {
+    pub(super) fn trunk_attempt(&mut self, id: LegId) -> Option<&mut Attempt> {
         let leg = self.leg_mut(id).filter(|leg| leg.trunk_line.is_some())?;
         let number = leg.party.number.clone();
         let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
@@ -193,6 +194,7 @@ impl Call {
 
     /// Records a carrier's failure status. 408 stands for no response.
     fn record_carrier_failure(&mut self, id: LegId, status: u16) {
+        self.record_signature(id);
         if let Some(carried) = self.trunk_attempt(id).and_then(Attempt::carrier) {
             carried.refused = Some(status);
         }
@@ -325,6 +327,10 @@ impl Call {
     /// Handles a response to the initial INVITE of a callee leg.
     pub(in crate::call) fn on_invite_response(&mut self, now: Now, id: LegId, message: Message) {
         let status = message.status().unwrap_or(500);
+        self.record_signature(id);
+        if matches!(status, 415 | 488 | 606) {
+            self.note_rejected_offer(id, &message);
+        }
         if status > 100 && !refusal::should_try_next_carrier(status) {
             self.record_post_dial_delay(now, id);
         }

@@ -1,5 +1,6 @@
 //! The adapter between a call and the SIP endpoint, which sees each leg as a dialog.
 
+use tandem_media::plan::EndId;
 use tandem_state::{LegId, NodeEpoch};
 
 use crate::call::{Call, Effect, Input, Output};
@@ -29,6 +30,17 @@ impl Call {
     /// The dialog IDs of all legs.
     pub fn dialogs(&self) -> impl Iterator<Item = DialogId> + '_ {
         self.leg_ids().map(DialogId::from)
+    }
+
+    /// The SIP Call-ID of the caller's leg.
+    pub fn caller_sip_call_id(&self) -> &str {
+        &self.caller.dialog.call_id
+    }
+
+    /// The SIP Call-ID of the newest leg whose audio uses this end of the media session.
+    pub fn sip_call_id_at(&self, end: EndId) -> Option<&str> {
+        let mut legs = std::iter::once(&self.caller).chain(&self.callees);
+        legs.rfind(|leg| leg.media.end == end).map(|leg| leg.dialog.call_id.as_str())
     }
 
     /// Converts an output to endpoint inputs for the lease epoch `under`. Returns `Err` with the effect if the output

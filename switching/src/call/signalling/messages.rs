@@ -155,7 +155,7 @@ impl Leg {
             );
         let more = self.trunk_line.iter().flat_map(|line| &line.headers);
         let request = more.fold(request, |request, (name, value)| request.header(name.as_str(), value));
-        with_sdp(request, sdp_body).build().ok()
+        with_sdp(self.with_verification(request), sdp_body).build().ok()
     }
 
     /// Builds an in-dialog request.
@@ -283,6 +283,7 @@ impl Leg {
             .optional_header(Header::Supported, supported)
             .optional_header(Header::PAssertedIdentity, connected.as_deref())
             .optional_header(Header::RetryAfter, retry_after.as_deref())
+            .optional_header(Header::Reason, self.stir_reason_for(request).as_deref())
             .optional_header(Header::Unsupported, required.as_deref())
             .optional_header(Header::RSeq, rseq.as_deref())
             .optional_header(Header::Require, rseq.as_ref().map(|_| RELIABLE))
@@ -314,6 +315,15 @@ impl Leg {
         }
         self.stage = Stage::Confirmed;
         self.connected.read_allow(message);
+        self.read_user_agent(message);
+    }
+
+    /// Notes a phone's product name for the CDR. In a response, some phones give it as `Server`.
+    pub(in crate::call) fn read_user_agent(&mut self, message: &Message) {
+        use tandem_state::bounds::{USER_AGENT_MAX, truncate};
+        let product = message.header(Header::UserAgent).or_else(|| message.header(Header::Server));
+        let product = product.filter(|_| self.trunk_line.is_none()).unwrap_or_default();
+        truncate(product, USER_AGENT_MAX).clone_into(&mut self.user_agent);
     }
 
     /// Applies a target refresh (RFC 3261 section 12.2).

@@ -1,4 +1,4 @@
-//! Which CDR gets the faults of which leg.
+//! Tests that each leg's faults reach the right CDR.
 
 use tandem_media::relay::Evidence;
 use tandem_state::FaultFinding::{self, *};

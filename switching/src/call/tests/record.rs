@@ -23,6 +23,8 @@ pub(super) fn apply_to_record(record: &mut Option<Record>, command: &Command) {
                 monitor: None,
                 is_forwarded: false,
                 owner_lost_at: None,
+                former_endpoints: Vec::new(),
+                verification: None,
                 scheduled_call: String::new(),
                 id: new.id,
                 interaction: new.interaction,

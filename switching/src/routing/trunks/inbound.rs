@@ -44,8 +44,9 @@ pub fn identify_inbound(view: &State, source: IpAddr, invite: &Message) -> Optio
         .or_else(by_did)
         .or_else(|| trunks().next())?;
     let called = did(trunk).unwrap_or_default().to_owned();
+    let stir = crate::routing::stir::inbound(view, trunk, invite);
     Some(InboundCall {
-        trunk_line: Arc::new(TrunkLine { called, ..trunk_line(trunk) }),
+        trunk_line: Arc::new(TrunkLine { called, stir, ..trunk_line(trunk) }),
         call: inbound_parties(view, trunk, invite),
     })
 }
@@ -57,7 +58,7 @@ fn is_sent_to_contact(trunk: &Trunk, invite: &Message) -> bool {
 }
 
 /// The DID that an inbound INVITE calls, and its tenant.
-fn called_did<'a>(view: &'a State, trunk: &Trunk, invite: &Message) -> Option<(TenantId, &'a Number)> {
+pub(crate) fn called_did<'a>(view: &'a State, trunk: &Trunk, invite: &Message) -> Option<(TenantId, &'a Number)> {
     use DialledIn::{PCalledPartyId, RequestUri, To};
     let places = match &trunk.dialled_in {
         Some(place) => std::slice::from_ref(place),

@@ -39,6 +39,7 @@ pub(super) struct WorkerResources<I> {
     pub(super) encrypted: Vec<u8>,
     pub(super) tally: Tally,
     pub(super) handshakes: DtlsQueue,
+    pub(super) rtcp_tap: Arc<crate::rtp::RtcpTap>,
 }
 
 /// Identifies one of a worker's sockets. It is packed into an `epoll` token.
@@ -96,6 +97,7 @@ impl WorkerSession {
             return;
         }
         if at.rtcp || is_rtcp(packet) {
+            resources.rtcp_tap.copy((self.shared.id, end), false, (from, !at.rtcp), packet);
             let ntp = resources.clock.ntp();
             if let Some(rtcp) = self.relay.handle_rtcp(now_us, ntp, end, from, packet, &mut resources.out) {
                 self.send_rtcp(resources, rtcp);
@@ -246,6 +248,7 @@ impl WorkerSession {
     fn send_rtcp<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, rtcp: Rtcp) {
         let WorkerResources { io, out, tally, encrypted, .. } = resources;
         if let Some(packet) = out.get(..rtcp.len) {
+            resources.rtcp_tap.copy((self.shared.id, rtcp.end), true, (rtcp.to, rtcp.muxed), packet);
             self.send(io, tally, encrypted, (rtcp.end, !rtcp.muxed), packet, rtcp.to);
         }
     }

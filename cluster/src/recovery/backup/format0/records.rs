@@ -54,12 +54,14 @@ structs! {
     AuditRecord { at, principal, action }
     Cdr {
         id, interaction, call, attempt, tenant, direction, from, to, start, answer, end, duration_s, billed_s, cost,
-        currency, cause, trunk, node, epoch, quality; charge, carriers, carrier_cost
+        currency, cause, trunk, node, epoch, quality; verification, charge, carriers, carrier_cost,
+        faults: Vec::new(),
+        endpoints
     }
     Party { number, name }
     Quality {
         mos_x100, loss_ppm, jitter_us, longest_gap_ms, caller_packets, callee_packets; media_bytes, from_caller,
-        from_callee
+        from_callee, caller_xr, callee_xr
     }
     Attempt { number, to, start, answer, end, quality; trunk, by, charge, carriers }
     AttemptEnd { at, cause }

@@ -126,6 +126,8 @@ impl Decode for Call {
             scheduled_call: String::new(),
             is_forwarded: false,
             owner_lost_at: None,
+            former_endpoints: Vec::new(),
+            verification: None,
         })
     }
 }
