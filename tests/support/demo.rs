@@ -1,6 +1,7 @@
 //! A three-node cluster of real processes, as `tandem demo` starts it, on 127.0.N.1 to 127.0.N.3.
 
 mod clients;
+mod positions;
 mod process;
 
 use super::{SOON, eventually, scratch, subnet};
@@ -48,6 +49,7 @@ pub struct Demo {
     accounts: Vec<Account>,
     next_account: AtomicUsize,
     next_host: AtomicU8,
+    positions: positions::Positions,
     process: Mutex<ChildGuard>,
     restarted: Mutex<Vec<ChildGuard>>,
 }
@@ -94,12 +96,13 @@ impl Demo {
         Demo::start_existing(self.net, self.dir.clone())
     }
 
-    /// Applies a configuration, which must be accepted.
+    /// Applies a configuration, which must be accepted, and waits until the nodes have it.
     #[track_caller]
     pub fn apply(&self, config: &Value) {
         let (status, body) =
             self.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
         assert_eq!(status, 200, "{body}");
+        (2..=3).for_each(|node| self.catch_up(node));
     }
 
     /// Waits until each running node has applied everything committed so far. Skips nodes that are paused or have no
@@ -191,6 +194,7 @@ impl Demo {
             net,
             next_account: AtomicUsize::new(0),
             next_host: AtomicU8::new(50),
+            positions: positions::Positions::default(),
             process: Mutex::new(process),
             restarted: Mutex::new(Vec::new()),
         }
@@ -209,6 +213,7 @@ impl Demo {
             net,
             next_account: AtomicUsize::new(0),
             next_host: AtomicU8::new(50),
+            positions: positions::Positions::default(),
             process: Mutex::new(process),
             restarted: Mutex::new(Vec::new()),
         };

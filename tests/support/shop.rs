@@ -176,6 +176,7 @@ impl Customer<'_> {
     /// Sends a request to a path below the tenant. Each of the `headers` ends with CRLF.
     pub fn exchange(&self, method: &str, path: &str, headers: &str, body: &[u8]) -> (u16, Value) {
         let demo = &self.shop.demo;
+        demo.catch_up(self.node);
         let address = SocketAddrV4::new(*demo.sip(self.node).ip(), 8080);
         let mut stream = TcpStream::connect(address).expect("the API listens");
         stream.set_read_timeout(Some(PATIENCE)).expect("a timeout");
@@ -188,6 +189,7 @@ impl Customer<'_> {
         let mut response = String::new();
         stream.write_all(&[head.as_bytes(), body].concat()).expect("a request");
         stream.read_to_string(&mut response).expect("a response");
+        demo.note_position(self.node, response.as_bytes());
         let (head, body) = response.split_once("\r\n\r\n").expect("the end of the headers");
         (head[9..12].parse().expect("a status"), serde_json::from_str(body).unwrap_or_default())
     }

@@ -26,17 +26,27 @@ impl Demo {
         response[end + 4..].to_vec()
     }
 
-    /// Sends one request and returns the raw response.
-    pub(super) fn exchange(
+    /// Sends one request once the node has caught up, and returns the raw response.
+    fn exchange(&self, node: u8, method: &str, path: &str, body: &str) -> std::io::Result<Vec<u8>> {
+        if positions::needs_catch_up(path) {
+            self.catch_up(node);
+        }
+        let response = self.send(node, method, path, body, Duration::from_secs(5))?;
+        self.note_position(node, &response);
+        Ok(response)
+    }
+
+    pub(super) fn send(
         &self,
         node: u8,
         method: &str,
         path: &str,
         body: &str,
+        timeout: Duration,
     ) -> std::io::Result<Vec<u8>> {
         let address = SocketAddrV4::new(Ipv4Addr::new(127, 0, self.net, node), 8080);
         let mut stream = TcpStream::connect_timeout(&address.into(), Duration::from_millis(500))?;
-        stream.set_read_timeout(Some(Duration::from_secs(5)))?;
+        stream.set_read_timeout(Some(timeout))?;
         let content = match body.len() {
             0 => String::new(),
             length => format!("Content-Type: application/json\r\nContent-Length: {length}\r\n"),
@@ -95,6 +105,9 @@ impl Demo {
 
     /// Runs the CLI against a node. Returns the exit code, stdout and stderr.
     pub fn cli(&self, node: u8, arguments: &[&str]) -> (i32, String, String) {
+        if !matches!(arguments.first(), Some(&("cluster" | "node" | "doctor"))) {
+            self.catch_up(node);
+        }
         self.cli_with_env(&[format!("TANDEM_API=http://127.0.{}.{node}:8080", self.net)], arguments)
     }
 
