@@ -2,7 +2,9 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls relay browser media streams commits failover binary avalanche storage reports"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder tenants relay browser media streams commits failover binary avalanche storage reports"  a part
+#
+#   BENCH_BIN=DIR  programs other than those in target/release
 #
 # Everything runs on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on 127.0.40.1 to .3.
 # Only processes started here are ended.
@@ -10,11 +12,11 @@ set -u -o pipefail
 cd "$(dirname "$0")/.." || exit 2
 export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
-bin=$target/release
+bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register calls relay browser media streams commits failover binary avalanche storage reports}
-rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000
-if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000; fi
+only=${BENCH_ONLY:-register calls ladder tenants relay browser media streams commits failover binary avalanche storage reports}
+rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
+if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
 
 for program in "$phones" "$bin/tandem" kamailio rtpengine etcd jq node; do
     command -v "$program" >/dev/null || { echo "bench: no $program; run make bench" >&2; exit 1; }
@@ -179,6 +181,82 @@ bench_calls() {
     stop "$tandem"
 }
 
+rates="200 400 800 1600 3200"
+# offer RATE ARGUMENT...: half-second calls for $step_s seconds, between phones that are registered already.
+offer() {
+    "$phones" calls --local 127.0.0.41:5099 --domain $domain --first 1000 --count 3000 --no-register --hold 0.5 \
+        --rate "$1" --calls $(($1 * step_s)) "${@:2}"
+}
+
+climb() { # climb WHO TARGET PID: each rate in turn, up to four times the highest without failures
+    local rate one clean=0
+    "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target "$2" >/dev/null
+    for rate in $rates; do
+        [ "$clean" = 0 ] || [ "$rate" -le $((4 * clean)) ] || break
+        say "$1, $rate calls per second"
+        one=$(offer "$rate" --target "$2" --pid "$3")
+        echo "$one" >>"$work/ladder.$1"
+        take "$one" "ladder/$rate/carried/$1" ".ok / ([.window_s - 0.5, $step_s] | max)"
+        take "$one" "ladder/$rate/failed/$1" '.failed / .calls * 100'
+        take "$one" "ladder/$rate/p99/$1" .setup_ms.p99
+        take "$one" "ladder/$rate/cpu/$1" .peer_cpu_s_per_1000
+        ! jq -e '.failed == 0' <<<"$one" >/dev/null || clean=$rate
+        sleep 5
+    done
+}
+
+# The highest call rate without failures, and what is carried above it.
+bench_ladder() {
+    for _ in $(seq "$rounds"); do
+        kamailio_up
+        climb kamailio 127.0.0.20:5060 "$kamailio"
+        stop "$kamailio"
+        tandem_up
+        climb tandem 127.0.40.1:5060 "$n1"
+        stop "$tandem"
+    done
+}
+
+configure() { # configure < JSON: applies it to the running cluster
+    curl -sf -o /dev/null --json @- http://127.0.40.1:8080/v1/config \
+        -H "Authorization: Bearer $(jq -r .admin_token "$work/cluster/credentials.json")" || say "a configuration was refused"
+}
+
+add_tenants() { # add_tenants FIRST COUNT EXTENSIONS [LIMITS]
+    jq -n --argjson limits "${4:-null}" "{tenants: [range($1; $1 + $2) | {name: \"t\(.)\", domain: \"t\(.).example\",
+        limits: (\$limits // {}), extensions: [range(1000; 1000 + $3) | {number: \"\(.)\", password: env.PHONES_PASSWORD}]}]}" | configure
+}
+
+# The cost of a call as tenants are added, and one tenant's set-up time while another offers ten times its limit.
+bench_tenants() {
+    local one count have first
+    for _ in $(seq "$rounds"); do
+        tandem_up
+        "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target 127.0.40.1:5060 >/dev/null
+        add_tenants 0 1 400 '{"calls_per_second": 20}'
+        local noisy=(--local 127.0.0.42:5099 --domain t0.example --count 200 --target 127.0.40.1:5060)
+        "$phones" register "${noisy[@]}" --first 1200 --rate 1000 --fresh >/dev/null
+        say "a tenant within its limit, and at ten times its limit"
+        for count in 20 200; do
+            start noisy.log "$phones" calls "${noisy[@]}" --no-register --hold 0.5 --rate $count --calls $((count * step_s * 2))
+            take "$(step_s=$((step_s * 2)) offer 100 --target 127.0.40.1:5060)" tenants/noisy/$count .setup_ms.p99
+            wait "$pid"
+        done
+        have=0
+        for count in 1000 4000 7000 10000; do
+            say "$count tenants"
+            for first in $(seq $((have + 1)) 500 $count); do add_tenants "$first" 500 5; done
+            have=$count
+            sleep 10
+            one=$("$phones" measure --pid "$n2" --seconds "$step_s")
+            take "$one" tenants/$count/idle ".cpu_s / $step_s * 100"
+            take "$one" tenants/$count/memory '.rss_kb_after / 1000'
+            take "$(offer 200 --target 127.0.40.1:5060 --pid "$n1")" tenants/$count/call .peer_cpu_s_per_1000
+        done
+        stop "$tandem"
+    done
+}
+
 relay() { # relay WHO COUNT TARGET PIDS...: one plateau
     local who=$1 count=$2 target=$3 one
     shift 3
@@ -293,8 +371,7 @@ bench_streams() {
     for round in $(seq "$rounds"); do
         say "200 streams, round $round"
         tandem_up
-        curl -sf -o /dev/null --json "$config" http://127.0.40.1:8080/v1/config \
-            -H "Authorization: Bearer $(jq -r .admin_token "$work/cluster/credentials.json")" || say "the bot's flow was refused"
+        configure <<<"$config"
         { taskset -apc 0 "$n1" && taskset -apc "$other" "$n2" && taskset -apc "$other" "$n3"; } >/dev/null
         if one=$(taskset -c "$other" "$bin/examples/streams" 127.0.40.1:5060 200 "$hold" "$n1"); then
             take "$one" streams/cpu .cpu_percent
@@ -406,6 +483,24 @@ table() { # table PART
         row 'Call across two nodes, CPU-s per 1,000 (all three nodes)' calls/cluster/tandem - ''
         row 'INVITE with credentials to 200, p99, ms' calls/p99/tandem calls/p99/kamailio 'Kamailio'
         ;;
+    ladder)
+        for rate in $rates; do
+            rung() { row "$1" "ladder/$rate/$2/tandem" "ladder/$rate/$2/kamailio" "${3:-}"; }
+            rung "$rate calls per second offered: carried per second" carried 'Kamailio, no dialog state'
+            rung '... failed, %' failed
+            rung '... set-up p99 of the answered calls, ms' p99
+            rung '... CPU-s per 1,000 carried, on one node' cpu
+        done
+        ;;
+    tenants)
+        row 'Set-up p99 at 100 calls per second, beside a tenant at its limit of 20, ms' tenants/noisy/20 - ''
+        row '... beside that tenant offering 200, ms' tenants/noisy/200 - ''
+        for count in 1000 4000 7000 10000; do
+            row "$count more tenants of five extensions: memory of a node, MB" tenants/$count/memory - ''
+            row '... idle, % of one core' tenants/$count/idle - ''
+            row '... CPU-s per 1,000 calls at 200 per second' tenants/$count/call - ''
+        done
+        ;;
     relay)
         for count in 100 400; do
             row "Relay of $count G.711 calls, CPU-s per call-minute" relay/$count/tandem relay/$count/kamailio 'Kamailio and rtpengine, userspace'
@@ -508,7 +603,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls relay browser media streams commits failover binary avalanche storage reports; do section $part; done >"$work/section"
+for part in register calls ladder tenants relay browser media streams commits failover binary avalanche storage reports; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }
