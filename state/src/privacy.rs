@@ -20,6 +20,7 @@ use tandem_encoding::Record;
 use crate::apply::ApplyStep;
 use crate::archive::Stream;
 use crate::billing::money::Money;
+use crate::calls::Cdr;
 use crate::command::Command;
 use crate::ids::TenantId;
 use crate::outcome::Outcome;
@@ -84,6 +85,12 @@ impl PrivacyTables {
     /// The sequence number of the stream's oldest retained record.
     pub fn first_retained(&self, stream: Stream) -> u64 {
         self.edits(stream).floor.head.count
+    }
+
+    /// Whether the CDR is no newer than one that has expired, so that the archive may have had it.
+    pub fn has_expired(&self, cdr: &Cdr) -> bool {
+        let floor = self.edits(Stream::Cdrs).floor;
+        floor.head.count > 0 && cdr.end <= floor.until
     }
 
     /// The ID of the latest erasure; 0 if there has been none.

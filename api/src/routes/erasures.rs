@@ -1,0 +1,102 @@
+//! One person's data: a preview, an export, and its erasure.
+
+mod export;
+mod preview;
+
+use std::time::Duration;
+
+use serde::Deserialize;
+use tandem_state::privacy::{Person, PrivacyAction};
+use tandem_state::{Reply, TenantId};
+use tokio::sync::{Semaphore, SemaphorePermit};
+use utoipa::{IntoParams, ToSchema};
+
+use super::Shared;
+use crate::api::Api;
+use crate::change::{JsonRequest, execute};
+use crate::freshness::ReadConsistency;
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::response::JsonResponse;
+use crate::route_table::{RouteTable, routes};
+use crate::session::Session;
+use crate::views::erasure::ErasureView;
+
+/// Previews and exports read whole streams of the archive, so few may run at once.
+static SCANS: Semaphore = Semaphore::const_new(2);
+const SCAN_WAIT: Duration = Duration::from_secs(5);
+
+pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
+    router.routes(routes!(list, erase)).routes(routes!(preview::show)).routes(routes!(export::download))
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct PersonQuery {
+    /// The person's extension, or phone number in any usual spelling.
+    #[param(example = "+442079460321")]
+    number: String,
+}
+
+/// The person whose data is erased.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewErasure {
+    /// Number. The person's extension, or phone number in any usual spelling. Example: `"+442079460321"`.
+    number: String,
+}
+
+fn person(session: &Session, tenant: &str, number: &str) -> Result<Person, Problem> {
+    Ok(session.view.person(session.tenant(tenant)?.0, number)?)
+}
+
+async fn scan_permit() -> Result<SemaphorePermit<'static>, Problem> {
+    let permit = tokio::time::timeout(SCAN_WAIT, SCANS.acquire()).await.ok().and_then(Result::ok);
+    permit.ok_or_else(|| Problem::too_many("this node is busy with other exports; wait, or use another node", 30))
+}
+
+/// List erasures
+///
+/// Returns the tenant's erasures, newest first, with the progress of each node. The cluster remembers its last 1,000.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/erasures", tag = "personal_data",
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+    responses((status = 200, body = List<ErasureView>)))]
+async fn list(
+    session: Session,
+    Path(tenant): Path<String>,
+    Query(page): Query<PageQuery>,
+) -> Result<JsonResponse<List<ErasureView>>, Problem> {
+    let (tenant, before): (TenantId, u64) = (session.tenant(&tenant)?.0, page.after()?.unwrap_or(u64::MAX));
+    let all = session.view.privacy.erasures.iter().rev();
+    let own = all.filter(|(id, erasure)| **id < before && erasure.tenant == tenant);
+    let (found, next_cursor) = page.paginate(own, |(id, _)| **id)?;
+    let items = found.into_iter().map(|(id, erasure)| ErasureView::of(&session.view, *id, erasure)).collect();
+    Ok(session.respond(List { items, next_cursor }))
+}
+
+/// Erase a person's data
+///
+/// Removes the person's number, names, messages and audio from the API at once. Each node then removes them from its
+/// disk. This cannot be undone. Amounts, issued invoices and earlier backups stay, and so do later calls of the same
+/// number. The request is refused while the person is in a call.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/erasures", tag = "personal_data", request_body = NewErasure,
+    params(("tenant" = String, Path)), responses((status = 201, body = ErasureView)))]
+async fn erase(
+    api: Shared,
+    Path(tenant): Path<String>,
+    change: JsonRequest<NewErasure>,
+) -> Result<JsonResponse<ErasureView>, Problem> {
+    let JsonRequest { session, key, body } = change;
+    let person = person(&session, &tenant, &body.number)?;
+    if person.emails.iter().any(|email| session.require_other_user(email).is_err()) {
+        return Err(Problem::invalid("number", "this is your own extension; ask another administrator to erase it"));
+    }
+    if session.view.is_in_call(&person) {
+        return Err(Problem::conflict("nothing was erased: the person is in a call; try again when it has ended"));
+    }
+    let done = execute(&api, &session, key, PrivacyAction::Erase(person.tenant, body.number).into()).await?;
+    let (Reply::Placed(id), view) = (done.reply, api.cluster.view()) else { return Err(Problem::internal()) };
+    let erasure = view.privacy.erasures.get(&id).ok_or_else(|| Problem::not_applied(done.position))?;
+    Ok(JsonResponse::created(done.position, ErasureView::of(&view, id, erasure)))
+}

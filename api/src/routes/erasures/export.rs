@@ -1,0 +1,168 @@
+//! Streams one person's data as a ZIP file.
+
+use std::io::{self, BufWriter, Write};
+
+use axum::body::Body;
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use serde_json::{Value, json};
+use tandem_cluster::Cluster;
+use tandem_state::archive::{ArchivePayload, Stream};
+use tandem_state::integrations::speech::{AudioKey, AudioKind};
+use tandem_state::messaging::chat::ChatRecord;
+use tandem_state::privacy::{Holdings, Person};
+use tandem_state::{FileHash, State};
+use tokio::runtime::Handle;
+use tokio::sync::mpsc;
+use zip::ZipWriter;
+use zip::write::{SimpleFileOptions, StreamWriter};
+
+use super::{PersonQuery, person, scan_permit};
+use crate::change::write_audit_record;
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::routes::Shared;
+use crate::routes::backup::ChunkWriter;
+use crate::session::Session;
+use crate::time::rfc3339;
+use crate::views::{AuditView, CdrView, EventView, RecordingView, VoicemailView};
+
+/// The size of the response's chunks, and the number of them that are buffered for a slow client.
+const CHUNK_BYTES: usize = 64 * 1024;
+const CHUNKS_MAX: usize = 4;
+
+/// Export a person's data
+///
+/// Returns a ZIP file with the person's settings, contacts, CDRs, events, chat messages and SMS as JSON, and the
+/// voicemail, faxes, recordings and transcripts. An operator's export also has the audit records. The export itself is
+/// audited, without the number.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/personal-data/export", tag = "personal_data",
+    params(("tenant" = String, Path), PersonQuery, ReadConsistency),
+    responses((status = 200, description = "A ZIP file", content_type = "application/octet-stream")))]
+pub(super) async fn download(
+    api: Shared,
+    session: Session,
+    Path(tenant): Path<String>,
+    Query(query): Query<PersonQuery>,
+) -> Result<Response, Problem> {
+    let (person, permit) = (person(&session, &tenant, &query.number)?, scan_permit().await?);
+    write_audit_record(&api, &session, None, format!("export a person's data in tenant {tenant}")).await?;
+    let ((chunks, receiver), cluster) = (mpsc::channel(CHUNKS_MAX), api.cluster.clone());
+    tokio::task::spawn_blocking(move || {
+        let zip = ZipWriter::new_stream(BufWriter::with_capacity(CHUNK_BYTES, ChunkWriter(chunks.clone())));
+        let mut export = Export { cluster, view: &session.view, person, zip, is_abandoned: &|| chunks.is_closed() };
+        let written = export.write(session.is_operator());
+        if let Err(error) = &written {
+            tracing::warn!(%error, "the export of a person's data failed");
+            // This aborts the response before the file's directory, so that nobody takes a part for the whole.
+            let _ = chunks.blocking_send(Err(io::Error::other(error.to_string())));
+        }
+        let _ = export.zip.finish().map(|rest| rest.into_inner().flush());
+        drop(permit);
+    });
+    let body = futures_util::stream::unfold(receiver, |mut from| async move { Some((from.recv().await?, from)) });
+    let name = "attachment; filename=\"personal-data.zip\"";
+    let headers = [(header::CONTENT_TYPE, "application/octet-stream"), (header::CONTENT_DISPOSITION, name)];
+    Ok((headers, Body::from_stream(body)).into_response())
+}
+
+struct Export<'a> {
+    cluster: Cluster,
+    view: &'a State,
+    person: Person,
+    zip: ZipWriter<StreamWriter<BufWriter<ChunkWriter>>>,
+    is_abandoned: &'a dyn Fn() -> bool,
+}
+
+impl Export<'_> {
+    fn write(&mut self, has_audit: bool) -> io::Result<()> {
+        let (view, tenant) = (self.view, self.person.tenant);
+        let held = view.holdings(&self.person);
+        self.add("person.json", format!("{:#}\n", summary(view, &self.person, &held)).as_bytes())?;
+        let streams = [("cdrs", Stream::Cdrs), ("events", Stream::Events), ("chat", Stream::Chat)];
+        for (name, stream) in streams.into_iter().chain(has_audit.then_some(("audit", Stream::Audit))) {
+            self.add_records(name, stream)?;
+        }
+        for message in &held.messages {
+            let (folder, kind) = if message.pages > 0 { ("faxes", "pdf") } else { ("voicemail", "wav") };
+            self.add_file(&format!("{folder}/{}.{kind}", message.id), message.sound)?;
+            self.add_transcript(folder, &AudioKey::new(tenant, AudioKind::Voicemail, &message.id))?;
+        }
+        for recording in &held.recordings {
+            self.add_file(&format!("recordings/{}.wav", recording.id), recording.sound)?;
+            self.add_transcript("recordings", &AudioKey::new(tenant, AudioKind::Recording, &recording.id))?;
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        // Audio hardly compresses, and the node's cores are for calls.
+        let method = if name.ends_with(".json") { zip::CompressionMethod::DEFLATE } else { zip::CompressionMethod::STORE };
+        self.zip.start_file(name, SimpleFileOptions::default().compression_method(method))?;
+        self.zip.write_all(bytes)
+    }
+
+    fn add_file(&mut self, name: &str, hash: FileHash) -> io::Result<()> {
+        let bytes = Handle::current().block_on(self.cluster.file(hash))?;
+        self.add(name, &bytes.ok_or_else(|| io::Error::other(format!("no reachable node has the file {hash}")))?)
+    }
+
+    fn add_transcript(&mut self, folder: &str, key: &AudioKey) -> io::Result<()> {
+        let Some(transcript) = self.view.integrations.transcripts.get(key) else { return Ok(()) };
+        match transcript.file {
+            Some(hash) => self.add_file(&format!("{folder}/{}.json", key.id), hash),
+            None if transcript.text.is_empty() => Ok(()),
+            None => self.add(&format!("{folder}/{}.txt", key.id), transcript.text.as_bytes()),
+        }
+    }
+
+    /// Writes a JSON array with one record per line.
+    fn add_records(&mut self, name: &str, stream: Stream) -> io::Result<()> {
+        self.add(&format!("{name}.json"), b"[")?;
+        let Export { cluster, view, person, zip, is_abandoned } = self;
+        let (mut separator, mut written) = ("", Ok(()));
+        let searched = cluster.archive().records_of(person, stream, &mut |records| {
+            let mut items = records.iter().filter_map(|record| item(view, &record.payload));
+            written = items.try_for_each(|item| write!(zip, "{}\n{item}", std::mem::replace(&mut separator, ",")));
+            written.is_ok() && !is_abandoned()
+        });
+        written?;
+        match searched.map_err(io::Error::other)? {
+            true => zip.write_all(b"\n]\n"),
+            false => Err(io::ErrorKind::BrokenPipe.into()),
+        }
+    }
+}
+
+/// The extension's secrets are left out.
+fn summary(view: &State, person: &Person, held: &Holdings<'_>) -> Value {
+    let extension = held.extension.map(|own| {
+        json!({"number": own.number, "name": own.name, "email": own.email, "mobile": own.mobile,
+            "teams_number": own.teams_number, "forward": own.forward, "speed_dials": own.speed_dials,
+            "refuses": own.refuses})
+    });
+    let users = held.users.iter().map(|user| json!({"email": user.email, "name": user.name, "role": user.role}));
+    let messages = held.messages.iter().map(|one| json!(VoicemailView::of(view, person.tenant, one)));
+    let recordings = held.recordings.iter().map(|one| json!(RecordingView::of(view, person.tenant, one)));
+    json!({
+        "tenant": person.tenant_name, "number": person.number(), "exported": rfc3339(view.time),
+        "extension": extension, "users": Value::from_iter(users), "contacts": held.contacts,
+        "scheduled_calls": held.scheduled_calls, "voicemail_and_faxes": Value::from_iter(messages),
+        "recordings": Value::from_iter(recordings),
+    })
+}
+
+fn item(view: &State, payload: &ArchivePayload) -> Option<Value> {
+    match payload {
+        ArchivePayload::Cdr(cdr) => Some(json!(CdrView::of(view, cdr))),
+        ArchivePayload::Event(event) => Some(json!(EventView::of(view, event))),
+        ArchivePayload::Audit(record) => Some(json!(AuditView::of(view, record))),
+        ArchivePayload::Chat(record) => match &**record {
+            ChatRecord::Message(one) => Some(json!({"conversation": one.conversation.to_string(),
+                "at": rfc3339(one.at), "from": one.from, "from_name": one.from_name, "text": one.text})),
+            ChatRecord::Update(_) => None,
+        },
+        ArchivePayload::Entry(_) => None,
+    }
+}

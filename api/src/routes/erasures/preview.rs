@@ -1,0 +1,90 @@
+//! Counts what an erasure would remove.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use tandem_cluster::archive::{Archive, ArchiveError};
+use tandem_state::State;
+use tandem_state::archive::Stream;
+use tandem_state::config::{Callflow, Extension, Number, ResourceTable};
+use tandem_state::privacy::Person;
+
+use super::{PersonQuery, person, scan_permit};
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::response::JsonResponse;
+use crate::routes::{Shared, blocking};
+use crate::session::Session;
+use crate::views::erasure::PersonalDataView;
+
+/// The time for counting one stream.
+const BUDGET: Duration = Duration::from_secs(1);
+
+/// Preview a person's data
+///
+/// Counts what the tenant has about one person: all that an export contains, and that an erasure would remove. Changes
+/// nothing.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/personal-data", tag = "personal_data",
+    params(("tenant" = String, Path), PersonQuery, ReadConsistency),
+    responses((status = 200, body = PersonalDataView)))]
+pub(super) async fn show(
+    api: Shared,
+    session: Session,
+    Path(tenant): Path<String>,
+    Query(query): Query<PersonQuery>,
+) -> Result<JsonResponse<PersonalDataView>, Problem> {
+    let person = person(&session, &tenant, &query.number)?;
+    let (archive, view, permit) = (api.cluster.archive(), session.view.clone(), scan_permit().await?);
+    let count = move || {
+        let _permit = permit;
+        with_records(of_state(&view, &person), &archive, &person)
+    };
+    Ok(session.respond(blocking(count).await??))
+}
+
+fn of_state(view: &State, person: &Person) -> PersonalDataView {
+    let held = view.holdings(person);
+    let names = held.extension.map(|own| &own.name).into_iter().chain(held.contacts.iter().map(|one| &one.name));
+    let of_contacts = held.contacts.iter().flat_map(|contact| &contact.numbers).map(|one| &one.number);
+    let numbers = held.extension.into_iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
+    let faxes = held.messages.iter().filter(|message| message.pages > 0).count();
+    let configured = [naming::<Extension>(view, person), naming::<Callflow>(view, person), naming::<Number>(view, person)];
+    PersonalDataView {
+        number: person.number().to_owned(),
+        is_extension: held.extension.is_some(),
+        names: names.filter(|name| !name.is_empty()).cloned().collect(),
+        users: person.emails.clone(),
+        other_numbers: numbers.filter(|number| !number.is_empty() && !person.is_in(number)).cloned().collect(),
+        configured_in: configured.concat(),
+        is_in_call: view.is_in_call(person),
+        voicemail: (held.messages.len() - faxes) as u64,
+        faxes: faxes as u64,
+        recordings: held.recordings.len() as u64,
+        contacts: held.contacts.len() as u64,
+        scheduled_calls: held.scheduled_calls.len() as u64,
+        ..PersonalDataView::default()
+    }
+}
+
+/// The resources of one type whose settings have the person's PSTN number.
+fn naming<T: ResourceTable>(view: &State, person: &Person) -> Vec<String> {
+    let all = view.all_of::<T>(person.tenant).filter(|_| person.number().starts_with('+'));
+    let has_number = |one: &&T| serde_json::to_value(one).is_ok_and(|all: Value| person.is_in(&all.to_string()));
+    all.filter(has_number).map(|one| format!("{} {}", T::NOUN, one.key())).collect()
+}
+
+fn with_records(mut data: PersonalDataView, archive: &Archive, person: &Person) -> Result<PersonalDataView, ArchiveError> {
+    data.is_complete = true;
+    for (stream, count) in [
+        (Stream::Cdrs, &mut data.cdrs),
+        (Stream::Events, &mut data.events),
+        (Stream::Audit, &mut data.audit_records),
+        (Stream::Chat, &mut data.chat_messages),
+    ] {
+        let (found, is_complete) = archive.count_records_of(person, stream, BUDGET)?;
+        *count = found;
+        data.is_complete &= is_complete;
+    }
+    Ok(data)
+}

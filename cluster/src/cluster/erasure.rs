@@ -1,0 +1,27 @@
+//! The parts of an erasure that need the node's files or the Raft membership.
+
+use std::collections::BTreeSet;
+use std::io;
+
+use tandem_state::{FileHash, NodeId};
+
+use super::Cluster;
+
+impl Cluster {
+    /// All Raft members, including learners that have not announced themselves yet.
+    pub fn member_ids(&self) -> Vec<NodeId> {
+        self.node().others().into_iter().chain([self.node_id()]).collect()
+    }
+
+    /// Deletes this node's copies of these files at once, except those that the state still refers to. Blocks.
+    pub fn delete_unreferenced_files(&self, mut hashes: BTreeSet<FileHash>) -> io::Result<()> {
+        let (view, files) = (self.view(), &self.node().files);
+        for hash in view.files() {
+            hashes.remove(&hash);
+        }
+        hashes.into_iter().try_for_each(|hash| match files.remove(hash) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => removed,
+        })
+    }
+}

@@ -1,0 +1,76 @@
+//! Builds a new index beside the one in use, and switches to it. sled keeps deleted rows in dead pages, so only a new
+//! database is certain to have no erased number. Queries use the old index until the switch.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tandem_state::archive::Stream;
+
+use crate::storage::archive::index::Index as _;
+use crate::storage::archive::index_slot;
+use crate::storage::archive::rebuild::index_entries;
+use crate::storage::archive::record::{PerStream, STREAMS};
+use crate::storage::archive::sled_index::SledIndex;
+use crate::storage::archive::store::{ArchiveShared, IndexState};
+use crate::storage::archive::writer::Writer;
+use crate::storage::archive::{Archive, ArchiveError};
+use crate::storage::segment::Cursor;
+
+/// The writer thread indexes the rest once a round has found at most this many records.
+const REST_MAX: usize = 200;
+/// The old index is deleted when its last query has ended, or after this many polls.
+const QUERY_POLLS: u32 = 600;
+const QUERY_POLL: Duration = Duration::from_millis(50);
+
+struct NewIndex {
+    index: Arc<SledIndex>,
+    cursors: PerStream<Cursor>,
+}
+
+impl NewIndex {
+    /// Indexes one chunk of each stream. Returns the number of records.
+    fn add_chunks(&mut self, shared: &ArchiveShared) -> Result<usize, ArchiveError> {
+        let mut count = 0;
+        for (stream, cursor) in STREAMS.into_iter().zip(&mut self.cursors) {
+            let records = shared.reader(stream)?.scan(cursor)?;
+            count += records.len();
+            self.index.put(&index_entries(stream, records)?)?;
+        }
+        Ok(count)
+    }
+}
+
+impl Archive {
+    pub(super) fn replace_index(&self) -> Result<(), ArchiveError> {
+        let (old_path, moves) = self.shared.on_writer(|writer| Ok((writer.index_path.clone(), writer.moves)))?;
+        let index = Arc::new(SledIndex::recreate(&index_slot::other(&old_path))?);
+        let mut new = NewIndex { index, cursors: [Cursor::at(0); STREAMS.len()] };
+        while self.paced(|| new.add_chunks(&self.shared))? > REST_MAX {}
+        let (_, end) = new.index.range(Stream::Cdrs)?;
+        while self.paced(|| self.add_batch(&new.index, end))? > 0 {}
+        new.index.flush()?;
+        while self.paced(|| new.add_chunks(&self.shared))? > REST_MAX {}
+        let old = self.shared.on_writer(move |writer| writer.switch_index(new, moves))?;
+        for _ in (0..QUERY_POLLS).take_while(|_| old.as_ref().is_some_and(|old| Arc::strong_count(old) > 1)) {
+            std::thread::sleep(QUERY_POLL);
+        }
+        drop(old);
+        index_slot::remove(&old_path).map_err(|error| ArchiveError::Storage(error.to_string()))
+    }
+}
+
+impl Writer {
+    /// Returns the former index, unless that was being rebuilt.
+    fn switch_index(&mut self, mut new: NewIndex, moves: u64) -> Result<Option<Arc<SledIndex>>, ArchiveError> {
+        if self.moves != moves {
+            return Err(ArchiveError::Storage("records moved while a new index was being built".into()));
+        }
+        while new.add_chunks(&self.shared)? > 0 {}
+        let path = index_slot::other(&self.index_path);
+        index_slot::select(&path).map_err(|error| ArchiveError::Storage(error.to_string()))?;
+        let old = self.shared.index().ok();
+        (self.index_path, self.rebuild) = (path, None);
+        self.shared.set_index(IndexState::Ready(new.index));
+        Ok(old)
+    }
+}

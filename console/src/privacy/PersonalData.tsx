@@ -1,0 +1,90 @@
+import { Group } from "@mantine/core";
+import { ShieldCheck } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, api, useGet, useTenant } from "../api";
+import { Form, Loaded, Page, Section, SimpleTable, StatusBadge, TextField, formatDateTime, useForm } from "../kit";
+import { Findings, type PersonalData as Data } from "./Findings";
+
+type Erasure = Schemas["ErasureView"];
+
+function NodeProgress({ node, cleaned, is_down }: Schemas["ErasureNodeView"]) {
+  if (cleaned) return <StatusBadge tone="good">{node}: clean</StatusBadge>;
+  return <StatusBadge tone={is_down ? "warning" : "info"}>{`${node}: ${is_down ? "down" : "cleaning"}`}</StatusBadge>;
+}
+
+const nodesOf = ({ nodes }: Erasure) => (
+  <Group gap={6}>
+    {nodes.map((node) => (
+      <NodeProgress key={node.node} {...node} />
+    ))}
+  </Group>
+);
+
+function Erasures({ tenant }: { tenant: string }) {
+  const erasures = useGet("/v1/tenants/{tenant}/erasures", { path: { tenant }, query: { limit: 50 }, every: 2_000 });
+  return (
+    <Section
+      title="Latest erasures"
+      description="Erased data is hidden at once. An erasure is complete when every server has cleaned its disk."
+    >
+      <Loaded query={erasures}>
+        {({ items }) => (
+          <SimpleTable<Erasure>
+            label="Erasures"
+            rows={items}
+            rowKey={({ id }) => String(id)}
+            columns={[
+              { header: "Erasure", secondary: true, cell: ({ id }) => `No. ${id}` },
+              { header: "Started", cell: ({ started }) => formatDateTime(started) },
+              { header: "Completed", secondary: true, cell: ({ completed }) => formatDateTime(completed) },
+              { header: "Servers", cell: nodesOf },
+            ]}
+            empty={{ icon: ShieldCheck, title: "No erasures yet", description: "This list never shows who was erased." }}
+          />
+        )}
+      </Loaded>
+    </Section>
+  );
+}
+
+function Search({ tenant, onFound }: { tenant: string; onFound: (data?: Data) => void }) {
+  const form = useForm<{ number?: string }>({
+    initial: {},
+    onSubmit: async ({ number = "" }) => {
+      onFound(undefined);
+      onFound(await api.get("/v1/tenants/{tenant}/personal-data", { path: { tenant }, query: { number } }));
+    },
+  });
+  return (
+    <Section title="Find a person">
+      <Form form={form} submitLabel="Find data">
+        <TextField
+          name="number"
+          label="Extension or phone number"
+          description="Any usual spelling works. Searching changes nothing."
+          placeholder="+44 20 7946 0321"
+          inputMode="tel"
+          maw={360}
+          required
+        />
+      </Form>
+    </Section>
+  );
+}
+
+export default function PersonalData() {
+  const tenant = useTenant();
+  const [found, setFound] = useState<Data>();
+  const [erased, setErased] = useState(0);
+  const clear = () => {
+    setFound(undefined);
+    setErased(erased + 1);
+  };
+  return (
+    <Page title="Personal data" description="Export or erase everything that is stored about one caller or colleague.">
+      <Search key={erased} tenant={tenant} onFound={setFound} />
+      {found && <Findings data={found} onErased={clear} />}
+      <Erasures tenant={tenant} />
+    </Page>
+  );
+}
