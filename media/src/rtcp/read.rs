@@ -121,7 +121,7 @@ fn report_blocks(blocks: &[u8]) -> impl Iterator<Item = ReportBlock> + '_ {
 
 impl<'a> Packet<'a> {
     /// The report blocks; empty for packets other than SR and RR.
-    pub fn blocks(&self) -> impl Iterator<Item = ReportBlock> + 'a {
+    pub fn blocks(&self) -> impl Iterator<Item = ReportBlock> + use<'a> {
         let blocks = match *self {
             Self::SenderReport { blocks, .. } | Self::ReceiverReport { blocks, .. } => blocks,
             Self::SourceDescription | Self::Bye { .. } | Self::Application => &[],
