@@ -69,7 +69,7 @@ pub(super) fn check_x5u(url: &str, is_inner: impl Fn(IpAddr) -> bool) -> Result<
     let address = url.host_str().and_then(|host| host.trim_matches(['[', ']']).parse::<IpAddr>().ok());
     match (url.scheme(), url.port_or_known_default()) {
         ("https", Some(443 | 8443)) => Ok(()),
-        ("http" | "https", _) if address.is_some_and(is_inner) => Ok(()),
+        ("http" | "https", _) if address.is_some_and(&is_inner) => Ok(()),
         _ => Err("the URL is not HTTPS on port 443 or 8443, and its host is no IP address in `inner_networks`"),
     }
 }
