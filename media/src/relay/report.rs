@@ -173,8 +173,9 @@ impl End {
             }
         }
         if has_report {
-            let blocks = || compound.clone().flat_map(|packet| packet.blocks());
-            let block = blocks().find(|block| block.ssrc == self.outgoing.ssrc()).or_else(|| blocks().next());
+            let ours = self.outgoing.ssrc();
+            let own = compound.clone().find_map(|packet| packet.blocks().find(|block| block.ssrc == ours));
+            let block = own.or_else(|| compound.clone().find_map(|packet| packet.blocks().next()));
             let reading = self.reading(now_us);
             self.watch.note_report(block, reading, upstream_us);
         }
