@@ -75,6 +75,7 @@ chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEE
 	@deploy/install/sngrep.sh
 	@deploy/install/tools.sh
 	@deploy/install/secsipid.sh
+	@deploy/install/postgres.sh
 	@deploy/install/openapi.sh
 	@deploy/install/deb.sh
 	@deploy/install/machine.sh

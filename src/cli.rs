@@ -5,6 +5,7 @@ pub(crate) mod call_control;
 mod cluster;
 pub(crate) mod commerce;
 mod devices;
+pub(crate) mod erase;
 pub(crate) mod line_test;
 pub(crate) mod quality;
 pub(crate) mod sms;
@@ -151,6 +152,8 @@ pub(crate) enum Command {
     /// Send an SMS, or list a tenant's SMS
     #[command(subcommand, after_help = "Example:\n  tandem sms list --tenant acme")]
     Sms(sms::SmsCommand),
+    #[command(flatten)]
+    Person(erase::PersonCommand),
     /// Show how a call would be routed and rated, without placing it
     #[command(
         subcommand,
@@ -195,7 +198,9 @@ pub(crate) enum Command {
     },
     /// Measure this machine's connection with a line test's link: loss, jitter, MOS, and how many calls fit. It needs
     /// no token
-    #[command(after_help = "Example:\n  tandem line-test https://n1.example.com:8080/line-test/SECRET --duration 8h")]
+    #[command(
+        after_help = "Example:\n  tandem line-test https://n1.example.com:8080/line-test/SECRET --duration 8h"
+    )]
     LineTest(line_test::LineTestArgs),
     /// Check each node's clock, disk flush time, ports, DNS, quorum and version, and suggest fixes
     #[command(after_help = "Example:\n  tandem doctor --api http://127.0.0.1:8080")]

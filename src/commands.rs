@@ -14,6 +14,7 @@ pub(crate) mod config_file;
 mod devices;
 mod doctor;
 mod drain;
+mod erase;
 mod force_quorum;
 mod invoices;
 mod line_test;
@@ -118,6 +119,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Commerce(command) => commerce::run(command),
         Command::Sms(command) => sms::run(command),
+        Command::Person(command) => erase::run(command),
         Command::Invoices { tenant, remote } => {
             with_client(&remote, |client| invoices::list(client, tenant, remote.format()))
         }

@@ -45,7 +45,9 @@ impl MetricsAccess {
 
 fn is_operator(view: &State, secret: &str) -> bool {
     token::find(view, secret).is_some_and(|(owner, token)| {
-        !token.once && !token.is_for_phones() && TokenIdentity::of(view, owner, token).role == UserRole::Operator
+        !token.once
+            && !token.is_for_phones()
+            && TokenIdentity::of(view, owner, token).role == UserRole::Operator
     })
 }
 
@@ -69,7 +71,10 @@ mod tests {
     #[test]
     fn a_configured_token_is_required_even_on_loopback() {
         let with = |value| shows(Some("secret"), true, ("authorization", value));
-        assert_eq!(["Bearer secret", "Bearer secre", "Bearer ", "secret"].map(with), [Some(true), None, None, None]);
+        assert_eq!(
+            ["Bearer secret", "Bearer secre", "Bearer ", "secret"].map(with),
+            [Some(true), None, None, None]
+        );
     }
 
     #[test]

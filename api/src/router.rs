@@ -20,9 +20,9 @@ use crate::routes::{
     account, agents, alerts, audit, backup, bans, brand, call_handling, calls, catalog, cdrs, cluster,
     conferences, config, credentials, deck_rates, devices, events, explain, flow_simulation, health,
     inventory, invitations, invoices, members, objects, offers, orders, parking, password_reset, payments,
-    phone_models, ports, provision, quality_reports, registered_phones, queue_statistics, rates, recordings, registrations, reports, rerate,
-    resources, salvage, scheduled_calls, search, session, signup, standing, tasks, tenant_tokens, tenants,
-    tokens, trace, voicemail, websocket,
+    phone_models, ports, provision, quality_reports, queue_statistics, rates, recordings, registered_phones,
+    registrations, reports, rerate, resources, salvage, scheduled_calls, search, session, signup, standing,
+    tasks, tenant_tokens, tenants, tokens, trace, voicemail, websocket,
 };
 
 /// Builds the router with its middleware.
@@ -77,6 +77,7 @@ pub(crate) fn documented() -> RouteTable<Api> {
         payments::add_to,
         signup::add_to,
         tasks::add_to,
+        crate::routes::erasures::add_to,
         crate::routes::crm::add_to,
         crate::routes::call_control::add_to,
         crate::routes::prompt_sets::add_to,

@@ -10,6 +10,7 @@ pub mod catalog;
 pub mod chat;
 mod cluster;
 pub(crate) mod crm;
+pub mod erasure;
 mod event;
 mod explain;
 mod import_column;
@@ -22,6 +23,7 @@ mod parking;
 pub mod payment;
 mod phone_model;
 pub mod port;
+mod quality_report;
 mod rates;
 mod recording;
 mod registration;
@@ -37,7 +39,6 @@ pub mod task;
 mod token;
 mod trace;
 pub(crate) mod traffic;
-mod quality_report;
 pub mod transcript;
 mod voicemail;
 pub mod webhook;
@@ -58,6 +59,7 @@ pub use invoice::*;
 pub use object::ObjectView;
 pub use parking::ParkedCallView;
 pub use phone_model::{DeviceImportView, ImportedDeviceView, PhoneModelView};
+pub use quality_report::{PhoneReportView, QualityRowView, RegisteredPhoneView};
 pub use rates::{
     LaterVersionView, PriceChangeView, RateImportView, RateListView, RateVersionView, RerateView,
     RerateViewItem,
@@ -71,7 +73,6 @@ pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};
 pub use token::{NewTokenView, TokenView};
 pub use trace::SipMessageView;
 pub use traffic::TrafficView;
-pub use quality_report::{PhoneReportView, QualityRowView, RegisteredPhoneView};
 pub use voicemail::VoicemailView;
 
 pub(crate) use tandem_billing::cdr::variant_name;

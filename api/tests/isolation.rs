@@ -276,6 +276,7 @@ async fn a_tenant_token_cannot_perform_operator_actions() {
 fn query_for(path: &str) -> &str {
     match path {
         "/v1/tenants/{tenant}/number-requirements" => "?number=%2B441",
+        "/v1/tenants/{tenant}/personal-data" | "/v1/tenants/{tenant}/personal-data/export" => "?number=999",
         "/v1/tenants/{tenant}/port-orders/{id}/documents" => "?kind=loa",
         _ => "",
     }
@@ -296,6 +297,7 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/calls/{id}/recording" => json!({"recording": true}),
         "/v1/tenants/{tenant}/calls/{id}/streams" => json!({"url": "wss://listener.example"}),
         "/v1/tenants/{tenant}/calls" => json!({"from": "101"}),
+        "/v1/tenants/{tenant}/erasures" => json!({"number": "999"}),
         "/v1/tenants/{tenant}/sms" => json!({"from": "+447700900001", "to": "+447700900002", "text": "none"}),
         "/v1/tenants/{tenant}/calls/{id}/play" => json!({"prompt": "beep"}),
         "/v1/tenants/{tenant}/calls/{id}/dtmf" => json!({"digits": "1"}),

@@ -13,7 +13,8 @@ const OLD: &str = "Yealink SIP-T46S 66.84.0.125";
 /// A call to a carrier from one of three phones. One in four of those with the old firmware is poor.
 fn call(nth: u64, tenants: &[TenantId]) -> Cdr {
     let base = cdr(nth, tenants);
-    let user_agent = [OLD, "Yealink SIP-T46S 66.86.0.15", "snomD785/10.1.54.13"][usize::try_from(nth % 3).unwrap()];
+    let user_agent =
+        [OLD, "Yealink SIP-T46S 66.86.0.15", "snomD785/10.1.54.13"][usize::try_from(nth % 3).unwrap()];
     let phone = Endpoint {
         role: EndpointRole::Caller,
         trunk: String::new(),
@@ -21,10 +22,12 @@ fn call(nth: u64, tenants: &[TenantId]) -> Cdr {
         address: Some([198, 51, 100, 7].into()),
         dialog: DialogKey::of(&format!("call-{nth}")),
     };
-    let carrier = Endpoint { role: EndpointRole::Callee, trunk: base.trunk.clone(), address: None, ..phone.clone() };
+    let carrier =
+        Endpoint { role: EndpointRole::Callee, trunk: base.trunk.clone(), address: None, ..phone.clone() };
     let good = StreamQuality { mos_x100: 440, loss_ppm: 0, jitter_us: 2_000 };
     let is_poor = nth.is_multiple_of(12);
-    let own = if is_poor { StreamQuality { mos_x100: 300, loss_ppm: 80_000, jitter_us: 6_000 } } else { good };
+    let own =
+        if is_poor { StreamQuality { mos_x100: 300, loss_ppm: 80_000, jitter_us: 6_000 } } else { good };
     let quality = Some(Quality { from_caller: Some(own), from_callee: Some(good), ..Quality::default() });
     let faults = nth.is_multiple_of(24).then(|| MediaFault::new(FaultFinding::LossFrom, 80, 1_000));
     Cdr { endpoints: vec![phone, carrier], quality, faults: faults.into_iter().collect(), ..base }
@@ -58,7 +61,9 @@ async fn a_report_sums_its_calls_and_leads_to_them() {
     let models = get("/v1/reports/quality").await;
     assert_eq!((models.len(), &models[0]["calls"]), (2, &160.into()));
     let carriers = get("/v1/reports/quality?by=carrier").await;
-    assert!(carriers.len() == 2 && carriers.iter().all(|row| row["poor_calls"] == 0 && row["fault_calls"] == 0));
+    assert!(
+        carriers.len() == 2 && carriers.iter().all(|row| row["poor_calls"] == 0 && row["fault_calls"] == 0)
+    );
     let (since, until) = (MONTH_START.plus_ms(200_000_000), MONTH_START.plus_ms(1_500_000_000));
     let path = format!("/v1/reports/quality?by=site&since={}&until={}", since.rfc3339(), until.rfc3339());
     let sites = get(&path).await;
@@ -95,8 +100,12 @@ async fn a_tenant_sees_its_own_rows_and_reports_and_no_carriers() {
     let (nth, cdr) = own[0];
     for (tenant, mos) in [(node.tenant_id("globex"), 100), (acme, 380)] {
         let metrics = PhoneMetrics { mos_lq_x100: Some(mos), ..PhoneMetrics::default() };
-        let report =
-            PhoneReport { extension: "101".into(), sip_call_id: format!("call-{nth}"), codec: String::new(), metrics };
+        let report = PhoneReport {
+            extension: "101".into(),
+            sip_call_id: format!("call-{nth}"),
+            codec: String::new(),
+            metrics,
+        };
         let command = IntegrationAction::QualityReport(tenant, Box::new(report)).into();
         let done = node.cluster.propose(Principal::Node(node.cluster.node_id()), None, command).await;
         done.unwrap().outcome.unwrap();

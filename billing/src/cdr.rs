@@ -2,9 +2,9 @@
 
 pub mod classic;
 pub mod csv;
-pub mod stir;
 pub mod faults;
 pub mod phones;
+pub mod stir;
 
 use std::collections::BTreeMap;
 

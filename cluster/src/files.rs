@@ -179,7 +179,11 @@ impl Node {
         Ok(found)
     }
 
-    async fn part_of_nodes(self: &Arc<Self>, hash: FileHash, offset: u64) -> io::Result<Option<(u64, Vec<u8>)>> {
+    async fn part_of_nodes(
+        self: &Arc<Self>,
+        hash: FileHash,
+        offset: u64,
+    ) -> io::Result<Option<(u64, Vec<u8>)>> {
         if !self.files.has(hash) && !self.is_replaced(hash) {
             if self.is_witness() {
                 return Ok(self.part_from_peers(hash, offset).await);

@@ -125,6 +125,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} restarted the service {{ $labels.service }} after a panic: report its log"
           runbook: docs/operations/monitoring.md
+      - alert: TandemErasureStalled
+        expr: max(tandem_erasure_open_seconds{job="tandem"}) > 12 * 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: an erased person's data is still on some node's disk after 12 hours
+          runbook: deploy/runbooks/erasure-stalled.md
       - alert: TandemBackupTooOld
         expr: >-
           min by (store) (tandem_backup_age_seconds{job="tandem"} - tandem_backup_max_age_seconds{job="tandem"}) > 0

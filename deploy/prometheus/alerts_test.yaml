@@ -244,6 +244,20 @@ tests:
         alertname: TandemBackupTooOld
   - interval: 1m
     input_series:
+      - series: tandem_erasure_open_seconds{job="tandem", instance="n1"}
+        values: 43140 43200 43260
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: TandemErasureStalled
+      - eval_time: 2m
+        alertname: TandemErasureStalled
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: an erased person's data is still on some node's disk after 12 hours
+              runbook: deploy/runbooks/erasure-stalled.md
+  - interval: 1m
+    input_series:
       - series: tandem_audio_alarm{job="tandem", instance="n1", cause="cpu_steal"}
         values: 0 1 0 1 1 1
     alert_rule_test:

@@ -80,7 +80,8 @@ impl Buckets {
 fn client() -> Result<reqwest::Client, String> {
     // Fails only if the same provider is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let builder = || reqwest::Client::builder().no_proxy().http1_only().redirect(reqwest::redirect::Policy::none());
+    let builder =
+        || reqwest::Client::builder().no_proxy().http1_only().redirect(reqwest::redirect::Policy::none());
     // A host without CA certificates can still use plain HTTP.
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| error.to_string())
 }
@@ -154,7 +155,9 @@ impl Bucket {
         let (mut objects, mut names) = (self.s3.list(Some(&folder)).take(LISTED_MAX), Vec::new());
         while let Some(object) = within(TIMEOUT, objects.try_next()).await? {
             let name = object.location.filename().filter(|name| name.ends_with(BACKUP_SUFFIX));
-            names.extend(name.filter(|_| object.location.parent().as_ref() == Some(&folder)).map(str::to_owned));
+            names.extend(
+                name.filter(|_| object.location.parent().as_ref() == Some(&folder)).map(str::to_owned),
+            );
         }
         names.sort();
         Ok(names)

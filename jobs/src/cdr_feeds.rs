@@ -104,12 +104,16 @@ impl Feeds {
     async fn read(&self, view: &State, from: u64) -> Result<Vec<CdrView>, String> {
         let archive = self.cluster.archive();
         let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, BATCH_MAX)).await;
-        let cdrs = read.map_err(|error| error.to_string())?.map_err(|error: ArchiveError| error.to_string())?;
+        let cdrs =
+            read.map_err(|error| error.to_string())?.map_err(|error: ArchiveError| error.to_string())?;
         Ok(cdrs.iter().map(|cdr| CdrView::for_operator(view, cdr)).collect())
     }
 
     fn http(&self) -> Result<&reqwest::Client, String> {
-        self.http.get_or_init(client).as_ref().map_err(|error| format!("cannot create the HTTP client: {error}"))
+        self.http
+            .get_or_init(client)
+            .as_ref()
+            .map_err(|error| format!("cannot create the HTTP client: {error}"))
     }
 
     /// Sets or clears the feed's `last_error`, unless its settings have changed meanwhile.

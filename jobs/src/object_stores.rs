@@ -84,7 +84,8 @@ impl Job for Mover {
 
     fn keys(&self) -> Vec<Key> {
         let view = self.cluster().view();
-        let mut keys: Vec<Key> = view.config.object_stores.keys().map(|(_, name)| Some(name.clone())).collect();
+        let mut keys: Vec<Key> =
+            view.config.object_stores.keys().map(|(_, name)| Some(name.clone())).collect();
         keys.extend((!view.integrations.moved_files.is_empty()).then_some(None));
         let mut scans = self.scans();
         scans.retain(|key, _| keys.contains(key));

@@ -51,8 +51,10 @@ impl<'a> QualityReport<'a> {
 
     fn measured(body: &'a str) -> Self {
         let hundredths = |name| parameter(body, name).and_then(hundredths);
-        let scaled = |name, max| hundredths(name).and_then(|value| u16::try_from(value).ok()).filter(|v| *v <= max);
-        let whole = |name| hundredths(name).and_then(|value| u16::try_from(value.saturating_add(50) / 100).ok());
+        let scaled =
+            |name, max| hundredths(name).and_then(|value| u16::try_from(value).ok()).filter(|v| *v <= max);
+        let whole =
+            |name| hundredths(name).and_then(|value| u16::try_from(value.saturating_add(50) / 100).ok());
         let mos = |name| scaled(name, 500).filter(|mos| *mos >= 100);
         let r_factor = |name| whole(name).filter(|r_factor| (1..=120).contains(r_factor));
         QualityReport {
@@ -79,7 +81,8 @@ fn name_and_value(line: &str) -> (&str, &str) {
 /// The value of the `CallID` line, or else the first part of the `DialogID` line.
 fn call_id(body: &str) -> Option<&str> {
     let value_of = |wanted: &str| {
-        let (_, value) = body.lines().map(name_and_value).find(|(name, _)| name.eq_ignore_ascii_case(wanted))?;
+        let (_, value) =
+            body.lines().map(name_and_value).find(|(name, _)| name.eq_ignore_ascii_case(wanted))?;
         value.split(';').next().map(str::trim).filter(|id| !id.is_empty())
     };
     value_of("CallID").or_else(|| value_of("DialogID"))
@@ -88,7 +91,8 @@ fn call_id(body: &str) -> Option<&str> {
 /// A parameter of the reporter's own metrics, which precede those that it has from its peer.
 fn parameter<'a>(body: &'a str, name: &str) -> Option<&'a str> {
     let own = body.lines().take_while(|line| !name_and_value(line).0.eq_ignore_ascii_case("RemoteMetrics"));
-    let mut parameters = own.flat_map(|line| line.split([' ', '\t', ':'])).filter_map(|one| one.split_once('='));
+    let mut parameters =
+        own.flat_map(|line| line.split([' ', '\t', ':'])).filter_map(|one| one.split_once('='));
     parameters.find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, value)| value.trim_matches('"'))
 }
 
@@ -96,7 +100,9 @@ fn parameter<'a>(body: &'a str, name: &str) -> Option<&'a str> {
 fn hundredths(text: &str) -> Option<u32> {
     let (whole, fraction) = text.split_once(['.', ',']).unwrap_or((text, ""));
     let mut digits = fraction.chars().chain(['0', '0']).take(2);
-    digits.try_fold(whole.parse().ok()?, |sum: u32, digit| sum.checked_mul(10)?.checked_add(digit.to_digit(10)?))
+    digits.try_fold(whole.parse().ok()?, |sum: u32, digit| {
+        sum.checked_mul(10)?.checked_add(digit.to_digit(10)?)
+    })
 }
 
 #[cfg(test)]
@@ -133,7 +139,8 @@ mod tests {
         let report = QualityReport::parse(packed).unwrap();
         assert_eq!((report.call_id, report.codec), ("b2", "G.711U"));
         assert_eq!((report.loss_x100, report.mos_lq_x100), (Some(150), None));
-        let wrapped = "\r\nvqsessionreport : CallTerm\r\nCallID=c3\r\nQualityEst: RLQ=93 MOSLQ=4.1\r\n MOSCQ=4.05\r\n";
+        let wrapped =
+            "\r\nvqsessionreport : CallTerm\r\nCallID=c3\r\nQualityEst: RLQ=93 MOSLQ=4.1\r\n MOSCQ=4.05\r\n";
         let report = QualityReport::parse(wrapped).unwrap();
         assert_eq!((report.call_id, report.r_factor, report.mos_cq_x100), ("c3", Some(93), Some(405)));
         let alert = "VQAlertReport: Type=NLR Severity=Critical\r\nDialogID: d4@[2001:db8::1];to-tag=x\r\n";

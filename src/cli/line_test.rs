@@ -29,7 +29,8 @@ pub(crate) struct LineTestArgs {
 }
 
 fn duration(text: &str) -> Result<Duration, String> {
-    let seconds = |(unit, factor): (char, u64)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(factor);
+    let seconds =
+        |(unit, factor): (char, u64)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(factor);
     let seconds = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)].into_iter().find_map(seconds);
     let seconds = seconds.filter(|seconds| (1..=DURATION_MAX_S).contains(seconds));
     seconds.map(Duration::from_secs).ok_or_else(|| "give 1s to 30d, such as 90s, 30m, 8h or 3d".to_owned())
@@ -41,7 +42,8 @@ mod tests {
 
     #[test]
     fn a_duration_needs_a_unit_and_is_at_most_thirty_days() {
-        let seconds = ["90s", "8h", "30d", "31d", "0m", "5", "1.5h"].map(|text| Some(duration(text).ok()?.as_secs()));
+        let seconds =
+            ["90s", "8h", "30d", "31d", "0m", "5", "1.5h"].map(|text| Some(duration(text).ok()?.as_secs()));
         assert_eq!(seconds, [Some(90), Some(28_800), Some(2_592_000), None, None, None, None]);
     }
 }

@@ -53,7 +53,9 @@ pub(super) async fn restore(
     let passphrase = passphrase()?;
     let from: Box<dyn Read> = match file.to_str().and_then(|file| file.strip_prefix("s3://")) {
         Some(address) => Box::new(super::bucket_backup::open(address, s3_url, s3_region).await?),
-        None => Box::new(File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""))?),
+        None => {
+            Box::new(File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""))?)
+        }
     };
     super::storage_key::create_and_announce(&config)?;
     switch_to_owner(&config.data)?;

@@ -46,7 +46,8 @@ pub(super) async fn open(address: &str, url: Option<String>, region: String) -> 
 fn split(address: &str) -> (&str, &str, Option<&str>) {
     let address = address.trim_end_matches('/');
     let named = address.rsplit_once('/').filter(|(_, name)| name.ends_with(BACKUP_SUFFIX));
-    let named = named.and_then(|(folder, name)| Some((folder.strip_suffix(BACKUPS)?.strip_suffix('/')?, Some(name))));
+    let named =
+        named.and_then(|(folder, name)| Some((folder.strip_suffix(BACKUPS)?.strip_suffix('/')?, Some(name))));
     let (folder, name) = named.unwrap_or((address, None));
     let (bucket, prefix) = folder.split_once('/').unwrap_or((folder, ""));
     (bucket, prefix, name)
@@ -59,9 +60,14 @@ fn variable(name: &str) -> anyhow::Result<String> {
 
 async fn select(store: &ObjectStore, wanted: Option<&str>) -> anyhow::Result<String> {
     let bucket = Buckets::default().open(store).map_err(|error| refused(error.text, HINT))?;
-    let names = bucket.backups().await.map_err(|error| refused(format!("cannot list the backups: {}", error.text), HINT))?;
+    let names = bucket
+        .backups()
+        .await
+        .map_err(|error| refused(format!("cannot list the backups: {}", error.text), HINT))?;
     match (wanted, names.last()) {
-        (_, None) => Err(refused("the bucket has no backup under this prefix", "give s3://BUCKET/PREFIX of the store")),
+        (_, None) => {
+            Err(refused("the bucket has no backup under this prefix", "give s3://BUCKET/PREFIX of the store"))
+        }
         (None, Some(newest)) => Ok(newest.clone()),
         (Some(wanted), _) if names.iter().any(|name| name == wanted) => Ok(wanted.to_owned()),
         (Some(wanted), Some(newest)) => {

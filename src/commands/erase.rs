@@ -20,9 +20,15 @@ const POLL: Duration = Duration::from_millis(500);
 
 pub(super) fn run(command: PersonCommand) -> anyhow::Result<()> {
     match command {
-        PersonCommand::Erase { person, yes: false, .. } => with_client(&person.remote, |client| preview(client, &person)),
-        PersonCommand::Erase { person, wait, .. } => with_client(&person.remote, |client| erase(client, &person, wait)),
-        PersonCommand::Erasures { tenant, remote } => with_client(&remote, |client| list(client, &tenant, &remote)),
+        PersonCommand::Erase { person, yes: false, .. } => {
+            with_client(&person.remote, |client| preview(client, &person))
+        }
+        PersonCommand::Erase { person, wait, .. } => {
+            with_client(&person.remote, |client| erase(client, &person, wait))
+        }
+        PersonCommand::Erasures { tenant, remote } => {
+            with_client(&remote, |client| list(client, &tenant, &remote))
+        }
         PersonCommand::ExportPerson { person, file } => {
             with_client(&person.remote, |client| export(client, &person, &file))
         }
@@ -55,7 +61,10 @@ async fn erase(client: Client, person: &PersonArgs, waits: bool) -> anyhow::Resu
     show(person.remote.format(), &erasure, |erasure| {
         let disks = match erasure.completed {
             Some(_) => "and from the disks of all nodes".to_owned(),
-            None => format!("and the nodes are cleaning their disks: `tandem erasures --tenant {}`", person.tenant),
+            None => format!(
+                "and the nodes are cleaning their disks: `tandem erasures --tenant {}`",
+                person.tenant
+            ),
         };
         let kept = "Issued invoices, earlier backups and copies in other systems are kept.";
         format!("{}erasure {}: the data is gone from the API, {disks}\n{kept}\n", describe(&data), erasure.id)
@@ -85,7 +94,10 @@ fn describe(data: &PersonalDataView) -> String {
     ] {
         text.extend((!values.is_empty()).then(|| format!("{label}: {}\n", values.join(", "))));
     }
-    text.extend(data.is_extension.then_some("the extension stays in service, without its name and personal settings\n"));
+    text.extend(
+        data.is_extension
+            .then_some("the extension stays in service, without its name and personal settings\n"),
+    );
     text.extend(data.is_in_call.then_some("the person is in a call, and cannot be erased until it ends\n"));
     tandem_state::escape::escape_controls_multiline(&text) + &table(["DATA", "FOUND", "ERASURE"], rows)
 }
@@ -114,7 +126,8 @@ async fn list(client: Client, tenant: &str, remote: &Remote) -> anyhow::Result<(
 
 async fn export(client: Client, person: &PersonArgs, file: &Path) -> anyhow::Result<()> {
     let created = File::options().write(true).create_new(true).mode(0o600).open(file);
-    let mut to = created.map_err(|error| refused(format!("{}: {error}", file.display()), "choose another file name"))?;
+    let mut to = created
+        .map_err(|error| refused(format!("{}: {error}", file.display()), "choose another file name"))?;
     let number = segment(&person.number).replace('+', "%2B");
     let path = scoped(Some(&person.tenant), &format!("personal-data/export?number={number}"));
     if let Err(error) = client.read_file(&path, &mut to).await {

@@ -62,7 +62,9 @@ fn with_hint(error: ForceQuorumError) -> anyhow::Error {
             "if the old cluster has no quorum, run force-quorum with the old release first"
         }
         ForceQuorumError::Directory(StartError::Newer(_)) => "",
-        ForceQuorumError::Directory(StartError::StorageKey(_)) => "put the key in place, or set node.storage_key",
+        ForceQuorumError::Directory(StartError::StorageKey(_)) => {
+            "put the key in place, or set node.storage_key"
+        }
         ForceQuorumError::Directory(_) => "the node must be stopped, and its data directory intact",
         ForceQuorumError::NotAVoter(_) => "use the directory of a voter",
         ForceQuorumError::NoSuchVoter { .. } | ForceQuorumError::NotNamed(_) => {

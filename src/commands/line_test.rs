@@ -6,7 +6,9 @@ mod report;
 use std::time::Duration;
 
 use serde_json::json;
-use tandem_api::views::line_test::{LineLinkView, LineLoadView, LineProgressView, LineRunView, LineSessionView};
+use tandem_api::views::line_test::{
+    LineLinkView, LineLoadView, LineProgressView, LineRunView, LineSessionView,
+};
 use tandem_media::ice::Credentials;
 use tandem_media::line_test::Session;
 use tandem_transport::rtp::line_test::Probe;
@@ -42,9 +44,13 @@ struct Test<'a> {
 }
 
 pub(super) async fn run(args: &LineTestArgs) -> anyhow::Result<()> {
-    let (origin, secret) = args.link.trim().trim_end_matches('/').split_once("/line-test/").ok_or_else(|| {
-        usage("this is not the link of a line test", "give the whole link, such as https://HOST/line-test/SECRET")
-    })?;
+    let (origin, secret) =
+        args.link.trim().trim_end_matches('/').split_once("/line-test/").ok_or_else(|| {
+            usage(
+                "this is not the link of a line test",
+                "give the whole link, such as https://HOST/line-test/SECRET",
+            )
+        })?;
     let path = format!("/v1/line-test-links/{}", segment(secret));
     let client = Client::new(origin, String::new())?;
     let link: LineLinkView = client.get_status(&path).await?;
@@ -69,7 +75,10 @@ fn check_limits(args: &LineTestArgs, link: &LineLinkView) -> anyhow::Result<()> 
     let left = link.expires_at.parse::<jiff::Timestamp>()?.duration_since(jiff::Timestamp::now());
     if left.is_negative() || left.unsigned_abs() < args.duration {
         let hint = "give a shorter --duration, or ask for a link that is valid for longer";
-        return Err(usage(format!("the link expires at {}, before the test would end", link.expires_at), hint));
+        return Err(usage(
+            format!("the link expires at {}, before the test would end", link.expires_at),
+            hint,
+        ));
     }
     Ok(())
 }
@@ -123,7 +132,8 @@ impl Test<'_> {
         let session: LineSessionView = self.post(node, "sessions", &body).await?;
         self.run = Some(session.run.clone());
         let probe = self.connect(&session).await?;
-        let mut interrupted_ms = if self.result.is_some() { millis(self.measured.elapsed()).max(1) } else { 0 };
+        let mut interrupted_ms =
+            if self.result.is_some() { millis(self.measured.elapsed()).max(1) } else { 0 };
         let (mut load, mut is_settled) = (session.load, false);
         loop {
             let is_last = self.wait(load, is_settled).await;
@@ -146,7 +156,8 @@ impl Test<'_> {
         let address = (session.address.parse::<std::net::IpAddr>()?, session.port).into();
         let credentials = Credentials { ufrag: session.id.clone(), password: session.ice_password.clone() };
         // The streams are silence, so the probe does not check the node's certificate.
-        let probe = Probe::start(&Session { address, credentials, fingerprint: [0; 32] }, session.load.load())?;
+        let probe =
+            Probe::start(&Session { address, credentials, fingerprint: [0; 32] }, session.load.load())?;
         while !probe.is_connected() {
             if probe.is_over() || self.is_stopped() {
                 let hint = "calls need UDP; allow it to the provider's RTP ports in the firewall";

@@ -17,6 +17,7 @@ runbooks! {
     "books-differ",
     "disk-full",
     "disk-rot",
+    "erasure-stalled",
     "maintenance",
     "node-lost",
     "phones-refused",

@@ -15,7 +15,12 @@ use crate::output::show;
 const BATCH: usize = 100;
 
 /// Sends the CDRs of a stopped node's data directory to the cluster.
-pub(super) async fn run(client: Client, path: PathBuf, key: Option<PathBuf>, format: Format) -> anyhow::Result<()> {
+pub(super) async fn run(
+    client: Client,
+    path: PathBuf,
+    key: Option<PathBuf>,
+    format: Format,
+) -> anyhow::Result<()> {
     let storage_key = key.map_or(KeyLocation::Unspecified, KeyLocation::Required);
     let found = tandem_cluster::salvage(&DataDirectory { path, storage_key }).await;
     let found = found.map_err(|error| refused(error.to_string(), advice(&error)))?;
@@ -37,7 +42,8 @@ pub(super) async fn run(client: Client, path: PathBuf, key: Option<PathBuf>, for
     }
     show(format, &totals, format_totals)?;
     if let Some(why) = found.key_error {
-        let hint = "only archived CDRs were read, so the node's last ones may be missing: repeat with --storage-key";
+        let hint =
+            "only archived CDRs were read, so the node's last ones may be missing: repeat with --storage-key";
         return Err(refused(why, hint));
     }
     match totals.different.is_empty() && totals.of_no_tenant.is_empty() {

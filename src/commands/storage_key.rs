@@ -16,7 +16,10 @@ const VOLATILE: [i128; 2] = [0x0102_1994, 0x794c_7630];
 /// Like [`create`], and tells the operator about a new key.
 pub(super) fn create_and_announce(config: &Config) -> anyhow::Result<()> {
     if let Some(file) = create(config)? {
-        progress(&format!("created the storage key {}: keep a copy, the node cannot start without it", file.display()));
+        progress(&format!(
+            "created the storage key {}: keep a copy, the node cannot start without it",
+            file.display()
+        ));
     }
     Ok(())
 }
@@ -53,7 +56,8 @@ fn create_for_owner(file: &Path, data: &Path) -> io::Result<()> {
 
 fn lasts_as_long_as(folder: &Path, data: &Path) -> bool {
     let device = |path| nearest(path).map(|found| found.dev());
-    let is_volatile = rustix::fs::statfs(folder).is_ok_and(|found| VOLATILE.contains(&i128::from(found.f_type)));
+    let is_volatile =
+        rustix::fs::statfs(folder).is_ok_and(|found| VOLATILE.contains(&i128::from(found.f_type)));
     !is_volatile || device(folder) == device(data)
 }
 

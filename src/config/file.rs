@@ -190,8 +190,14 @@ impl Default for ClusterTable {
 
 impl Default for SipTable {
     fn default() -> Self {
-        SipTable { udp: vec![local(5060)], tcp: vec![local(5060)], tls: Vec::new(),
-            dscp: Marking(Dscp::CS3), expires_max_s: None, advertise: None }
+        SipTable {
+            udp: vec![local(5060)],
+            tcp: vec![local(5060)],
+            tls: Vec::new(),
+            dscp: Marking(Dscp::CS3),
+            expires_max_s: None,
+            advertise: None,
+        }
     }
 }
 

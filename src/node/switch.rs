@@ -70,7 +70,8 @@ impl Switch {
         shares: FileBudget,
         certificates: Certificates,
     ) -> Switch {
-        let shown = ApiAdapter { cluster: cluster.clone(), running: OnceLock::new(), line_tests: OnceLock::new() };
+        let shown =
+            ApiAdapter { cluster: cluster.clone(), running: OnceLock::new(), line_tests: OnceLock::new() };
         Switch { adapter: Arc::new(shown), services, service, shares, certificates }
     }
 

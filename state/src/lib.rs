@@ -48,8 +48,8 @@ pub mod messaging;
 pub mod nodes;
 pub mod numbers;
 pub mod outcome;
-pub mod privacy;
 pub mod phones;
+pub mod privacy;
 pub mod queues;
 pub mod recordings;
 pub mod registrations;
@@ -64,6 +64,7 @@ pub use billing::{
     FraudBlock, FraudReason, LedgerEntry, NewEntry, Period, PeriodBounds, PlanSubscription, PriceStep,
     ResellerCharge, Spend, WHOLE_TENANT,
 };
+pub use calls::media_fault::{FAULT_CODES, FaultFinding, MediaFault};
 pub use calls::{
     Attempt, AttemptEnd, BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Cause,
     CauseResponse, Cdr, DialogRecord, Initiator, Invite, LegDirection, LegRecord, MediaRecord,
@@ -71,7 +72,6 @@ pub use calls::{
     RefusedCall, StepKind, StreamQuality, response_for, response_for_direction,
 };
 pub use command::{Batch, Command, Origin, Principal, Proposal};
-pub use calls::media_fault::{FAULT_CODES, FaultFinding, MediaFault};
 pub use conferences::{ConferenceChange, ParticipantRecord};
 pub use event::{Event, EventId, EventKind};
 pub use ids::*;

@@ -403,8 +403,11 @@ fn truncated(text: &str, bytes_max: usize) -> String {
 /// The `Contact` values of the 200: every binding with its remaining lifetime.
 pub fn contact_values(bindings: &[(Binding, ClusterTime)], now: ClusterTime) -> Vec<String> {
     let is_outlived = |(binding, expires): &(Binding, ClusterTime)| {
-        let is_later = |other: &Binding, until: ClusterTime| (until, other.revision) > (*expires, binding.revision);
-        bindings.iter().any(|(other, until)| is_later(other, *until) && second_site::are_twins(binding, other))
+        let is_later =
+            |other: &Binding, until: ClusterTime| (until, other.revision) > (*expires, binding.revision);
+        bindings
+            .iter()
+            .any(|(other, until)| is_later(other, *until) && second_site::are_twins(binding, other))
     };
     bindings
         .iter()

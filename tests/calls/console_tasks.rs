@@ -57,6 +57,7 @@ specs! {
     pbx_settings: "pbx" in start,
     pbx_files: "pbx-files" in start,
     phone: "phone" in start,
+    privacy: "privacy" in start,
     quality_reports: "quality-reports" in start_with_sample_data,
     shop: "shop" in start,
     signup: "signup" in start_with_sample_data,

@@ -23,16 +23,21 @@ fn late_timers_raise_an_alarm_that_every_node_shows_until_they_end() {
     let is_late = |text: &str| text.contains("% of the media timers were late");
     eventually(SOON, "the alert at another node", || {
         let alerts = demo.items(2, "/v1/alerts").into_iter();
-        let mut of_audio = alerts.filter(|alert| alert["kind"] == "audio_at_risk" && alert["subject"] == "n1");
+        let mut of_audio =
+            alerts.filter(|alert| alert["kind"] == "audio_at_risk" && alert["subject"] == "n1");
         of_audio.find(|alert| is_late(alert["message"].as_str().unwrap()))
     });
-    eventually(SOON, "the alarm in the status", || demo.member(3, 1)?["audio_alarm"].as_str().map(is_late)?.then_some(()));
+    eventually(SOON, "the alarm in the status", || {
+        demo.member(3, 1)?["audio_alarm"].as_str().map(is_late)?.then_some(())
+    });
     let (level, what) = eventually(SOON, "the finding", || demo.doctor_finding(2, 1, "audio"));
     assert!(level == "warning" && is_late(&what), "{level}: {what}");
     eventually(SOON, "the log line", || demo.logs().contains("audio is at risk").then_some(()));
 
     // A node without calls has no timers that could be late, however busy the machine is.
     call.hang_up();
-    eventually(SOON * 6, "the end of the alarm", || demo.metric(1, LATE_TIMERS).filter(|raised| *raised == 0.0));
+    eventually(SOON * 6, "the end of the alarm", || {
+        demo.metric(1, LATE_TIMERS).filter(|raised| *raised == 0.0)
+    });
     assert!(!demo.member(1, 1).unwrap()["audio_alarm"].as_str().is_some_and(is_late));
 }

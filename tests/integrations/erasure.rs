@@ -92,14 +92,16 @@ fn restored_cdrs(demo: &Demo) -> Value {
     std::fs::write(&config, settings.replace(&old, &new)).unwrap();
     let (file, config) = (file.to_str().unwrap(), config.to_str().unwrap());
     let cli = |net: &str, arguments: &[&str]| {
-        let settings = ["TANDEM_PASSPHRASE=open sesame, please".to_owned(), format!("TANDEM_API=http://{net}1:8080")];
+        let settings =
+            ["TANDEM_PASSPHRASE=open sesame, please".to_owned(), format!("TANDEM_API=http://{net}1:8080")];
         demo.cli_with_env(&settings, arguments)
     };
     for arguments in [&["backup", file][..], &["restore", file, "--config", config]] {
         let (code, _, error) = cli(&old, arguments);
         assert_eq!(code, 0, "{error}");
     }
-    let _node = ChildGuard::start(&tandem(), &["node", "run", "--config", config], Stdio::null(), Stdio::null());
+    let _node =
+        ChildGuard::start(&tandem(), &["node", "run", "--config", config], Stdio::null(), Stdio::null());
     eventually(LONG, "the restored CDRs", || {
         serde_json::from_str(&cli(&new, &["cdrs", "--tenant", "acme", "-o", "json"]).1).ok()
     })
@@ -124,7 +126,8 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
     let sound = leave_voicemail(&demo, &zelda, &ben);
     let phones = (Phone::new(&demo, &zelda, 1), Phone::registered(&demo, &ben, 1));
     let mut call = ConnectedCall::between(phones.0, phones.1);
-    let erase = |node, number: &str| demo.cli(node, &["erase", "--tenant", "acme", "--number", number, "--yes"]);
+    let erase =
+        |node, number: &str| demo.cli(node, &["erase", "--tenant", "acme", "--number", number, "--yes"]);
     let (code, _, error) = erase(1, zelda.number.as_str());
     assert!(code == 1 && error.contains("is in a call"), "{error}");
     call.hang_up();
@@ -137,10 +140,16 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
     });
 
     let export = exported(&demo, &zelda.number, &demo.dir.join("zelda.zip"));
-    assert!([NAME, CHAT_TEXT, "voicemail/", "'to': '600'"].iter().all(|part| export.contains(part)), "{export}");
+    assert!(
+        [NAME, CHAT_TEXT, "voicemail/", "'to': '600'"].iter().all(|part| export.contains(part)),
+        "{export}"
+    );
     assert!(!export.contains("2079460321") && !export.contains("globex"), "{export}");
     let preview = demo.json(1, &["erase", "--tenant", "acme", "--number", "+44 (0)20 7946-0321"]);
-    assert_eq!([&preview["number"], &preview["cdrs"], &preview["contacts"]], [&json!(OUTSIDE), &json!(1), &json!(1)]);
+    assert_eq!(
+        [&preview["number"], &preview["cdrs"], &preview["contacts"]],
+        [&json!(OUTSIDE), &json!(1), &json!(1)]
+    );
     let before = demo.items(1, CDRS);
     assert!(json!(before).to_string().contains("2079460321"), "a preview changes nothing");
 
@@ -156,7 +165,8 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
     }
     let latest = |node| demo.items(node, "/v1/tenants/acme/erasures").into_iter().next();
     let open = eventually(LONG, "n1 and n2 are clean", || {
-        latest(1).filter(|one| one["nodes"][0]["cleaned"].is_string() && one["nodes"][1]["cleaned"].is_string())
+        latest(1)
+            .filter(|one| one["nodes"][0]["cleaned"].is_string() && one["nodes"][1]["cleaned"].is_string())
     });
     assert!(open["completed"].is_null() && !files_with(&demo, "n3/data", &TRACES).is_empty(), "{open}");
     demo.restart(3);
@@ -167,7 +177,8 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
         assert_eq!(files_with(&demo, &format!("n{node}/data/cdrs"), &["4930123456"]).lines().count(), 3);
     }
 
-    let kept = |cdrs: &[Value]| json!(cdrs.iter().map(|cdr| [&cdr["id"], &cdr["billed_s"]]).collect::<Vec<_>>());
+    let kept =
+        |cdrs: &[Value]| json!(cdrs.iter().map(|cdr| [&cdr["id"], &cdr["billed_s"]]).collect::<Vec<_>>());
     assert_eq!(kept(&demo.items(1, CDRS)), kept(&before));
     assert_eq!(demo.cdrs(1, &namesake, "+4930123456").len(), 1, "the other tenant's extension is untouched");
     dial_out(&demo, &zelda, "+4930123456");
@@ -212,6 +223,8 @@ fn old_records_expire_on_every_disk_but_wait_for_their_feed() {
     dial_out(&demo, &ann, "+4930123456");
     replace_n3_with_n4(&demo);
     await_count(4, CDRS, 1);
-    eventually(LONG, "the reconciliation", || demo.doctor_finding(4, 4, "books").filter(|found| found.1.contains("agree")));
+    eventually(LONG, "the reconciliation", || {
+        demo.doctor_finding(4, 4, "books").filter(|found| found.1.contains("agree"))
+    });
     assert_eq!(restored_cdrs(&demo), demo.json(4, &["cdrs", "--tenant", "acme"]));
 }

@@ -82,7 +82,9 @@ impl Receiver {
     /// The SIP message with this beginning in this dialog.
     #[track_caller]
     fn message(&self, start: &str, call: &Call) -> Packet {
-        self.find(start, |packet| packet.payload().starts_with(start) && packet.payload().contains(&call.leg.call_id))
+        self.find(start, |packet| {
+            packet.payload().starts_with(start) && packet.payload().contains(&call.leg.call_id)
+        })
     }
 }
 
@@ -93,7 +95,9 @@ fn last_error(demo: &Demo) -> Value {
 /// The source, destination and payload of each UDP packet in a pcap file with Ethernet frames.
 fn frames(pcap: &[u8]) -> Vec<([SocketAddrV4; 2], String)> {
     let (mut rest, mut found) = (pcap.get(24..).unwrap_or_default(), Vec::new());
-    while let Some(length) = rest.get(8..12).map(|bytes| u32::from_ne_bytes(bytes.try_into().unwrap()) as usize) {
+    while let Some(length) =
+        rest.get(8..12).map(|bytes| u32::from_ne_bytes(bytes.try_into().unwrap()) as usize)
+    {
         let Some(ip) = rest.get(16 + 14..16 + length) else { break };
         let address = |at: usize, port: usize| {
             let host = Ipv4Addr::new(ip[at], ip[at + 1], ip[at + 2], ip[at + 3]);
@@ -128,7 +132,9 @@ fn sngrep_gets_both_legs_of_a_call_with_their_true_addresses() {
         for (start, route) in [("INVITE ", [from, to]), ("SIP/2.0 200", [to, from]), ("BYE ", [from, to])] {
             eventually(SOON, &format!("{start} on {route:?}"), || {
                 let captured = frames(&std::fs::read(&file).ok()?);
-                captured.into_iter().find(|(on, text)| *on == route && text.starts_with(start) && text.contains(id))
+                captured
+                    .into_iter()
+                    .find(|(on, text)| *on == route && text.starts_with(start) && text.contains(id))
             });
         }
     }
@@ -145,12 +151,17 @@ fn a_tcp_collector_gets_what_it_missed_and_all_transports_with_correlation_and_w
 
     // The collector is down, and the call works.
     let mut call = ConnectedCall::begin(&demo, (1, 2));
-    eventually(SOON, "the error", || last_error(&demo).as_str()?.contains("Connection refused").then_some(()));
+    eventually(SOON, "the error", || {
+        last_error(&demo).as_str()?.contains("Connection refused").then_some(())
+    });
     let receiver = Receiver::listen(at);
     let (first, second) = (receiver.message("INVITE ", &call.out), receiver.message("INVITE ", &call.inc));
     assert_eq!((first.route(), first.text(19)), ([call.caller.local, demo.sip(1)], "n1".to_owned()));
     assert_eq!((second.route(), second.text(19)), ([demo.sip(2), call.callee.local], "n2".to_owned()));
-    assert_eq!((first.text(14), &first.0[&12], first.0[&2][0]), ("hep-key".to_owned(), &vec![0, 0, 7, 209], 17));
+    assert_eq!(
+        (first.text(14), &first.0[&12], first.0[&2][0]),
+        ("hep-key".to_owned(), &vec![0, 0, 7, 209], 17)
+    );
     for packet in [first, second, receiver.message("SIP/2.0 200", &call.inc)] {
         assert_eq!(packet.text(17), call.out.leg.call_id, "{}", packet.payload());
     }
@@ -165,15 +176,19 @@ fn a_tcp_collector_gets_what_it_missed_and_all_transports_with_correlation_and_w
     assert!(serde_json::from_str::<Value>(&report.payload()).unwrap()["report_blocks"].is_array());
     assert_eq!(report.route()[1].ip(), call.callee.local.ip());
 
-    let offer = format!("{}a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:{SDES_KEY}\r\n", call.caller.sdp("sendrecv"));
+    let offer =
+        format!("{}a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:{SDES_KEY}\r\n", call.caller.sdp("sendrecv"));
     call.caller.send_reinvite(&mut call.out, &offer);
-    receiver.find("the masked key", |packet| packet.payload().contains(&format!("inline:{}\r\n", "X".repeat(40))));
+    receiver.find("the masked key", |packet| {
+        packet.payload().contains(&format!("inline:{}\r\n", "X".repeat(40)))
+    });
 
     let over_tcp = Phone::over_tcp(&demo, &demo.account(), 3);
     let over_websocket = Phone::over_websocket(&demo, &demo.account(), 3, |tcp| Box::new(tcp));
     for (mut phone, via, port) in [(over_tcp, "SIP/2.0/TCP", 5060), (over_websocket, "SIP/2.0/WS", 8080)] {
         phone.register();
-        let has = |packet: &Packet, part: &str| packet.payload().contains(via) && packet.payload().contains(part);
+        let has =
+            |packet: &Packet, part: &str| packet.payload().contains(via) && packet.payload().contains(part);
         let request = receiver.find(via, |packet| has(packet, "response=\"XXXXXXXX"));
         let response = receiver.find(via, |packet| has(packet, "SIP/2.0 200"));
         assert_eq!((request.0[&2][0], request.route()[1]), (6, SocketAddrV4::new(*demo.sip(3).ip(), port)));

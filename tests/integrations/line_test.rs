@@ -15,7 +15,8 @@ const MEDIA: &str = "meta l4proto udp meta length 205-240";
 
 /// Adds a rule that every packet passes.
 pub(crate) fn filter(rule: &str) {
-    let table = format!("table ip line {{ chain all {{ type filter hook prerouting priority 0; {rule}; }}; }}");
+    let table =
+        format!("table ip line {{ chain all {{ type filter hook prerouting priority 0; {rule}; }}; }}");
     assert!(Command::new("nft").arg(table).status().expect("nft (Debian's nftables)").success(), "{rule}");
 }
 
@@ -49,7 +50,10 @@ fn a_probe_finds_the_capacity_and_the_lossy_direction_and_outlives_its_node() {
     namespace::isolated(|| {
         let demo = Demo::start();
         let (url, path) = create(&demo, 4);
-        filter(&format!("ip saddr {} {MEDIA} limit rate over 160/second burst 20 packets drop", nodes(&demo)));
+        filter(&format!(
+            "ip saddr {} {MEDIA} limit rate over 160/second burst 20 packets drop",
+            nodes(&demo)
+        ));
         let (code, text, error) = std::thread::scope(|scope| {
             let arguments = ["line-test", &url, "--duration", "30s", "-o", "json"];
             let demo = &demo;
@@ -63,9 +67,15 @@ fn a_probe_finds_the_capacity_and_the_lossy_direction_and_outlives_its_node() {
         assert_eq!(code, 0, "{error}");
         let run: Value = serde_json::from_str(&text).unwrap();
         assert_eq!((&run["calls_fit"], &run["interruptions"]), (&json!(3), &json!(1)), "{run}");
-        assert!(loss(&run["steps"][2], "downstream") > 10.0 && loss(&run["steps"][2], "upstream") < 2.0, "{run}");
+        assert!(
+            loss(&run["steps"][2], "downstream") > 10.0 && loss(&run["steps"][2], "upstream") < 2.0,
+            "{run}"
+        );
         let quality = &run["quality"];
-        assert!((7.0..13.0).contains(&loss(quality, "upstream")) && loss(quality, "downstream") < 2.0, "{run}");
+        assert!(
+            (7.0..13.0).contains(&loss(quality, "upstream")) && loss(quality, "downstream") < 2.0,
+            "{run}"
+        );
         assert!(quality["upstream"]["mos"].as_f64() < Some(3.7), "{run}");
         assert!(quality["downstream"]["mos"].as_f64() > Some(4.0), "{run}");
         assert_eq!(await_run(&demo, &path, "the stored result", |run| run["status"] == "finished"), run);
@@ -83,7 +93,10 @@ fn a_browser_finds_the_capacity_of_the_upstream_and_the_loss_of_the_downstream()
         namespace::ip("route add default via 192.168.1.1");
         let demo = Demo::start();
         let (url, path) = create(&demo, 4);
-        filter(&format!("ip daddr {} {MEDIA} limit rate over 160/second burst 20 packets drop", nodes(&demo)));
+        filter(&format!(
+            "ip daddr {} {MEDIA} limit rate over 160/second burst 20 packets drop",
+            nodes(&demo)
+        ));
         filter(&format!("ip saddr {} {MEDIA} numgen inc mod 100 0 drop", nodes(&demo)));
         let mut browser = Browser::start(&format!("line-test-{}", demo.net), 440.0);
         browser.command(&json!({"do": "open", "url": url}));
@@ -91,7 +104,10 @@ fn a_browser_finds_the_capacity_of_the_upstream_and_the_loss_of_the_downstream()
         let run = await_run(&demo, &path, "the result", |run| run["status"] == "finished");
         assert_eq!(run["calls_fit"], 3, "{run}");
         assert!((0.5..1.5).contains(&loss(&run["quality"], "downstream")), "{run}");
-        assert!(loss(&run["quality"], "upstream") < 0.5 && loss(&run["steps"][2], "upstream") > 10.0, "{run}");
+        assert!(
+            loss(&run["quality"], "upstream") < 0.5 && loss(&run["steps"][2], "upstream") > 10.0,
+            "{run}"
+        );
         browser.await_text("Your connection carries 3 calls at the same time");
     });
 }
@@ -103,6 +119,9 @@ fn a_probe_says_so_when_a_firewall_blocks_udp() {
         let (url, _) = create(&demo, 1);
         filter(&format!("ip daddr {} meta l4proto udp drop", nodes(&demo)));
         let (code, text, error) = demo.cli_with_env(&[], &["line-test", &url]);
-        assert!(code == 1 && text.is_empty() && error.contains("no answer over UDP"), "{code} {text} {error}");
+        assert!(
+            code == 1 && text.is_empty() && error.contains("no answer over UDP"),
+            "{code} {text} {error}"
+        );
     });
 }

@@ -96,7 +96,9 @@ fn start(demo: &Demo, lines: impl IntoIterator<Item = Line>) -> Vec<Pair> {
 /// The faults of a CDR, as `LEG CODE`.
 fn faults(cdr: &Value) -> Vec<String> {
     let faults = cdr["faults"].as_array().into_iter().flatten();
-    faults.map(|fault| format!("{} {}", fault["leg"].as_str().unwrap(), fault["code"].as_str().unwrap())).collect()
+    faults
+        .map(|fault| format!("{} {}", fault["leg"].as_str().unwrap(), fault["code"].as_str().unwrap()))
+        .collect()
 }
 
 /// Makes all calls at the same time. Each CDR must have exactly its one fault, whose description has this text.
@@ -140,7 +142,11 @@ fn allow_only_gsm(dir: &Path) {
 /// Makes pjsua2 suppress silence, and gives it a second of its tone in every four.
 fn talk_in_spurts(dir: &Path) {
     let mut wav = std::fs::read(dir.join("tone.wav")).unwrap();
-    wav[44..].chunks_mut(16_000).enumerate().filter(|(at, _)| at % 4 != 0).for_each(|(_, second)| second.fill(0));
+    wav[44..]
+        .chunks_mut(16_000)
+        .enumerate()
+        .filter(|(at, _)| at % 4 != 0)
+        .for_each(|(_, second)| second.fill(0));
     std::fs::write(dir.join("tone.wav"), wav).unwrap();
     std::fs::write(dir.join("vad"), "").unwrap();
 }
@@ -150,8 +156,16 @@ fn missing_audio_is_named_by_its_cause() {
     namespace::isolated(|| {
         let demo = Demo::start();
         let cases = [
-            (Line { link: WanLink::DIRECT, ..line(BARESIP, "blocks-up") }, "caller no_rtp", "RTCP reports counted"),
-            (Line { is_callee: true, ..line(PJSUA, "blocks-down") }, "callee rtp_not_received", "received none"),
+            (
+                Line { link: WanLink::DIRECT, ..line(BARESIP, "blocks-up") },
+                "caller no_rtp",
+                "RTCP reports counted",
+            ),
+            (
+                Line { is_callee: true, ..line(PJSUA, "blocks-down") },
+                "callee rtp_not_received",
+                "received none",
+            ),
             (line(BARESIP, "blocks-down"), "caller rtp_not_received", "received none"),
             (line(BARESIP, "waits-for-rtp"), "caller private_sdp_address", "(192.168.1.2:"),
             (line(PJSUA, "alg"), "caller sip_alg", "the SDP origin still has a private one (192.168.1.2)"),
@@ -178,7 +192,11 @@ fn loss_jitter_and_drift_are_named_with_their_direction() {
         let cases = [
             (line(BARESIP, "loses-up"), "caller loss_from_party", "lost on their way to the server"),
             (line(PJSUA, "loses-down"), "caller loss_to_party", "from the server were lost"),
-            (Line { is_callee: true, ..line(BARESIP, "loses-down") }, "callee loss_to_party", "The callee reported"),
+            (
+                Line { is_callee: true, ..line(BARESIP, "loses-down") },
+                "callee loss_to_party",
+                "The callee reported",
+            ),
             (line(PJSUA, "jitters-up"), "caller jitter_from_party", "ms of jitter"),
             (line(BARESIP, "jitters-down"), "caller jitter_to_party", "ms of jitter"),
             (line(BARESIP, "drifts-up"), "caller clock_drift", "slow"),
@@ -192,8 +210,16 @@ fn mismatches_of_codecs_and_srtp_are_named_in_answered_and_rejected_calls() {
     namespace::isolated(|| {
         let demo = Demo::start();
         let answered = [
-            (line(PJSUA, "wrong-payload-type"), "caller codec_mismatch", "18 (G729), but the SDP allows only PCMA"),
-            (Line { configure: require_srtp, ..line(BARESIP, "wrong-key") }, "caller srtp_mismatch", "authentication"),
+            (
+                line(PJSUA, "wrong-payload-type"),
+                "caller codec_mismatch",
+                "18 (G729), but the SDP allows only PCMA",
+            ),
+            (
+                Line { configure: require_srtp, ..line(BARESIP, "wrong-key") },
+                "caller srtp_mismatch",
+                "authentication",
+            ),
         ];
         expect(&demo, &answered);
 
@@ -235,7 +261,10 @@ fn healthy_calls_with_nat_hold_silence_suppression_srtp_and_opus_have_no_fault()
         pairs.iter().for_each(|pair| pair.phone.hang_up());
         let cdrs = pairs.iter().map(|pair| pair.cdr(&demo)).chain([demo.cdr(&opus.0, &other.0.number)]);
         for cdr in cdrs {
-            assert!(cdr["quality"]["caller_packets"].as_u64() > Some(100) && faults(&cdr).is_empty(), "{cdr}");
+            assert!(
+                cdr["quality"]["caller_packets"].as_u64() > Some(100) && faults(&cdr).is_empty(),
+                "{cdr}"
+            );
         }
     });
 }
@@ -250,7 +279,8 @@ fn a_call_that_moves_to_another_node_has_no_fault() {
         demo.kill(1);
         pair.await_reports(pair.reports() + 4);
         let call = demo.items(2, "/v1/tenants/acme/calls")[0]["id"].as_str().unwrap().to_owned();
-        let (status, body) = demo.request(2, "DELETE", &format!("/v1/tenants/acme/calls/{call}"), "").unwrap();
+        let (status, body) =
+            demo.request(2, "DELETE", &format!("/v1/tenants/acme/calls/{call}"), "").unwrap();
         assert!(status < 300, "{body}");
         let cdr = eventually(SOON, "the CDR", || demo.items(2, &format!("/v1/cdrs?call={call}")).pop());
         assert!(cdr["epoch"] == 2 && cdr["quality"]["caller_packets"].as_u64() > Some(100), "{cdr}");

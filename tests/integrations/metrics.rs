@@ -64,14 +64,21 @@ impl Prometheus {
     /// Waits until a query has had a number as its result at some time since the start.
     #[track_caller]
     fn await_data(&self, query: &str) {
-        let encoded: String = query.bytes().flat_map(|byte| format!("%{byte:02x}").into_bytes()).map(char::from).collect();
+        let encoded: String =
+            query.bytes().flat_map(|byte| format!("%{byte:02x}").into_bytes()).map(char::from).collect();
         eventually(SOON * 4, query, || {
-            let path = format!("/api/v1/query_range?start={}&end={}&step=0.5&query={encoded}", self.started_s, now_s());
+            let path = format!(
+                "/api/v1/query_range?start={}&end={}&step=0.5&query={encoded}",
+                self.started_s,
+                now_s()
+            );
             let answer: Value = serde_json::from_str(&get(self.address, &path)?.1).ok()?;
             assert_ne!(answer["errorType"], "bad_data", "{query}: {answer}");
             let series = answer["data"]["result"].as_array()?;
             let mut samples = series.iter().flat_map(|one| one["values"].as_array().unwrap());
-            samples.any(|sample| sample[1].as_str().unwrap().parse::<f64>().is_ok_and(f64::is_finite)).then_some(())
+            samples
+                .any(|sample| sample[1].as_str().unwrap().parse::<f64>().is_ok_and(f64::is_finite))
+                .then_some(())
         });
     }
 }
@@ -83,10 +90,12 @@ fn dashboard_queries() -> Vec<String> {
     let targets = panels.flat_map(|panel| panel["targets"].as_array().unwrap());
     let of_panels = targets.map(|target| target["expr"].as_str().unwrap());
     let variables = dashboard["templating"]["list"].as_array().unwrap().iter();
-    let of_variables = variables
-        .filter_map(|variable| Some(variable["query"].as_str()?.strip_prefix("label_values(")?.rsplit_once(',')?.0));
+    let of_variables = variables.filter_map(|variable| {
+        Some(variable["query"].as_str()?.strip_prefix("label_values(")?.rsplit_once(',')?.0)
+    });
     let values = [("$__rate_interval", "1m"), ("$__range", "5m"), ("$tenant", "acme"), ("$trunk", "carrier")];
-    let fill = |query: &str| values.iter().fold(query.to_owned(), |query, (name, value)| query.replace(name, value));
+    let fill =
+        |query: &str| values.iter().fold(query.to_owned(), |query, (name, value)| query.replace(name, value));
     of_panels.chain(of_variables).map(fill).collect()
 }
 
@@ -128,8 +137,9 @@ fn acme(outcome: &str) -> String {
 fn calls_are_counted_by_tenant_and_trunk_and_every_dashboard_query_has_data() {
     let demo = Demo::start();
     std::fs::write(demo.dir.join("metrics-token"), format!("{TOKEN}\n")).unwrap();
-    let demo =
-        demo.reconfigured(|_, config| config.replace("[api]\n", "[api]\nmetrics_token_file = \"../metrics-token\"\n"));
+    let demo = demo.reconfigured(|_, config| {
+        config.replace("[api]\n", "[api]\nmetrics_token_file = \"../metrics-token\"\n")
+    });
     let (head, body) = get(api(&demo, 1), "/metrics").unwrap();
     assert!(head.contains(" 401 ") && body.contains("metrics_token_file"), "{head}{body}");
 

@@ -93,7 +93,10 @@ impl Message {
     fn assert_download(&self, demo: &Demo, node: u8) {
         let bytes = demo.download(node, &format!("{}/sound", self.path));
         let hash = ring::digest::digest(&ring::digest::SHA256, &bytes);
-        assert_eq!(hash.as_ref().iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat(), self.hash);
+        assert_eq!(
+            hash.as_ref().iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat(),
+            self.hash
+        );
     }
 }
 
@@ -104,7 +107,10 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
     let (desk, mails) = (demo.account(), MailServer::start("s3-mails"));
     speech.serve(&demo, (&desk, &mails), &voicemail_steps(&desk));
     for (settings, error) in [
-        (json!({"secret_access_key": "wrong"}), json!("cannot list the bucket: the secret access key is wrong")),
+        (
+            json!({"secret_access_key": "wrong"}),
+            json!("cannot list the bucket: the secret access key is wrong"),
+        ),
         (json!({}), Value::Null),
     ] {
         call(&demo, 2, "PUT", STORE, &s3.store(settings));
@@ -118,7 +124,10 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
     message.await_move(&demo);
     speech.set_fault("garbage", false);
     assert_eq!(await_transcript(&demo, 3, "messages", "done")["transcript"]["text"], "A tone of 500 hertz.");
-    assert!(await_mail_text(&mails).contains("500 hertz") && mails.mails()[0].contains("UklGR"), "text and WAV file");
+    assert!(
+        await_mail_text(&mails).contains("500 hertz") && mails.mails()[0].contains("UklGR"),
+        "text and WAV file"
+    );
     for (method, body) in [("DELETE", Value::Null), ("PUT", s3.store(json!({"prefix": "elsewhere"})))] {
         let (status, text) = send(&demo, 1, method, STORE, &body);
         assert!(status / 100 == 4 && text.contains("holds files"), "{status} {text}");
@@ -137,15 +146,18 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
     assert_eq!(demo.cli(1, &["cluster", "hash"]).0, 0);
 
     s3.request("PUT", &key, "damaged").expect("the object is replaced");
-    let uncached = (1..=3).find(|node| {
-        demo.metric(*node, r#"tandem_object_store_downloads_total{result="ok"}"#).is_none()
-    });
+    let uncached = (1..=3)
+        .find(|node| demo.metric(*node, r#"tandem_object_store_downloads_total{result="ok"}"#).is_none());
     let uncached = uncached.expect("a node that has not read the file");
     assert_eq!(send(&demo, uncached, "GET", &format!("{}/sound", message.path), &Value::Null).0, 503);
-    await_store(&demo, 1, "the error", |store| store["last_error"].to_string().contains("does not match its hash"));
+    await_store(&demo, 1, "the error", |store| {
+        store["last_error"].to_string().contains("does not match its hash")
+    });
 
     call(&demo, 1, "DELETE", &message.path, &Value::Null);
-    await_store(&demo, 1, "the deletion", |store| store["stored_files"] == 0 && store["last_error"].is_null());
+    await_store(&demo, 1, "the deletion", |store| {
+        store["stored_files"] == 0 && store["last_error"].is_null()
+    });
     assert_eq!(s3.names("files"), [""; 0]);
 }
 
@@ -163,7 +175,9 @@ fn an_outage_delays_only_the_move_and_the_next_leader_finishes_it_and_brings_fil
     let second = Message::leave(&demo, 700.0);
     await_store(&demo, 3, "the error", |store| store["last_error"] == "the request timed out");
     let end = tone::prompt("no-more-messages");
-    eventually(SOON * 6, "the mailbox goes on", || owner.received_audio().filter(|heard| heard.similarity_to(&end) > 0.8));
+    eventually(SOON * 6, "the mailbox goes on", || {
+        owner.received_audio().filter(|heard| heard.similarity_to(&end) > 0.8)
+    });
     assert_eq!(call(&demo, 2, "GET", &first.path, &Value::Null)["heard"], false);
     second.await_disks(&demo, &[1, 2, 3], true);
     second.assert_download(&demo, 3);
@@ -174,7 +188,9 @@ fn an_outage_delays_only_the_move_and_the_next_leader_finishes_it_and_brings_fil
     demo.kill(leader);
     assert!(s3.signal("-CONT"));
     second.await_disks(&demo, &others, false);
-    await_store(&demo, others[0], "one file", |store| store["stored_files"] == 1 && store["last_error"].is_null());
+    await_store(&demo, others[0], "one file", |store| {
+        store["stored_files"] == 1 && store["last_error"].is_null()
+    });
     eventually(SOON * 6, "only the second object is left", || {
         matches!(&s3.names("files")[..], [only] if only.starts_with(&second.hash)).then_some(())
     });
@@ -193,7 +209,8 @@ fn store_large_files(demo: &Demo) {
     for (name, hertz) in [("a", 400.0), ("b", 800.0)] {
         let file = demo.dir.join("large.wav");
         tone::write_with_format(&file, hertz, 540, (16_000, 1));
-        let (code, _, error) = demo.cli(1, &["objects", "put", "--tenant", "acme", name, file.to_str().unwrap()]);
+        let (code, _, error) =
+            demo.cli(1, &["objects", "put", "--tenant", "acme", name, file.to_str().unwrap()]);
         assert_eq!(code, 0, "{error}");
     }
 }
@@ -209,7 +226,10 @@ fn restore(demo: &Demo, s3: &SeaweedFs) -> Demo {
     let run = |address: &str, config: &Path| {
         let key = ["AWS_ACCESS_KEY_ID=tandem", "AWS_SECRET_ACCESS_KEY=tandem-secret"].map(str::to_owned);
         let settings = [&key[..], &[format!("TANDEM_PASSPHRASE={PASSPHRASE}")]].concat();
-        demo.cli_with_env(&settings, &["restore", address, "--s3-url", &s3.url, "--config", config.to_str().unwrap()])
+        demo.cli_with_env(
+            &settings,
+            &["restore", address, "--s3-url", &s3.url, "--config", config.to_str().unwrap()],
+        )
     };
     let (code, _, error) = run("s3://audio/live/backups/other.tandem", &path);
     assert!(code == 1 && error.contains("the newest one is"), "{error}");
@@ -225,7 +245,8 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     let with_interval = |interval: &str| {
         s3.store(json!({"backup_interval": interval, "backup_keep": 2, "backup_passphrase": PASSPHRASE}))
     };
-    let has_alert = |node| demo.items(node, "/v1/alerts").iter().any(|alert| alert["kind"] == "backup_too_old");
+    let has_alert =
+        |node| demo.items(node, "/v1/alerts").iter().any(|alert| alert["kind"] == "backup_too_old");
     call(&demo, 1, "PUT", STORE, &with_interval("1d"));
     let first = await_store(&demo, 1, "the first backup", |store| store["backups"][0].is_object());
     let message = Message::leave(&demo, 500.0);
@@ -238,7 +259,8 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     let (level, what) = demo.doctor_finding(1, 1, "backup to s3").expect("a finding");
     assert!(level == "warning" && what.contains("overdue"), "{what}");
     eventually(SOON, "the metrics", || {
-        let [age, max] = ["age", "max_age"].map(|name| demo.metric(3, &format!(r#"tandem_backup_{name}_seconds{{store="s3"}}"#)));
+        let [age, max] = ["age", "max_age"]
+            .map(|name| demo.metric(3, &format!(r#"tandem_backup_{name}_seconds{{store="s3"}}"#)));
         (age? > max?).then_some(())
     });
     store_large_files(&demo);

@@ -69,7 +69,8 @@ fn each_cdr_becomes_one_row_despite_a_database_crash_and_the_loss_of_the_leader(
     call.hang_up();
     await_rows(&demo, 1, &server, "cdrs", 1);
     let cdr = demo.cdr(&call.caller.account, &call.callee.account.number);
-    let columns = "tenant, to_number, sip_code + 1, answered_at BETWEEN started_at AND ended_at, cost IS NULL";
+    let columns =
+        "tenant, to_number, sip_code + 1, answered_at BETWEEN started_at AND ended_at, cost IS NULL";
     let expected = format!("{}|{}|201|t|t", cdr["tenant"].as_str().unwrap(), cdr["to"].as_str().unwrap());
     assert_eq!(server.query(&format!("SELECT {columns} FROM cdrs")), [expected]);
     assert_eq!(serde_json::from_str::<Value>(&server.query("SELECT cdr FROM cdrs")[0]).unwrap(), cdr);
@@ -82,7 +83,9 @@ fn each_cdr_becomes_one_row_despite_a_database_crash_and_the_loss_of_the_leader(
     await_error(&demo, survivor, "billing", Some("cannot connect to the database"));
     demo.kill(leader);
     eventually(3 * SOON, "another leader", || demo.leader(survivor).filter(|next| *next != leader));
-    eventually(3 * SOON, "the survivor is ready", || demo.get(survivor, "/readyz").ok().filter(|got| got.0 == 200));
+    eventually(3 * SOON, "the survivor is ready", || {
+        demo.get(survivor, "/readyz").ok().filter(|got| got.0 == 200)
+    });
     call_nobody(&mut phone);
     server.resume(true);
     await_rows(&demo, survivor, &server, "cdrs", 3);

@@ -83,7 +83,8 @@ impl Capture {
             let text = self.text();
             let lines = text.lines().filter_map(|line| line.strip_prefix(&start)?.split_once(' '));
             let lines = lines.filter(|(port, _)| ports.contains(&port.parse().unwrap()));
-            Some(lines.map(|(_, dscp)| dscp.to_owned()).collect::<Vec<String>>()).filter(|seen| !seen.is_empty())
+            Some(lines.map(|(_, dscp)| dscp.to_owned()).collect::<Vec<String>>())
+                .filter(|seen| !seen.is_empty())
         });
         assert!(seen.iter().all(|one| one == dscp), "{start}{ports:?}: {seen:?}");
     }
@@ -99,7 +100,8 @@ fn linphones_reports_reach_their_call_and_the_nodes_mark_their_packets() {
             let path = format!("/v1/tenants/acme/registrations?filter=number:{}", account.number);
             eventually(PATIENCE, "a registration", || demo.items(1, &path).pop());
         }
-        callee.answer_after(|| caller.send(&format!("call sip:{}@{}", callee.account.number, account.domain)));
+        callee
+            .answer_after(|| caller.send(&format!("call sip:{}@{}", callee.account.number, account.domain)));
         // The first reports may precede the audio, and have no score.
         let what = format!("RTCP-XR from Linphone; see {}", caller.dir.display());
         eventually(PATIENCE, &what, || (capture.text().matches("xr\n").count() >= 3).then_some(()));
@@ -154,7 +156,8 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
     carla.hang_up(&mut transferred);
     let cdr = demo.cdr(&ann.account, &carla.account.number);
     let phones = cdr["phones"].as_array().unwrap().iter();
-    let mut phones: Vec<String> = phones.map(|phone| format!("{} {}", phone["party"], phone["model"])).collect();
+    let mut phones: Vec<String> =
+        phones.map(|phone| format!("{} {}", phone["party"], phone["model"])).collect();
     phones.sort();
     assert_eq!(phones, [r#""callee" "Fanvil X3S""#, r#""caller" "Snom D785""#, r#""former" "Yealink T46S""#]);
 

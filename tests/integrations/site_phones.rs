@@ -70,19 +70,23 @@ impl SitePhone {
     fn hears_tone_since(&self, bytes: usize) -> bool {
         let audio = std::fs::read(self.dir.join("link.wav")).unwrap_or_default();
         let (pairs, _) = audio[audio.len().saturating_sub(WINDOW) & !1..].as_chunks();
-        let latest = Recording { rate: 8_000, samples: pairs.iter().map(|pair| i16::from_le_bytes(*pair)).collect() };
+        let latest =
+            Recording { rate: 8_000, samples: pairs.iter().map(|pair| i16::from_le_bytes(*pair)).collect() };
         audio.len() >= bytes.max(WINDOW) + WINDOW && latest.energy_share(TONE) > 0.5
     }
 
     /// The calls that the phone has answered.
     fn answered(&self) -> usize {
-        String::from_utf8_lossy(&std::fs::read(self.dir.join("log")).unwrap()).matches("answering call").count()
+        String::from_utf8_lossy(&std::fs::read(self.dir.join("log")).unwrap())
+            .matches("answering call")
+            .count()
     }
 
     /// The phone's registrations at a node, as the witness lists them.
     fn bindings_at(&self, demo: &Demo, node: u8) -> Vec<Value> {
         let all = demo.items(3, "/v1/tenants/acme/registrations").into_iter();
-        all.filter(|one| one["number"] == self.account.number.as_str() && one["node"] == format!("n{node}")).collect()
+        all.filter(|one| one["number"] == self.account.number.as_str() && one["node"] == format!("n{node}"))
+            .collect()
     }
 
     fn await_binding_at(&self, demo: &Demo, node: u8) {
@@ -201,7 +205,12 @@ fn with_dns_srv_phones_are_reachable_within_a_minute() {
         assert_eq!(code, 0, "{error}");
         let (first, second) = if zone.lines().next().unwrap().contains(" n1.") { (1, 2) } else { (2, 1) };
         let server = demo.host().to_string();
-        let _dns = ChildGuard::start(&python(), &[&script("dns.py"), &server, &zone], Stdio::null(), Stdio::inherit());
+        let _dns = ChildGuard::start(
+            &python(),
+            &[&script("dns.py"), &server, &zone],
+            Stdio::null(),
+            Stdio::inherit(),
+        );
         let kinds = [["baresip", "srv"], ["pjsua", "srv"]];
         let phones = kinds.map(|kind| SitePhone::start(&demo, kind, std::slice::from_ref(&server)));
         // A phone that has just registered is the last to notice.
@@ -230,7 +239,8 @@ fn each_vendors_file_has_a_server_at_each_site() {
         ("cisco", "8851", "001565aabbcc.xml", "<Dual_Registration_1_>Yes<"),
     ];
     for (vendor, model, file, setting) in vendors {
-        let device = json!({"vendor": vendor, "model": model, "extension": "101", "secret": SECRET}).to_string();
+        let device =
+            json!({"vendor": vendor, "model": model, "extension": "101", "secret": SECRET}).to_string();
         assert_eq!(demo.request(1, "PUT", "/v1/tenants/acme/devices/001565aabbcc", &device).unwrap().0, 200);
         let (_, text) = demo.get(1, &format!("/provision/{SECRET}/{file}")).unwrap();
         let servers = text.lines().filter(|line| !line.contains("provision")).collect::<String>();

@@ -146,7 +146,10 @@ fn kamailio_verifies_with_the_certificate_that_a_node_serves_and_its_own_signatu
         .replace("@X5U@", &format!("{}/other.pem", provider.pki.url))
         .replace("@PKI@", &provider.pki.dir.display().to_string());
     let _kamailio = kamailio(&provider.pki.dir, &config);
-    apply(&demo, &json!({"trunks": [{"name": "carrier", "proxy": format!("sip:{edge}"), "from": [edge.ip()]}]}));
+    apply(
+        &demo,
+        &json!({"trunks": [{"name": "carrier", "proxy": format!("sip:{edge}"), "from": [edge.ip()]}]}),
+    );
     provider.carrier.set_server(edge);
     // The carrier retransmits until Kamailio listens.
     assert_eq!(provider.settled(|provider| provider.verstat(CALLER, &[])), "TN-Validation-Passed B");
@@ -178,9 +181,13 @@ fn a_forwarded_call_keeps_its_passport_and_verstat_across_the_loss_of_its_node()
         "mobile": {"dial": {"to": [MOBILE]}},
     });
     let flows = json!([{"name": "follow", "start": "desk", "steps": steps}]);
-    let tenant = json!({"name": "acme", "flows": flows, "numbers": [{"number": FLOW, "to": {"flow": "follow"}}]});
+    let tenant =
+        json!({"name": "acme", "flows": flows, "numbers": [{"number": FLOW, "to": {"flow": "follow"}}]});
     apply(&demo, &json!({"trunks": [{"name": "carrier", "shows": "caller"}], "tenants": [tenant]}));
-    assert_eq!(provider.settled(|provider| provider.verstat_by("other", "/other.pem")), "TN-Validation-Passed A");
+    assert_eq!(
+        provider.settled(|provider| provider.verstat_by("other", "/other.pem")),
+        "TN-Validation-Passed A"
+    );
 
     // Without a signature, Tandem is only a gateway.
     let mut unsigned = provider.call_in(("+4930123456", FLOW), &[]);
@@ -208,7 +215,8 @@ fn a_forwarded_call_keeps_its_passport_and_verstat_across_the_loss_of_its_node()
     assert!(forwarded.invite.to_bytes().len() > 1_500, "a large INVITE arrives whole over UDP");
     let inbound = cdr_where(&demo, |cdr| cdr["epoch"] == 2 && cdr["direction"] == "inbound");
     assert_eq!(inbound["stir_shaken"]["verification"], "passed");
-    let outbound = cdr_where(&demo, |cdr| cdr["epoch"] == 2 && cdr["direction"] == "outbound")["stir_shaken"].take();
+    let outbound =
+        cdr_where(&demo, |cdr| cdr["epoch"] == 2 && cdr["direction"] == "outbound")["stir_shaken"].take();
     assert_eq!(json!([outbound["attestation"], outbound["diverted"]]), json!(["A", true]));
 
     // Neither counterpart checks `div`, so the mobile's number moves here, and Tandem verifies the chain.

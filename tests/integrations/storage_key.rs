@@ -64,7 +64,8 @@ fn readable(demo: &Demo, node: u8) -> Vec<&'static str> {
 #[track_caller]
 fn await_finding(demo: &Demo, node: u8, level: &str, part: &str) {
     eventually(6 * SOON, &format!("doctor at n{node} says {level}: {part}"), || {
-        demo.doctor_finding(node, node, "storage key").filter(|found| found.0 == level && found.1.contains(part))
+        demo.doctor_finding(node, node, "storage key")
+            .filter(|found| found.0 == level && found.1.contains(part))
     });
 }
 
@@ -101,7 +102,8 @@ fn a_new_cluster_stores_no_readable_secret_and_a_node_without_its_key_changes_no
     let refusals = |why: &str| {
         for command in ["node run", "cluster force-quorum --lost n1 --lost n2"] {
             let mut run = Command::new(tandem());
-            let output = run.args(command.split(' ')).arg("--config").arg(demo.dir.join("n3/tandem.toml")).output();
+            let output =
+                run.args(command.split(' ')).arg("--config").arg(demo.dir.join("n3/tandem.toml")).output();
             let (status, error) = output.map(|output| (output.status, output.stderr)).unwrap();
             let error = String::from_utf8_lossy(&error);
             assert!(!status.success() && error.contains(why) && !error.contains("damaged"), "{error}");
@@ -114,7 +116,10 @@ fn a_new_cluster_stores_no_readable_secret_and_a_node_without_its_key_changes_no
 
     let directory = data(&demo, 3).to_string_lossy().into_owned();
     let (code, out, error) = demo.cli(1, &["salvage", &directory]);
-    assert!(code == 1 && out.contains("CDRs brought over") && error.contains("--storage-key"), "{out}{error}");
+    assert!(
+        code == 1 && out.contains("CDRs brought over") && error.contains("--storage-key"),
+        "{out}{error}"
+    );
     let (code, _, error) = demo.cli(1, &["salvage", &directory, "--storage-key", aside.to_str().unwrap()]);
     assert_eq!(code, 0, "{error}");
 
@@ -132,7 +137,9 @@ fn an_upgrade_can_be_undone_until_its_end_and_then_encrypts_the_stored_secrets()
     let replace = |node: u8, settings: &[String]| {
         stop(&demo, node);
         demo.restart_with_env(node, &settings.to_vec());
-        eventually(6 * SOON, "the node is ready", || demo.get(node, "/readyz").ok().filter(|got| got.0 == 200));
+        eventually(6 * SOON, "the node is ready", || {
+            demo.get(node, "/readyz").ok().filter(|got| got.0 == 200)
+        });
     };
     // An older release has created no key.
     fs::remove_file(demo.dir.join("n1/storage.key")).unwrap();

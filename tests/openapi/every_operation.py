@@ -15,6 +15,7 @@ import line_tests
 import logins
 import nodes
 import object_stores
+import personal_data
 import resources
 import sms
 import speech
@@ -63,6 +64,7 @@ SCENARIOS = [
     stir.profile,
     calls.voicemail,
     calls.recordings,
+    personal_data.erasure,
     nodes.event_streams,
     nodes.websocket,
     nodes.absent_targets,

@@ -64,6 +64,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("mail_relays_key", ("main",), example("MailRelay", "name", auth=example("Login", "register"))),
         ("plans_key", ("basic",), example("Plan", "name")),
         ("spend_caps_key", ("GBP",), example("SpendCap", "currency")),
+        ("retention_key", ("cdrs",), example("Retention", "name")),
         *commerce_resources(api),
         ("users_key", ("bob@example.com",), {"name": "Bob", "role": "operator"}),
         ("tenants_tenant", (tenant,), example("Tenant", "name reseller speech")),

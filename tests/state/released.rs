@@ -220,11 +220,13 @@ fn a_data_directory_of_format_2_opens_with_all_data() {
 fn the_secrets_in_a_data_directory_of_format_2_are_encrypted_after_it_is_opened() {
     let fixture = Fixture::unpack(2);
     // A room's name and its PIN, as the Raft log encodes them.
-    let has_pin = |bytes: &Vec<u8>| bytes.windows(11).any(|part| part.starts_with(b"board") && part.ends_with(b"4711"));
+    let has_pin =
+        |bytes: &Vec<u8>| bytes.windows(11).any(|part| part.starts_with(b"board") && part.ends_with(b"4711"));
     assert!(contents(&fixture.data()).values().any(has_pin));
     let demo = fixture.start();
     eventually(SOON * 3, "the migration ends", || {
-        demo.doctor_finding(1, 1, "storage key").filter(|(_, text)| text.contains("lies in the data directory"))
+        demo.doctor_finding(1, 1, "storage key")
+            .filter(|(_, text)| text.contains("lies in the data directory"))
     });
     demo.stop();
     assert!(!contents(&fixture.data()).values().any(has_pin));

@@ -27,7 +27,10 @@ fn programs() -> PathBuf {
     let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/install/postgres.sh");
     assert!(Command::new(install).status().expect("the install script").success());
     let versions = fs::read_dir("/usr/lib/postgresql").expect("PostgreSQL is installed").flatten();
-    versions.map(|version| version.path().join("bin")).find(|bin| bin.join("postgres").exists()).expect("a server")
+    versions
+        .map(|version| version.path().join("bin"))
+        .find(|bin| bin.join("postgres").exists())
+        .expect("a server")
 }
 
 impl Postgres {
@@ -36,12 +39,16 @@ impl Postgres {
         fs::create_dir(&dir).expect("a directory");
         let made = rcgen::generate_simple_self_signed([host.to_string()]).expect("a certificate");
         let (certificate, key) = (made.cert.pem(), made.signing_key.serialize_pem());
-        for (name, text) in [("server.crt", &*certificate), ("server.key", &*key), ("password", ADMIN_PASSWORD)] {
+        for (name, text) in
+            [("server.crt", &*certificate), ("server.key", &*key), ("password", ADMIN_PASSWORD)]
+        {
             fs::write(dir.join(name), text).expect("a file");
             fs::set_permissions(dir.join(name), fs::Permissions::from_mode(0o600)).expect("a mode");
         }
         if is_root() {
-            assert!(Command::new("chown").args(["-R", "nobody"]).arg(&dir).status().expect("chown").success());
+            assert!(
+                Command::new("chown").args(["-R", "nobody"]).arg(&dir).status().expect("chown").success()
+            );
         }
         let mut server = Postgres { host, certificate, programs: programs(), dir, process: None };
         let options = "-U postgres -A scram-sha-256 --pwfile password -E UTF8 --no-locale --no-sync";
@@ -59,7 +66,8 @@ impl Postgres {
     }
 
     fn run(&self, program: &str, options: &str) -> bool {
-        let status = Command::new("env").args(self.command_line(program, options)).stdout(Stdio::null()).status();
+        let status =
+            Command::new("env").args(self.command_line(program, options)).stdout(Stdio::null()).status();
         status.is_ok_and(|status| status.success())
     }
 
@@ -87,7 +95,17 @@ impl Postgres {
     /// The rows of a statement that the administrator runs, with `|` between columns.
     pub fn try_query(&self, sql: &str) -> Result<Vec<String>, String> {
         let output = Command::new(self.programs.join("psql"))
-            .args(["-XAtq", "-U", "postgres", "-h", &self.host.to_string(), "-p", &PORT.to_string(), "-c", sql])
+            .args([
+                "-XAtq",
+                "-U",
+                "postgres",
+                "-h",
+                &self.host.to_string(),
+                "-p",
+                &PORT.to_string(),
+                "-c",
+                sql,
+            ])
             .env("PGPASSWORD", ADMIN_PASSWORD)
             .output()
             .expect("psql");

@@ -39,10 +39,14 @@ impl FromStr for Dscp {
         let value = match text.to_ascii_uppercase().as_bytes() {
             b"EF" => Some(Dscp::EF.0),
             [b'C', b'S', class @ b'0'..=b'7'] => Some((class - b'0') * 8),
-            [b'A', b'F', class @ b'1'..=b'4', drop @ b'1'..=b'3'] => Some((class - b'0') * 8 + (drop - b'0') * 2),
+            [b'A', b'F', class @ b'1'..=b'4', drop @ b'1'..=b'3'] => {
+                Some((class - b'0') * 8 + (drop - b'0') * 2)
+            }
             _ => text.parse().ok().filter(|value| *value < 64),
         };
-        value.map(Dscp).ok_or("give a DSCP class (\"EF\", \"CS0\" to \"CS7\", \"AF11\" to \"AF43\") or 0 to 63")
+        value
+            .map(Dscp)
+            .ok_or("give a DSCP class (\"EF\", \"CS0\" to \"CS7\", \"AF11\" to \"AF43\") or 0 to 63")
     }
 }
 

@@ -200,8 +200,17 @@ impl Engine {
             .map_err(|error| StartError::Io(error.kind()))?;
         let advertise = config.advertise;
         let last_id = AtomicU64::new(0);
-        let shared =
-            EngineShared { advertise, clock, ports, counters, sessions, workers, last_id, rtcp_tap, fingerprint };
+        let shared = EngineShared {
+            advertise,
+            clock,
+            ports,
+            counters,
+            sessions,
+            workers,
+            last_id,
+            rtcp_tap,
+            fingerprint,
+        };
         Ok((Self { shared: Arc::new(shared) }, receiver))
     }
 

@@ -17,7 +17,9 @@ pub(crate) fn codes(command: &Command) -> Vec<&'static str> {
         Command::EndCall { change, .. } => {
             change.faults.values().flatten().map(|fault| fault.finding.code()).collect()
         }
-        Command::RefuseCall { refused, .. } => refused.faults.iter().map(|fault| fault.finding.code()).collect(),
+        Command::RefuseCall { refused, .. } => {
+            refused.faults.iter().map(|fault| fault.finding.code()).collect()
+        }
         _ => Vec::new(),
     }
 }

@@ -4,7 +4,9 @@ use tandem_media::EndCounters;
 use tandem_state::phones::PhoneMetrics;
 
 /// The report from the last of these ends that has one. After a transfer, that is the party who took over.
-pub(super) fn last_report<'a>(ends: impl DoubleEndedIterator<Item = &'a EndCounters>) -> Option<PhoneMetrics> {
+pub(super) fn last_report<'a>(
+    ends: impl DoubleEndedIterator<Item = &'a EndCounters>,
+) -> Option<PhoneMetrics> {
     let report = ends.rev().find_map(|end| end.voip_metrics)?;
     let hundredths = |rate: u8| u16::try_from(u32::from(rate) * 10_000 / 256).ok();
     Some(PhoneMetrics {

@@ -60,7 +60,8 @@ impl Export {
         if self.links.iter().map(Link::collector).eq(collectors.values()) {
             return;
         }
-        self.node = view.nodes.records.get(&self.calls.node.id).map(|own| own.name.clone()).unwrap_or_default();
+        self.node =
+            view.nodes.records.get(&self.calls.node.id).map(|own| own.name.clone()).unwrap_or_default();
         let mut former = std::mem::take(&mut self.links);
         for collector in collectors.values() {
             self.links.push(match former.iter().position(|link| link.collector() == collector) {
@@ -89,7 +90,9 @@ impl Export {
             payload: bytes,
         };
         let masked = LazyCell::new(|| mask::masked(bytes));
-        for link in self.links.iter().filter(|link| link.collector().skip_methods.iter().all(|one| one != method)) {
+        for link in
+            self.links.iter().filter(|link| link.collector().skip_methods.iter().all(|one| one != method))
+        {
             let payload = if link.collector().unmasked { packet.payload } else { masked.as_slice() };
             link.send(&Packet { payload, ..packet });
         }

@@ -61,11 +61,17 @@ mod tests {
     #[test]
     fn secrets_are_masked_in_place() {
         for (plain, expected) in [
-            ("a=crypto:1 AES inline:a+/=|2^20;INLINE:cd\r\nm=x", "a=crypto:1 AES inline:XXXX|2^20;INLINE:XX\r\nm=x"),
+            (
+                "a=crypto:1 AES inline:a+/=|2^20;INLINE:cd\r\nm=x",
+                "a=crypto:1 AES inline:XXXX|2^20;INLINE:XX\r\nm=x",
+            ),
             ("a=ice-ufrag:u\r\na=ice-pwd:a b\r\n", "a=ice-ufrag:u\r\na=ice-pwd:XXX\r\n"),
             ("Digest nonce=\"n\", response=\"01\", nc=1", "Digest nonce=\"n\", response=\"XX\", nc=1"),
             ("Digest Response=01, nc=1", "Digest Response=XX, nc=1"),
-            ("<sip:a;pn-provider=fcm;pn-prid=a:b;pn-param=c>", "<sip:a;pn-provider=fcm;pn-prid=XXX;pn-param=X>"),
+            (
+                "<sip:a;pn-provider=fcm;pn-prid=a:b;pn-param=c>",
+                "<sip:a;pn-provider=fcm;pn-prid=XXX;pn-param=X>",
+            ),
             ("INFO sip:a SIP/2.0\r\n\r\nSignal=7\r\n", "INFO sip:a SIP/2.0\r\n\r\nXXXXXXXX\r\n"),
             ("MESSAGE sip:a SIP/2.0\r\n\r\nHello", "MESSAGE sip:a SIP/2.0\r\n\r\nHello"),
             ("response=\"\" inline:", "response=\"\" inline:"),

@@ -54,7 +54,9 @@ impl HeldCalls {
             // This result stands if the hold ends first.
             set_verification(&mut new, VerificationResult::CertificateLate.into());
         }
-        if (unverified.is_none() && lookup.as_ref().is_none_or(Lookup::is_settled)) || self.0.len() >= HELD_MAX {
+        if (unverified.is_none() && lookup.as_ref().is_none_or(Lookup::is_settled))
+            || self.0.len() >= HELD_MAX
+        {
             return Some(named(new, lookup.as_ref()));
         }
         let sip_call_id = new.request.message.call_id().to_owned();

@@ -197,7 +197,10 @@ impl EndpointState {
             requests::Output::Begin(new) => self.look_up_and_start(*new),
             requests::Output::Join(joins) => self.join_call(*joins),
             requests::Output::Refused(refused) => {
-                refused.faults.iter().for_each(|fault| crate::calls::media_faults::count(fault.finding.code()));
+                refused
+                    .faults
+                    .iter()
+                    .for_each(|fault| crate::calls::media_faults::count(fault.finding.code()));
                 tracing::info!(
                     call = %refused.id, tenant = %refused.tenant, from = %refused.from.number,
                     to = %refused.to.number, cause = ?refused.cause, "call refused"

@@ -29,7 +29,8 @@ pub(crate) fn sign(calls: &Calls, slot: &Slot<Call>, output: &mut Output) {
     let order = slot.with(|call| Some((call.id(), call.signing_order(message)?)));
     let Some((call, order)) = order else { return };
     let (view, now_s) = (calls.node.cluster.view(), calls.node.now().cluster.0 / 1_000);
-    let Some(signed) = identities(&view, &order, call, now_s).and_then(|all| with_identities(message, &all, now_s))
+    let Some(signed) =
+        identities(&view, &order, call, now_s).and_then(|all| with_identities(message, &all, now_s))
     else {
         tracing::warn!(%call, profile = order.claims.profile, "cannot sign the call, so it goes out unsigned");
         return;
@@ -57,7 +58,8 @@ fn with_identities(invite: &Message, identities: &[String], now_s: u64) -> Optio
     let bytes: &[u8] = invite.bytes();
     let (head, rest) = bytes.split_at_checked(bytes.windows(4).position(|four| four == b"\r\n\r\n")?)?;
     let date = invite.header(Header::Date).is_none().then(|| format!("\r\nDate: {}", stir::date(now_s)));
-    let lines: String = date.into_iter().chain(identities.iter().map(|one| format!("\r\nIdentity: {one}"))).collect();
+    let lines: String =
+        date.into_iter().chain(identities.iter().map(|one| format!("\r\nIdentity: {one}"))).collect();
     Message::parse([head, lines.as_bytes(), rest].concat().into()).ok()
 }
 
@@ -82,6 +84,9 @@ impl Unverified {
             Err(result) => return (*result).into(),
         };
         let now_s = calls.node.now().cluster.0 / 1_000;
-        calls.verifier.verify(&self.profile, Inbound { chain, caller, called, to: to.as_deref(), now_s }).await
+        calls
+            .verifier
+            .verify(&self.profile, Inbound { chain, caller, called, to: to.as_deref(), now_s })
+            .await
     }
 }

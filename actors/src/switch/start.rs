@@ -171,7 +171,12 @@ fn bind_sip(
     config: &Config,
 ) -> Result<(Sockets, mpsc::Receiver<Incoming>), StartError> {
     let Config { udp, tcp, tls, certificate, service, connections_max, .. } = config.clone();
-    let limits = Limits { connections_max, unauthenticated_max: connections_max / 4, dscp: config.sip_dscp, ..Limits::default() };
+    let limits = Limits {
+        connections_max,
+        unauthenticated_max: connections_max / 4,
+        dscp: config.sip_dscp,
+        ..Limits::default()
+    };
     let gate: Arc<dyn Gate> = Arc::new(Authority::new(&node.cluster, Arc::clone(dialogs)));
     let client_tls = ClientTls { certificate: Arc::clone(&config.client_certificate), roots: None };
     let sip = SipConfig { udp, tcp, tls, certificate, client_tls, limits };
@@ -240,7 +245,7 @@ fn assemble(
     });
     let calls = Arc::new(Calls {
         outside: tandem_integrations::Outside::new(node.cluster.clone()),
-        node,
+        node: node.clone(),
         env,
         sockets,
         endpoints,
@@ -251,7 +256,9 @@ fn assemble(
         registry: call_registry,
         unnotified: Default::default(),
         pushes: Default::default(),
-        verifier: tandem_integrations::stir::Verifier::new(tandem_integrations::Outside::new(node.cluster.clone())),
+        verifier: tandem_integrations::stir::Verifier::new(tandem_integrations::Outside::new(
+            node.cluster.clone(),
+        )),
     });
     let followers = Arc::new(Followers {
         client: client.clone(),

@@ -42,6 +42,7 @@ const KEYS: &[(&str, &str)] = &[
     ("RateDeck", "name"),
     ("RedirectService", "name"),
     ("ResalePrice", "name"),
+    ("Retention", "name"),
     ("Room", "name"),
     ("SignupPage", "name"),
     ("SmsGateway", "name"),

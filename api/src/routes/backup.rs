@@ -82,7 +82,7 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
 }
 
 /// Sends each write to the response as one chunk, and blocks while the client is slow.
-struct ChunkWriter(mpsc::Sender<io::Result<Bytes>>);
+pub(super) struct ChunkWriter(pub(super) mpsc::Sender<io::Result<Bytes>>);
 
 impl Write for ChunkWriter {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {

@@ -53,7 +53,9 @@ fn person(session: &Session, tenant: &str, number: &str) -> Result<Person, Probl
 
 async fn scan_permit() -> Result<SemaphorePermit<'static>, Problem> {
     let permit = tokio::time::timeout(SCAN_WAIT, SCANS.acquire()).await.ok().and_then(Result::ok);
-    permit.ok_or_else(|| Problem::too_many("this node is busy with other exports; wait, or use another node", 30))
+    permit.ok_or_else(|| {
+        Problem::too_many("this node is busy with other exports; wait, or use another node", 30)
+    })
 }
 
 /// List erasures
@@ -90,10 +92,15 @@ async fn erase(
     let JsonRequest { session, key, body } = change;
     let person = person(&session, &tenant, &body.number)?;
     if person.emails.iter().any(|email| session.require_other_user(email).is_err()) {
-        return Err(Problem::invalid("number", "this is your own extension; ask another administrator to erase it"));
+        return Err(Problem::invalid(
+            "number",
+            "this is your own extension; ask another administrator to erase it",
+        ));
     }
     if session.view.is_in_call(&person) {
-        return Err(Problem::conflict("nothing was erased: the person is in a call; try again when it has ended"));
+        return Err(Problem::conflict(
+            "nothing was erased: the person is in a call; try again when it has ended",
+        ));
     }
     let done = execute(&api, &session, key, PrivacyAction::Erase(person.tenant, body.number).into()).await?;
     let (Reply::Placed(id), view) = (done.reply, api.cluster.view()) else { return Err(Problem::internal()) };

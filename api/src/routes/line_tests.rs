@@ -55,7 +55,8 @@ async fn list(
     let mut links: Vec<_> =
         links.filter(|(id, link)| is_visible(&session, link) && follows(link.created, *id)).collect();
     links.sort_by_key(|(id, link)| std::cmp::Reverse((link.created, *id)));
-    let (found, next_cursor) = page.paginate(links.into_iter(), |(id, link)| (link.created, String::clone(id)))?;
+    let (found, next_cursor) =
+        page.paginate(links.into_iter(), |(id, link)| (link.created, String::clone(id)))?;
     let items = found.into_iter().map(|(id, link)| LineTestView::of(view, id, link, true)).collect();
     Ok(session.respond(List { items, next_cursor }))
 }
@@ -74,7 +75,9 @@ async fn create(
     let done = execute(&api, &session, key, LineTestAction::Create(id.clone(), link).into()).await?;
     let view = api.cluster.view();
     let link = view.integrations.line_tests.get(&id).ok_or_else(|| {
-        Problem::conflict("an earlier request with this Idempotency-Key made the link; remove it, and create another")
+        Problem::conflict(
+            "an earlier request with this Idempotency-Key made the link; remove it, and create another",
+        )
     })?;
     let mut shown = LineTestView::of(&view, &id, link, false);
     let node = view.nodes.records.get(&api.cluster.node_id());
@@ -85,7 +88,10 @@ async fn create(
 fn new_link(session: &Session, body: &LineTestBody, secret: &str) -> Result<LineTest, Problem> {
     let valid_s = body.valid_s.unwrap_or(VALID_S);
     if !(1..=VALID_S_MAX).contains(&valid_s) {
-        return Err(Problem::invalid("valid_s", format!("valid_s must be 1 to {VALID_S_MAX}, which is 30 days")));
+        return Err(Problem::invalid(
+            "valid_s",
+            format!("valid_s must be 1 to {VALID_S_MAX}, which is 30 days"),
+        ));
     }
     if body.name.chars().any(char::is_control) {
         return Err(Problem::invalid("name", "name must be one line of text"));

@@ -127,7 +127,8 @@ pub(super) async fn file(api: &Api, hash: FileHash) -> Result<Response, Problem>
         Problem::internal()
     };
     let first = api.cluster.file_part(hash, 0).await.map_err(unreadable)?;
-    let (length, first) = first.ok_or_else(|| Problem::unavailable("no reachable node or object store has the file"))?;
+    let (length, first) =
+        first.ok_or_else(|| Problem::unavailable("no reachable node or object store has the file"))?;
     let media_type = if is_document(&first) { "application/pdf" } else { "audio/wav" };
     let cluster = api.cluster.clone();
     let parts = futures_util::stream::try_unfold(

@@ -74,7 +74,9 @@ pub(crate) async fn finding(session: &Session) -> Option<Finding> {
     let has_backup = |node: &NodeRecord| {
         nodes.iter().any(|other| other.site != node.site && listener(other).0 == listener(node).0)
     };
-    if !has_third_site(&view) || nodes.iter().all(|node| nodes.first().is_some_and(|one| one.site == node.site)) {
+    if !has_third_site(&view)
+        || nodes.iter().all(|node| nodes.first().is_some_and(|one| one.site == node.site))
+    {
         return None;
     }
     if let Some(node) = nodes.iter().find(|node| !has_backup(node)) {
@@ -82,8 +84,10 @@ pub(crate) async fn finding(session: &Session) -> Option<Finding> {
         let todo = "give the nodes of all sites the same transport for their first SIP address";
         return Some(Finding::bad(CHECK, Level::Warning, what, todo));
     }
-    let shown = |site: SitePhonesView| format!("{} of {} at {}", site.with_second_flow, site.phones, site.site);
-    let sites: Vec<String> = super::blocking(move || sites(&view)).await.ok()?.into_iter().map(shown).collect();
+    let shown =
+        |site: SitePhonesView| format!("{} of {} at {}", site.with_second_flow, site.phones, site.site);
+    let sites: Vec<String> =
+        super::blocking(move || sites(&view)).await.ok()?.into_iter().map(shown).collect();
     Some(Finding::ok(CHECK, format!("phones with a second flow: {}", sites.join(", "))))
 }
 
@@ -93,14 +97,16 @@ fn sites(view: &State) -> Vec<SitePhonesView> {
         nodes_across_sites(view, 0).into_iter().map(|node| (node.site.as_str(), (0, 0))).collect();
     let bindings: Vec<&Binding> =
         view.registrations.bindings.values().filter(|binding| view.is_flow_up(&binding.spec.flow)).collect();
-    let extensions = bindings.chunk_by(|a, b| (a.spec.tenant, &a.spec.number) == (b.spec.tenant, &b.spec.number));
+    let extensions =
+        bindings.chunk_by(|a, b| (a.spec.tenant, &a.spec.number) == (b.spec.tenant, &b.spec.number));
     for bound in extensions {
         for (nth, phone) in bound.iter().enumerate() {
             if bound.iter().take(nth).any(|earlier| earlier.is_same_phone(phone)) {
                 continue;
             }
             let flows = bound.iter().filter(|binding| binding.is_same_phone(phone));
-            let sites: BTreeSet<&str> = flows.filter_map(|binding| view.site_of(&binding.spec.flow)).collect();
+            let sites: BTreeSet<&str> =
+                flows.filter_map(|binding| view.site_of(&binding.spec.flow)).collect();
             for site in &sites {
                 let (phones, with_second_flow) = counts.entry(site).or_default();
                 *phones += 1;
@@ -125,7 +131,8 @@ fn dns_records(view: &State, domain: &str) -> Vec<String> {
         let mut target = node.sip_advertise.clone();
         if let Ok(address) = target.parse::<IpAddr>() {
             target = format!("{}.{domain}", node.name);
-            addresses.push(format!("{target}. 60 IN {} {address}", if address.is_ipv4() { "A" } else { "AAAA" }));
+            addresses
+                .push(format!("{target}. 60 IN {} {address}", if address.is_ipv4() { "A" } else { "AAAA" }));
         }
         let (transport, port) = listener(node);
         let service = match transport {

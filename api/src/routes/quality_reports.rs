@@ -113,7 +113,12 @@ pub(crate) async fn of_tenant(
     report(&api, &session, Some(vec![tenant]), &query).await
 }
 
-async fn report(api: &Api, session: &Session, tenants: Option<Vec<TenantId>>, query: &QualityQuery) -> Report {
+async fn report(
+    api: &Api,
+    session: &Session,
+    tenants: Option<Vec<TenantId>>,
+    query: &QualityQuery,
+) -> Report {
     let dimension = match query.by {
         Some(QualityBy::Model) | None => QualityDimension::Model,
         Some(QualityBy::Firmware) => QualityDimension::Firmware,
@@ -150,7 +155,8 @@ pub(crate) async fn of_call(
     let (call, archive) = (id.parse::<CallId>().map_err(|_| unknown())?, api.cluster.archive());
     let own = session.only_extension().map(str::to_owned);
     let items = blocking(move || {
-        let is_party = |cdr: &Cdr| own.as_ref().is_none_or(|own| *own == cdr.from.number || *own == cdr.to.number);
+        let is_party =
+            |cdr: &Cdr| own.as_ref().is_none_or(|own| *own == cdr.from.number || *own == cdr.to.number);
         let mut cdrs = archive.cdrs_of_call(call)?;
         cdrs.retain(|cdr| cdr.tenant == tenant && is_party(cdr));
         (!cdrs.is_empty()).then(|| published(&archive, &cdrs)).transpose()
@@ -163,13 +169,15 @@ fn published(archive: &Archive, cdrs: &[Cdr]) -> Result<Vec<PhoneReportView>, Ar
     let mut views = Vec::new();
     for cdr in cdrs {
         for phone in cdr.endpoints.iter().filter(|endpoint| endpoint.trunk.is_empty()) {
-            views.extend(archive.phone_reports(cdr, phone)?.into_iter().map(|(at, report)| PhoneReportView {
-                cdr: cdr.id.clone(),
-                party: party_name(phone).to_owned(),
-                extension: report.extension,
-                at: at.rfc3339(),
-                codec: report.codec,
-                metrics: PhoneMetricsView::of(report.metrics),
+            views.extend(archive.phone_reports(cdr, phone)?.into_iter().map(|(at, report)| {
+                PhoneReportView {
+                    cdr: cdr.id.clone(),
+                    party: party_name(phone).to_owned(),
+                    extension: report.extension,
+                    at: at.rfc3339(),
+                    codec: report.codec,
+                    metrics: PhoneMetricsView::of(report.metrics),
+                }
             }));
         }
     }

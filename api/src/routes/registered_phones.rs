@@ -57,7 +57,8 @@ pub(crate) async fn list(
 }
 
 fn matching(view: &State, rule: Option<&DeniedPhone>) -> Vec<RegisteredPhoneView> {
-    let mut specs: Vec<_> = bound_or_asleep(view, Bound::Unbounded).map(|(_, binding)| &binding.spec).collect();
+    let mut specs: Vec<_> =
+        bound_or_asleep(view, Bound::Unbounded).map(|(_, binding)| &binding.spec).collect();
     // A phone with two flows has two bindings.
     specs.dedup_by(|a, b| (a.tenant, &a.number) == (b.tenant, &b.number) && a.key.is_same_phone(&b.key));
     let phones = specs.into_iter().map(|spec| (spec, PhoneModel::of(&spec.user_agent)));

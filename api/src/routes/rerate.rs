@@ -143,7 +143,8 @@ fn rated(
     loop {
         let query = CdrQuery { tenant: Some(tenant), since: Some(since), until, cursor, limit: PAGE };
         let page = archive.cdrs(&query)?;
-        for cdr in page.items.iter().filter(|cdr| cdr.charge.is_some() && cdr.answer.is_some()) {
+        let is_charged = |cdr: &&tandem_state::Cdr| cdr.charge.is_some() && cdr.answer.is_some();
+        for cdr in page.items.iter().filter(is_charged).filter(|cdr| !cdr.lacks_destination()) {
             rated.examined += 1;
             let levels = api.switch.rerate(cdr).unwrap_or_default();
             for (payer, cost) in levels.into_iter().filter(|(payer, _)| payers.contains(payer)) {

@@ -60,6 +60,8 @@ async fn import_if_new(
     match archived.into_iter().find(|archived| archived.id == cdr.id) {
         Some(archived) if archived == cdr => report.known += 1,
         Some(_) => report.different.push(cdr.id),
+        // The cluster may have billed it before it expired, and must not bill it twice.
+        None if session.view.privacy.has_expired(&cdr) => report.known += 1,
         None if is_refused(session, &cdr, report)? => {}
         None => import(api, session, cdr, report).await?,
     }

@@ -30,14 +30,16 @@ async fn certificate(api: Shared, Path(file): Path<String>) -> Result<Response, 
     let profile = published.find(|profile| profile.certificate_file() == file);
     let profile = profile.ok_or_else(|| Problem::not_found("no such certificate"))?;
     // A new certificate gets a new name, so verifiers may keep this one.
-    let headers = [(header::CONTENT_TYPE, "text/plain"), (header::CACHE_CONTROL, "public, max-age=86400, immutable")];
+    let headers =
+        [(header::CONTENT_TYPE, "text/plain"), (header::CACHE_CONTROL, "public, max-age=86400, immutable")];
     Ok((headers, profile.certificate.clone()).into_response())
 }
 
 /// An alert for each signing profile whose certificate expires soon, or has expired.
 pub(super) fn alerts(view: &State) -> impl Iterator<Item = AlertView> {
     view.all_of::<StirShaken>(TenantId::PROVIDER).filter_map(|profile| {
-        let left_s = profile.signing_left_s(view.time).filter(|left_s| *left_s < StirShaken::RENEW_WITHIN_S)?;
+        let left_s =
+            profile.signing_left_s(view.time).filter(|left_s| *left_s < StirShaken::RENEW_WITHIN_S)?;
         let (severity, state) = match left_s {
             0 => (AlertSeverity::Critical, "has expired, so calls go out unsigned".to_owned()),
             _ => (AlertSeverity::Warning, format!("expires on {}", profile.expires?.rfc3339().get(..10)?)),

@@ -31,7 +31,7 @@ pub(crate) struct TraceQuery {
 ///
 /// Returns the recent SIP messages of a call, number or host, from all nodes and for all legs of the matching calls. At
 /// least one filter is required. Messages are kept only in memory, for a few minutes on a busy node. Credentials are
-/// masked.
+/// masked. The trace starts anew with each erasure of a person's data.
 #[utoipa::path(get, path = "/v1/sip/trace", tag = "calls", params(TraceQuery),
     responses((status = 200, body = List<SipMessageView>)))]
 pub(crate) async fn trace(
@@ -49,7 +49,10 @@ pub(crate) async fn trace(
     if filter == TraceSelection::default() {
         return Err(Problem::bad_parameter("call", "give at least one of call, number and ip"));
     }
-    let found = api.switch.trace(filter).await;
+    let mut found = api.switch.trace(filter).await;
+    // The state forgets an erased number, so the trace cannot tell that person's messages from the others.
+    let erased_at = session.view.privacy.erasures.get_max().map(|(_, erasure)| erasure.at);
+    found.retain(|message| Some(message.at) > erased_at);
     let items = found.iter().map(|message| SipMessageView::of(&session.view, message)).collect();
     Ok(session.respond(List { items, next_cursor: None }))
 }

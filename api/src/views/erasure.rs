@@ -92,6 +92,11 @@ impl ErasureView {
         };
         let mut nodes: Vec<ErasureNodeView> = all.map(view).collect();
         nodes.sort_by(|one, other| one.node.cmp(&other.node));
-        ErasureView { id, started: rfc3339(erasure.at), completed: erasure.completed.map(|(_, at)| rfc3339(at)), nodes }
+        ErasureView {
+            id,
+            started: rfc3339(erasure.at),
+            completed: erasure.completed.map(|(_, at)| rfc3339(at)),
+            nodes,
+        }
     }
 }

@@ -186,7 +186,11 @@ impl LineTestView {
 impl LineRunView {
     pub(crate) fn of(view: &State, run: &Run) -> LineRunView {
         let shown = |samples: &[Sample]| samples.iter().map(LineSampleView::of).collect();
-        LineRunView { steps: shown(&run.steps), periods: shown(&run.periods), ..LineRunView::summary(view, run) }
+        LineRunView {
+            steps: shown(&run.steps),
+            periods: shown(&run.periods),
+            ..LineRunView::summary(view, run)
+        }
     }
 
     fn summary(view: &State, run: &Run) -> LineRunView {
@@ -236,7 +240,12 @@ impl LineSampleView {
 impl LineLoadView {
     pub(crate) fn of(load: Load) -> LineLoadView {
         let duration_ms = load.duration_ms.unwrap_or(STEADY_SAMPLE_MS);
-        LineLoadView { calls: load.calls, settle_ms: SETTLE_MS, duration_ms, steady: load.duration_ms.is_none() }
+        LineLoadView {
+            calls: load.calls,
+            settle_ms: SETTLE_MS,
+            duration_ms,
+            steady: load.duration_ms.is_none(),
+        }
     }
 
     /// The load that the client's end applies.

@@ -59,7 +59,9 @@ fn describe(fault: &MediaFault, party: &str, [first, second]: [String; 2]) -> St
     };
     match fault.finding {
         FaultFinding::NoRtp => format!("no RTP arrived from {party} in {total} s{}.", claimed()),
-        FaultFinding::RtpStopped => format!("RTP from {party} stopped {total} s before the end{}.", claimed()),
+        FaultFinding::RtpStopped => {
+            format!("RTP from {party} stopped {total} s before the end{}.", claimed())
+        }
         FaultFinding::RtpNotReceived => format!(
             "{party} reported by RTCP that it received none of the last {amount} packets that the server sent to \
              it{first}."
@@ -91,7 +93,9 @@ fn describe(fault: &MediaFault, party: &str, [first, second]: [String; 2]) -> St
             percent()
         ),
         FaultFinding::JitterFrom => {
-            format!("the packets from {party} arrived with {amount} ms of jitter during {total}% of the call.")
+            format!(
+                "the packets from {party} arrived with {amount} ms of jitter during {total}% of the call."
+            )
         }
         FaultFinding::JitterTo => format!(
             "{party} reported {amount} ms of jitter in the packets from the server, in {total}% of its RTCP reports."
@@ -102,9 +106,15 @@ fn describe(fault: &MediaFault, party: &str, [first, second]: [String; 2]) -> St
             let sent = named(*total);
             format!("{party} sent {amount} packets with payload type {sent}, but the SDP allows only {text}.")
         }
-        FaultFinding::CodecsRejected => format!("{party} rejected the offered codecs ({text}) with {amount}."),
-        FaultFinding::CodecsNotAnswered => format!("{party} answered with none of the offered codecs ({text})."),
-        FaultFinding::CodecsUnsupported => format!("{party} offered only {text}, which the server cannot decode."),
+        FaultFinding::CodecsRejected => {
+            format!("{party} rejected the offered codecs ({text}) with {amount}.")
+        }
+        FaultFinding::CodecsNotAnswered => {
+            format!("{party} answered with none of the offered codecs ({text}).")
+        }
+        FaultFinding::CodecsUnsupported => {
+            format!("{party} offered only {text}, which the server cannot decode.")
+        }
         FaultFinding::SrtpAuthentication => {
             format!("all {amount} packets that {party} sent in {total} s failed SRTP authentication.")
         }
@@ -138,7 +148,9 @@ fn advice(fault: &MediaFault) -> &'static str {
              call to the carrier if they have it too."
         }
         NoRtp => "Check that the firewall at the phone's site lets UDP out to the server's RTP ports.",
-        RtpStopped => "Check whether the phone lost its network or power, or a firewall closed the UDP session.",
+        RtpStopped => {
+            "Check whether the phone lost its network or power, or a firewall closed the UDP session."
+        }
         RtpNotReceived => {
             "Check that the firewall at the phone's site lets UDP replies in, and that the phone receives RTP on the \
              port from which it sends."
@@ -147,7 +159,9 @@ fn advice(fault: &MediaFault) -> &'static str {
             "Enable symmetric RTP or STUN on the phone, so that it sends first or names its public address. Check \
              that the firewall at its site lets UDP out to the server's RTP ports."
         }
-        SipAlg => "Disable the SIP ALG on the site's router, or connect the phone by TLS, which an ALG cannot rewrite.",
+        SipAlg => {
+            "Disable the SIP ALG on the site's router, or connect the phone by TLS, which an ALG cannot rewrite."
+        }
         NatRebinding => {
             "Check the site's router for a short UDP timeout, a full connection table, a restart, or a switch between \
              two uplinks."
@@ -174,7 +188,9 @@ fn advice(fault: &MediaFault) -> &'static str {
             "The party sends plain RTP, or uses another key than its SDP names. Check its SRTP setting and firmware, \
              and any device that rewrites SDP."
         }
-        SrtpRejected | SrtpNotAnswered => "Enable SRTP (SDES) on the device, or disable it for the extension or trunk.",
+        SrtpRejected | SrtpNotAnswered => {
+            "Enable SRTP (SDES) on the device, or disable it for the extension or trunk."
+        }
         SrtpRequired => "Enable SRTP for the extension or trunk, or make it optional on the device.",
         SrtpUnsupported => "Select SDES with the suite AES_CM_128_HMAC_SHA1_80 on the device.",
     }
@@ -205,8 +221,12 @@ mod tests {
         let addresses = ["192.0.2.1:4000", "192.0.2.1:5000"].map(|address| address.parse().unwrap());
         let phone = MediaFault::new(FaultFinding::NatRebinding, 1, 0).with_addresses(addresses);
         let carrier = MediaFault { is_carrier: true, ..phone.clone() };
-        let shows = |fault, is_for_operator| FaultView::of(fault, is_for_operator).description.contains("192.0.2.1");
-        assert_eq!([shows(&phone, false), shows(&carrier, true), shows(&carrier, false)], [true, true, false]);
+        let shows =
+            |fault, is_for_operator| FaultView::of(fault, is_for_operator).description.contains("192.0.2.1");
+        assert_eq!(
+            [shows(&phone, false), shows(&carrier, true), shows(&carrier, false)],
+            [true, true, false]
+        );
         assert_eq!(
             FaultView::of(&carrier, false).description,
             "The NAT binding of the caller's carrier changed during the call: its RTP moved from one source address \

@@ -63,7 +63,9 @@ impl CdrPhoneView {
             model: name,
             firmware,
             user_agent: endpoint.user_agent.clone(),
-            site: endpoint.address.map(|site| if site.is_ipv6() { format!("{site}/64") } else { site.to_string() }),
+            site: endpoint
+                .address
+                .map(|site| if site.is_ipv6() { format!("{site}/64") } else { site.to_string() }),
         }
     }
 }

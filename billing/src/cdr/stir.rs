@@ -34,7 +34,13 @@ impl StirView {
 
     fn signed(signature: Signature) -> StirView {
         let attestation = Some(signature.attestation.letter().to_owned());
-        StirView { attestation, diverted: signature.is_diversion, verification: None, verstat: None, rejected: false }
+        StirView {
+            attestation,
+            diverted: signature.is_diversion,
+            verification: None,
+            verstat: None,
+            rejected: false,
+        }
     }
 
     fn verified(verification: Verification) -> StirView {

@@ -256,7 +256,9 @@ async fn open_stores(data: &Path, timing: Timing, storage: Storage) -> Result<(S
             log: Log::of_node(&disk, &health, &encryption, &data, bytes).map_err(damaged)?,
             archive: ArchiveStore::open(&disk, &health, &data.join("archive"), bytes)
                 .map_err(|e| StartError::Damaged(e.to_string()))?,
-            snapshots: SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(damaged)?.with(&encryption),
+            snapshots: SnapshotFiles::open(&disk, &data.join("snapshots"))
+                .map_err(damaged)?
+                .with(&encryption),
         };
         Ok((stores, files))
     };

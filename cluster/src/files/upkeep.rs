@@ -74,7 +74,8 @@ pub(crate) async fn run(node: Arc<Node>) {
         for hash in &moved {
             node.remove_moved_file(*hash).await;
         }
-        let here = node.files.all().into_iter().filter(|hash| !needed.contains(hash) && !moved.contains(hash));
+        let here =
+            node.files.all().into_iter().filter(|hash| !needed.contains(hash) && !moved.contains(hash));
         unreferenced =
             here.map(|hash| (hash, unreferenced.get(&hash).copied().unwrap_or_else(Instant::now))).collect();
         for (hash, _) in unreferenced.iter().filter(|(_, since)| since.elapsed() > UNREFERENCED_TTL) {

@@ -64,7 +64,10 @@ impl Node {
             sleep(POLL_INTERVAL).await;
         }
         // An abandoned transfer leaves a part of an old snapshot.
-        self.incoming.lock().unwrap_or_else(PoisonError::into_inner).take_if(|part| part.position() < position);
+        self.incoming
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take_if(|part| part.position() < position);
         Ok(())
     }
 
@@ -103,7 +106,9 @@ impl Node {
         };
         let plain = || Finding::bad(CHECK, Level::Warning, "secrets are still stored unencrypted", todo);
         let finding = self.encryption.finding();
-        finding.filter(|key| key.level == Level::Failure || self.has_plain_data() == Ok(false)).unwrap_or_else(plain)
+        finding
+            .filter(|key| key.level == Level::Failure || self.has_plain_data() == Ok(false))
+            .unwrap_or_else(plain)
     }
 }
 

@@ -106,7 +106,14 @@ impl Log {
             encryption: Arc::clone(&encryption),
         };
         thread::start(io).map_err(|e| SegmentError::io(directory, e))?;
-        Ok(Log { index, tickets: Arc::default(), requests, reader, encryption, flushing_vote: Default::default() })
+        Ok(Log {
+            index,
+            tickets: Arc::default(),
+            requests,
+            reader,
+            encryption,
+            flushing_vote: Default::default(),
+        })
     }
 
     /// True while a vote is being flushed.
@@ -183,7 +190,8 @@ fn decode(
 ) -> Result<(LogRecord, bool), SegmentError> {
     let path = || directory.join(format!("{:020}.seg", location.segment));
     let read = |bytes: &[u8]| {
-        read_stored::<LogRecord>(bytes).map_err(|error| SegmentError::unreadable(&path(), location.offset, &error))
+        read_stored::<LogRecord>(bytes)
+            .map_err(|error| SegmentError::unreadable(&path(), location.offset, &error))
     };
     match read(payload)? {
         LogRecord::Encrypted(message) => {

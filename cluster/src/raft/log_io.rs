@@ -55,7 +55,11 @@ pub(crate) struct Head {
 
 /// A request to the I/O thread.
 pub(crate) enum LogRequest {
-    Append { first_ticket: u64, entries: Vec<Entry>, done: IOFlushed<Types> },
+    Append {
+        first_ticket: u64,
+        entries: Vec<Entry>,
+        done: IOFlushed<Types>,
+    },
     Vote(Vote, oneshot::Sender<io::Result<()>>),
     Truncate(Option<LogId>, oneshot::Sender<io::Result<()>>),
     Purge(LogId, oneshot::Sender<io::Result<()>>),
@@ -101,7 +105,15 @@ struct Round {
 impl Round {
     fn new(is_encrypted: bool) -> Round {
         let (located, done) = (Vec::new(), Vec::new());
-        Round { started: Instant::now(), located, done, purged: false, started_file: false, is_encrypted, stop: None }
+        Round {
+            started: Instant::now(),
+            located,
+            done,
+            purged: false,
+            started_file: false,
+            is_encrypted,
+            stop: None,
+        }
     }
 }
 
@@ -278,8 +290,11 @@ impl LogIo {
 
     fn put_entry(&mut self, entry: &Entry, is_encrypted: bool) -> Result<Location, SegmentError> {
         let record = LogRecord::Entry(entry.into());
-        let Some(key) = self.encryption.writing_key().filter(|_| is_encrypted) else { return self.put(&record) };
-        let message = key.encrypt(CONTEXT, &encode(&record)).map_err(|e| SegmentError::Stopped(e.to_string()))?;
+        let Some(key) = self.encryption.writing_key().filter(|_| is_encrypted) else {
+            return self.put(&record);
+        };
+        let message =
+            key.encrypt(CONTEXT, &encode(&record)).map_err(|e| SegmentError::Stopped(e.to_string()))?;
         self.put(&LogRecord::Encrypted(message.into()))
     }
 

@@ -46,7 +46,11 @@ impl SnapshotFiles {
         for name in disk.names(directory).map_err(io)?.iter().filter(|name| !name.ends_with(".snap")) {
             disk.remove(&directory.join(name)).map_err(io)?;
         }
-        Ok(SnapshotFiles { disk: Arc::clone(disk), directory: directory.to_owned(), encryption: Arc::default() })
+        Ok(SnapshotFiles {
+            disk: Arc::clone(disk),
+            directory: directory.to_owned(),
+            encryption: Arc::default(),
+        })
     }
 
     /// The same directory, read and written with the node's storage key.

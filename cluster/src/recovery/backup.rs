@@ -233,7 +233,11 @@ fn put(to: &mut impl Write, part: &BackupPart) -> io::Result<()> {
 
 /// Restores a backup into `data` as the first node of a new cluster, offline. Active calls are ended, phones must
 /// register again, and API tokens stay valid.
-pub async fn restore(to: &DataDirectory, from: impl Read, passphrase: &str) -> Result<Restored, RestoreError> {
+pub async fn restore(
+    to: &DataDirectory,
+    from: impl Read,
+    passphrase: &str,
+) -> Result<Restored, RestoreError> {
     let data = to.path.as_path();
     let decryptor = Decryptor::new(from, passphrase).map_err(decryption_error)?;
     let mut parts = PartReader { decryptor, buffer: Vec::new(), migration: None };
@@ -318,7 +322,10 @@ async fn restore_into(
     archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
     archive.sync_handle().close().await;
     let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots")).map_err(|e| damaged(&e))?;
-    snapshots.with(&encryption).store(&single_node_meta(identity.node, position), &state).map_err(|e| damaged(&e))?;
+    snapshots
+        .with(&encryption)
+        .store(&single_node_meta(identity.node, position), &state)
+        .map_err(|e| damaged(&e))?;
     Ok((identity, object_stores))
 }
 

@@ -103,13 +103,17 @@ fn count_call(labels: &Labels, state: &State, cdrs: &[&Cdr]) {
     tenant_calls(tenant, outcome_of_call).increment(1);
     add_to_tenant(tenant, seconds, qualities().map(|one| one.mos_x100).filter(|mos| *mos > 0).min());
     // A ring group has one CDR for each member, and all of them name the inbound trunk.
-    if let Some(cdr) = cdrs.iter().find(|cdr| cdr.direction == CallDirection::Inbound && !cdr.trunk.is_empty()) {
+    if let Some(cdr) =
+        cdrs.iter().find(|cdr| cdr.direction == CallDirection::Inbound && !cdr.trunk.is_empty())
+    {
         let trunk = labels.trunks.of(&cdr.trunk);
         let mos = qualities().filter_map(|one| Some(one.from_caller.as_ref()?.mos_x100)).min();
         trunk_calls(trunk, INBOUND, outcome_of_call).increment(1);
         add_to_trunk(trunk, INBOUND, seconds, mos);
     }
-    cdrs.iter().filter(|cdr| cdr.direction == CallDirection::Outbound).for_each(|cdr| count_outbound(labels, cdr));
+    cdrs.iter()
+        .filter(|cdr| cdr.direction == CallDirection::Outbound)
+        .for_each(|cdr| count_outbound(labels, cdr));
 }
 
 /// An outbound attempt counts at each carrier that was tried, as in the traffic report.
@@ -130,7 +134,9 @@ fn outcome(cdr: &Cdr) -> &'static str {
         _ if cdr.answer.is_some() => "answered",
         Cause::Busy => "busy",
         Cause::NoAnswer | Cause::NotRegistered => "no_answer",
-        Cause::Cancelled | Cause::NormalClearing | Cause::AnsweredElsewhere | Cause::AdminHangup => "cancelled",
+        Cause::Cancelled | Cause::NormalClearing | Cause::AnsweredElsewhere | Cause::AdminHangup => {
+            "cancelled"
+        }
         Cause::Declined
         | Cause::UnknownNumber
         | Cause::LimitReached
@@ -192,8 +198,12 @@ mod tests {
 
     #[test]
     fn a_call_is_counted_by_its_node_or_else_by_the_first_proposer() {
-        let origin =
-            |node, start| Origin { node: NodeId(node), incarnation: Incarnation(start), seq: 1, low_water: 0 };
+        let origin = |node, start| Origin {
+            node: NodeId(node),
+            incarnation: Incarnation(start),
+            seq: 1,
+            low_water: 0,
+        };
         let origins = [origin(2, 5), origin(1, 3), origin(1, 4)];
         assert_eq!(counting_process(NodeId(1), origins.iter()), Some((NodeId(1), Incarnation(3))));
         assert_eq!(counting_process(NodeId(3), origins.iter()), Some((NodeId(2), Incarnation(5))));

@@ -29,7 +29,9 @@ fn files(name: &str, store: Option<&ObjectStore>, contents: &StoreContents) -> F
         Some(store) if store.read_only => Finding::bad(
             &check,
             Level::Warning,
-            format!("the store is read-only, so no file moves, and no object or backup is written or deleted; {what}"),
+            format!(
+                "the store is read-only, so no file moves, and no object or backup is written or deleted; {what}"
+            ),
             "set `read_only: false`, unless another cluster uses the bucket: deploy/runbooks/restore.md",
         ),
         Some(_) => Finding::ok(&check, what),
@@ -39,7 +41,8 @@ fn files(name: &str, store: Option<&ObjectStore>, contents: &StoreContents) -> F
 fn backups(view: &State, store: &ObjectStore, contents: &StoreContents, now: ClusterTime) -> Option<Finding> {
     store.backup_interval?;
     let check = format!("backup to {}", store.name);
-    let last = contents.backups.first().map(|last| format!("the last backup is from {}", last.time.rfc3339()));
+    let last =
+        contents.backups.first().map(|last| format!("the last backup is from {}", last.time.rfc3339()));
     let mut what = last.unwrap_or_else(|| "there is no backup yet".to_owned());
     let is_overdue = view.is_backup_overdue(store, now);
     if is_overdue {

@@ -12,7 +12,12 @@ pub(super) fn findings(view: &State, now: ClusterTime) -> impl Iterator<Item = F
         let what = format!("the certificate is valid for {} more days", left_s / 86_400);
         let todo = "get a new certificate from the STI-CA, and put it into the profile";
         Some(match left_s {
-            0 => Finding::bad(&check, Level::Failure, "the certificate has expired; calls go out unsigned", todo),
+            0 => Finding::bad(
+                &check,
+                Level::Failure,
+                "the certificate has expired; calls go out unsigned",
+                todo,
+            ),
             1..StirShaken::RENEW_WITHIN_S => Finding::bad(&check, Level::Warning, what, todo),
             _ => Finding::ok(&check, what),
         })

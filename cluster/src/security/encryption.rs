@@ -121,14 +121,19 @@ impl Encryption {
         let key = match self.find(&self.writing_key()?.id()) {
             Ok(key) => key,
             Err(why) => {
-                let todo = "this node cannot start again: put the key back, or replace the node while it runs";
+                let todo =
+                    "this node cannot start again: put the key back, or replace the node while it runs";
                 return Some(Finding::bad(CHECK, Level::Failure, why, todo));
             }
         };
         let copy = StorageKey::read(&self.inside()).ok().filter(|copy| copy.id() == key.id());
         let file = copy.map_or(key.file, |copy| copy.file);
-        if file.canonicalize().is_ok_and(|file| self.data.canonicalize().is_ok_and(|data| file.starts_with(data))) {
-            let what = format!("{} lies in the data directory, so a copy of it reveals the secrets", file.display());
+        if file
+            .canonicalize()
+            .is_ok_and(|file| self.data.canonicalize().is_ok_and(|data| file.starts_with(data)))
+        {
+            let what =
+                format!("{} lies in the data directory, so a copy of it reveals the secrets", file.display());
             let todo = format!("move the key to {}, and keep a copy of it", self.place_outside());
             return Some(Finding::bad(CHECK, Level::Warning, what, todo));
         }
@@ -140,7 +145,9 @@ impl Encryption {
     fn place_outside(&self) -> String {
         match &self.location {
             KeyLocation::Preferred(file) => file.display().to_string(),
-            KeyLocation::Unspecified | KeyLocation::Required(_) => "another folder (`node.storage_key`)".into(),
+            KeyLocation::Unspecified | KeyLocation::Required(_) => {
+                "another folder (`node.storage_key`)".into()
+            }
         }
     }
 
@@ -164,7 +171,8 @@ impl Encryption {
             // The folder of a node may have been copied as a whole.
             KeyLocation::Unspecified => self.stored_id().map(|_| self.data.join("..").join(STORAGE_KEY_FILE)),
         };
-        let mut places: Vec<PathBuf> = first.into_iter().chain(self.last_place()).chain([self.inside()]).collect();
+        let mut places: Vec<PathBuf> =
+            first.into_iter().chain(self.last_place()).chain([self.inside()]).collect();
         places.dedup();
         places
     }
@@ -185,7 +193,11 @@ impl Encryption {
         if !self.places().contains(&last) {
             tried.push(format!("the key was last in {}", last.display()));
         }
-        Err(format!("{} is encrypted, and its storage key is missing: {}", self.data.display(), tried.join("; ")))
+        Err(format!(
+            "{} is encrypted, and its storage key is missing: {}",
+            self.data.display(),
+            tried.join("; ")
+        ))
     }
 
     /// Uses a key that has appeared since startup, or else creates one.

@@ -87,7 +87,8 @@ impl StorageKey {
         message.extend_from_slice(&salt);
         message.extend_from_slice(plain);
         let (cipher, body) = self.cipher(&salt).zip(message.get_mut(SALT..)).ok_or_else(failed)?;
-        let tag = cipher.seal_in_place_separate_tag(nonce(), Aad::from(context), body).map_err(|_| failed())?;
+        let tag =
+            cipher.seal_in_place_separate_tag(nonce(), Aad::from(context), body).map_err(|_| failed())?;
         message.extend_from_slice(tag.as_ref());
         Ok(message)
     }
@@ -147,7 +148,9 @@ mod tests {
         fs::write(&file, "01".repeat(32)).unwrap();
         let key = StorageKey::read(&file).unwrap();
         assert_eq!(key.id(), "cabf582082db256e");
-        let message = from_hex("020202020202020202020202020202029b3ba6faa4f2e52f256b7cca4d6e58174a55bd4f3a7a23b7").unwrap();
+        let message =
+            from_hex("020202020202020202020202020202029b3ba6faa4f2e52f256b7cca4d6e58174a55bd4f3a7a23b7")
+                .unwrap();
         assert_eq!(key.decrypt(b"log", &message).unwrap(), b"password");
     }
 

@@ -86,7 +86,9 @@ impl Files {
         if !self.has(hash) {
             return Ok(None);
         }
-        let Some(bytes) = self.unless_removed(hash, self.disk.read(&self.path(hash)))? else { return Ok(None) };
+        let Some(bytes) = self.unless_removed(hash, self.disk.read(&self.path(hash)))? else {
+            return Ok(None);
+        };
         if hash_of(&bytes) == hash {
             return Ok(Some(bytes));
         }

@@ -6,7 +6,12 @@ import { ConfirmButton, DescriptionList, Section, SimpleTable, formatNumber, for
 export type PersonalData = Schemas["PersonalDataView"];
 
 function rowsOf(data: PersonalData) {
-  const archived = (label: string, count: number, effect: string) => ({ label, count, effect, more: !data.is_complete });
+  const archived = (label: string, count: number, effect: string) => ({
+    label,
+    count,
+    effect,
+    more: !data.is_complete,
+  });
   const stored = (label: string, count: number, effect = "Deleted") => ({ label, count, effect, more: false });
   const rows = [
     archived("CDRs", data.cdrs, "Number and name removed; times and amounts stay"),
@@ -47,7 +52,12 @@ export function Findings({ data, onErased }: { data: PersonalData; onErased: () 
   ];
   const actions = rows.length > 0 && (
     <Group gap="xs">
-      <Button variant="default" leftSection={<Download size={16} />} loading={save.isPending} onClick={() => save.run()}>
+      <Button
+        variant="default"
+        leftSection={<Download size={16} />}
+        loading={save.isPending}
+        onClick={() => save.run()}
+      >
         Export
       </Button>
       <ConfirmButton
@@ -71,7 +81,11 @@ export function Findings({ data, onErased }: { data: PersonalData; onErased: () 
         rowKey={({ label }) => label}
         columns={[
           { header: "Data", cell: ({ label }) => label },
-          { header: "Found", align: "right", cell: ({ count, more }) => formatNumber(count) + (more ? " or more" : "") },
+          {
+            header: "Found",
+            align: "right",
+            cell: ({ count, more }) => formatNumber(count) + (more ? " or more" : ""),
+          },
           { header: "After an erasure", cell: ({ effect }) => <span style={{ whiteSpace: "normal" }}>{effect}</span> },
         ]}
         empty={{ title: "No data found", description: "Check the number, and try it with its country code." }}

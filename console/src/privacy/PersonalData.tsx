@@ -39,7 +39,11 @@ function Erasures({ tenant }: { tenant: string }) {
               { header: "Completed", secondary: true, cell: ({ completed }) => formatDateTime(completed) },
               { header: "Servers", cell: nodesOf },
             ]}
-            empty={{ icon: ShieldCheck, title: "No erasures yet", description: "This list never shows who was erased." }}
+            empty={{
+              icon: ShieldCheck,
+              title: "No erasures yet",
+              description: "This list never shows who was erased.",
+            }}
           />
         )}
       </Loaded>

@@ -17,7 +17,7 @@ const KINDS = [
 
 type Rule = (typeof KINDS)[number] & { keep?: string };
 
-const daysOf = (keep: string | undefined) => (keep ? (durationMs(keep) ?? 0) / DAY_MS : undefined);
+const daysOf = (keep: string | undefined) => (keep ? durationMs(keep) / DAY_MS : undefined);
 
 function Kept({ keep }: { keep?: string }) {
   const days = daysOf(keep);
@@ -37,8 +37,20 @@ function RuleDialog({ rule, onClose }: { rule: Rule; onClose: () => void }) {
   });
   const { days } = form.values;
   return (
-    <FormDialog form={form} title={`Retention: ${rule.label}`} submitLabel="Save and delete older data" onClose={onClose}>
-      <NumberField name="days" label="Days to keep" description="A year has 365 days." max={36_500} required data-autofocus />
+    <FormDialog
+      form={form}
+      title={`Retention: ${rule.label}`}
+      submitLabel="Save and delete older data"
+      onClose={onClose}
+    >
+      <NumberField
+        name="days"
+        label="Days to keep"
+        description="A year has 365 days."
+        max={36_500}
+        required
+        data-autofocus
+      />
       {!!days && (
         <Alert color="yellow" title="This cannot be undone">
           Saving deletes this data from before {formatDate(now - days * DAY_MS)} at once, for all customers.

@@ -26,7 +26,9 @@ impl Cache {
     /// Makes room by removing the least recently used files.
     pub(super) fn insert(&mut self, hash: FileHash, bytes: Arc<Vec<u8>>, now: Instant) {
         self.0.insert(hash, (bytes, now));
-        while self.0.len() > FILES_MAX || self.0.values().map(|(bytes, _)| bytes.len()).sum::<usize>() > BYTES_MAX {
+        while self.0.len() > FILES_MAX
+            || self.0.values().map(|(bytes, _)| bytes.len()).sum::<usize>() > BYTES_MAX
+        {
             let oldest = self.0.iter().min_by_key(|(_, (_, used))| *used).map(|(hash, _)| *hash);
             self.0.remove(&oldest.unwrap_or(hash));
         }

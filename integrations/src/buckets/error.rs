@@ -36,7 +36,11 @@ impl BucketError {
 
     /// Names the object that is missing.
     pub(super) fn about(self, key: &str) -> BucketError {
-        if self.text == MISSING { BucketError::of_one_object(format!("the object {key} does not exist")) } else { self }
+        if self.text == MISSING {
+            BucketError::of_one_object(format!("the object {key} does not exist"))
+        } else {
+            self
+        }
     }
 }
 
@@ -87,6 +91,9 @@ mod tests {
         ] {
             assert_eq!(describe(&format!("{status} {rest}")), text);
         }
-        assert_eq!(describe("ETag Header missing from response"), "the response is not that of an S3 service");
+        assert_eq!(
+            describe("ETag Header missing from response"),
+            "the response is not that of an S3 service"
+        );
     }
 }

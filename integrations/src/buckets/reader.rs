@@ -68,7 +68,8 @@ impl MovedFileReader {
         let label = if result.is_ok() { "ok" } else { "error" };
         metrics::counter!("tandem_object_store_downloads_total", "result" => label).increment(1);
         if let Err(error) = &result {
-            self.outside.report(Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &store.name), Some(&error.text));
+            self.outside
+                .report(Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &store.name), Some(&error.text));
         }
         result.ok()
     }

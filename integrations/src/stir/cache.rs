@@ -76,7 +76,8 @@ impl<T: Send + Sync + 'static> Cache<T> {
 
     /// The download, if it succeeded. Waits for a running fetch only if there is no earlier download.
     pub(super) async fn get(&self, url: &str) -> Option<Arc<T>> {
-        let (value, running) = lock(&self.entries).get(url).map(|entry| (entry.value(), entry.running.clone()))?;
+        let (value, running) =
+            lock(&self.entries).get(url).map(|entry| (entry.value(), entry.running.clone()))?;
         let (None, Some(mut running)) = (&value, running) else { return value };
         let _ = running.changed().await;
         lock(&self.entries).get(url)?.value()

@@ -23,7 +23,8 @@ pub(super) fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
 
 /// The certificates in a PEM text. `None` if it has none, or a damaged one.
 pub(super) fn read_pem(text: &str) -> Option<Certificates> {
-    pem_blocks(text, "CERTIFICATE").filter(|all| !all.is_empty() && all.iter().all(|der| parse(der).is_some()))
+    pem_blocks(text, "CERTIFICATE")
+        .filter(|all| !all.is_empty() && all.iter().all(|der| parse(der).is_some()))
 }
 
 /// STI certificates have no extended key usage.
@@ -36,9 +37,14 @@ impl ExtendedKeyUsageValidator for AnyUsage {
 }
 
 /// The path from the chain's first certificate to one of the roots, including both. All are valid at `now_s`.
-pub(super) fn trusted_path(chain: &Certificates, roots_pem: &str, now_s: u64) -> Result<Certificates, String> {
+pub(super) fn trusted_path(
+    chain: &Certificates,
+    roots_pem: &str,
+    now_s: u64,
+) -> Result<Certificates, String> {
     let wrap = |all: Certificates| all.into_iter().map(CertificateDer::from).collect::<Vec<_>>();
-    let (chain, roots) = (wrap(chain.clone()), wrap(pem_blocks(roots_pem, "CERTIFICATE").unwrap_or_default()));
+    let (chain, roots) =
+        (wrap(chain.clone()), wrap(pem_blocks(roots_pem, "CERTIFICATE").unwrap_or_default()));
     let (roots, anchors): (Vec<_>, Vec<_>) =
         roots.iter().filter_map(|root| Some((root, anchor_from_trusted_cert(root).ok()?))).unzip();
     let (first, intermediates) = chain.split_first().ok_or("no certificate")?;
@@ -47,7 +53,11 @@ pub(super) fn trusted_path(chain: &Certificates, roots_pem: &str, now_s: u64) ->
     let path = signer
         .verify_for_usage(webpki::ALL_VERIFICATION_ALGS, &anchors, intermediates, now, AnyUsage, None, None)
         .map_err(|error| error.to_string())?;
-    let root = roots.iter().zip(&anchors).find(|(_, anchor)| *anchor == path.anchor()).map(|(root, _)| root.to_vec());
+    let root = roots
+        .iter()
+        .zip(&anchors)
+        .find(|(_, anchor)| *anchor == path.anchor())
+        .map(|(root, _)| root.to_vec());
     // `webpki` ignores a root's validity.
     let root = root.filter(|root| parse(root).is_some_and(|root| expiry_s(&root) >= now_s));
     let between = path.intermediate_certificates().map(|one| one.der().to_vec());
@@ -76,14 +86,16 @@ pub(super) fn may_sign_for(certificate: &X509Certificate<'_>, number: &str) -> b
         ONE_NUMBER => content(entry) == number.as_bytes(),
         _ => false,
     };
-    let signs = certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|one| one.value.digital_signature()));
+    let signs =
+        certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|one| one.value.digital_signature()));
     signs && tn_auth_list(certificate).is_some_and(|entries| elements(entries).any(covers))
 }
 
 fn is_in_range(range: &[u8], number: &str) -> Option<bool> {
     let mut parts = elements(range).map(|(_, content)| content);
     let start = std::str::from_utf8(parts.next()?).ok()?;
-    let count = parts.next()?.iter().try_fold(0_u64, |all, byte| Some(all.checked_mul(256)? | u64::from(*byte)))?;
+    let count =
+        parts.next()?.iter().try_fold(0_u64, |all, byte| Some(all.checked_mul(256)? | u64::from(*byte)))?;
     let offset = number.parse::<u64>().ok()?.checked_sub(start.parse().ok()?)?;
     Some(start.len() == number.len() && offset < count)
 }

@@ -31,7 +31,9 @@ impl Crl {
         let issuer = list.issuer().as_raw().to_vec();
         let (mut revoked, mut of) = (HashMap::<_, HashSet<_>>::new(), issuer.as_slice());
         for entry in list.iter_revoked_certificates() {
-            if let Some(names) = entry.extensions().iter().find(|one| one.oid.as_bytes() == CERTIFICATE_ISSUER) {
+            if let Some(names) =
+                entry.extensions().iter().find(|one| one.oid.as_bytes() == CERTIFICATE_ISSUER)
+            {
                 of = content(content(names.value));
             }
             revoked.entry(of.to_vec()).or_default().insert(entry.raw_serial().to_vec());

@@ -20,7 +20,9 @@ pub(super) fn elements(mut rest: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
             [tag, length @ ..=0x7f, after @ ..] | [tag, 0x81, length, after @ ..] => {
                 (*tag, usize::from(*length), after)
             }
-            [tag, 0x82, high, low, after @ ..] => (*tag, usize::from(u16::from_be_bytes([*high, *low])), after),
+            [tag, 0x82, high, low, after @ ..] => {
+                (*tag, usize::from(u16::from_be_bytes([*high, *low])), after)
+            }
             _ => return None,
         };
         let (content, next) = after.split_at_checked(length)?;

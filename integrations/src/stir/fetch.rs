@@ -70,7 +70,9 @@ pub(super) fn check_x5u(url: &str, is_inner: impl Fn(IpAddr) -> bool) -> Result<
     match (url.scheme(), url.port_or_known_default()) {
         ("https", Some(443 | 8443)) => Ok(()),
         ("http" | "https", _) if address.is_some_and(&is_inner) => Ok(()),
-        _ => Err("the URL is not HTTPS on port 443 or 8443, and its host is no IP address in `inner_networks`"),
+        _ => {
+            Err("the URL is not HTTPS on port 443 or 8443, and its host is no IP address in `inner_networks`")
+        }
     }
 }
 
@@ -91,7 +93,8 @@ pub(super) fn fetch<T: Send + 'static>(
         let value = source.download(document, url.clone()).await?.and_then(|body| read(&body));
         let ((name, kind, _), result) = (document.facts(), if value.is_ok() { "ok" } else { "error" });
         metrics::counter!("tandem_stir_fetches_total", "kind" => kind, "result" => result).increment(1);
-        let error = value.as_ref().err().map(|why| format!("cannot fetch the {name} from {}: {why}", host(&url)));
+        let error =
+            value.as_ref().err().map(|why| format!("cannot fetch the {name} from {}: {why}", host(&url)));
         source.report(&profile, error.as_deref());
         value.ok()
     })

@@ -28,7 +28,13 @@ impl Signer {
     }
 
     /// A `shaken` PASSporT (RFC 8588).
-    pub fn shaken(&self, attest: Attestation, (orig, dest): (&str, &str), call: CallId, iat: u64) -> Option<String> {
+    pub fn shaken(
+        &self,
+        attest: Attestation,
+        (orig, dest): (&str, &str),
+        call: CallId,
+        iat: u64,
+    ) -> Option<String> {
         let claims = json!({
             "attest": attest.letter(), "dest": {"tn": [dest]}, "iat": iat, "orig": {"tn": orig}, "origid": origid(call)
         });
@@ -37,7 +43,10 @@ impl Signer {
 
     /// A `div` PASSporT (RFC 8946) for a call that was meant for `div`.
     pub fn diversion(&self, div: &str, (orig, dest): (&str, &str), iat: u64) -> Option<String> {
-        self.sign("div", &json!({"dest": {"tn": [dest]}, "div": {"tn": div}, "iat": iat, "orig": {"tn": orig}}))
+        self.sign(
+            "div",
+            &json!({"dest": {"tn": [dest]}, "div": {"tn": div}, "iat": iat, "orig": {"tn": orig}}),
+        )
     }
 
     /// The keys of `claims` must be sorted (RFC 8225 section 9).
@@ -85,7 +94,9 @@ fn read_field(field: &'static str, pem: &str) -> Result<Certificates, Validation
         return Err(invalid(field, "contains a private key; give only certificates here"));
     }
     let read = if pem.is_empty() { Some(Vec::new()) } else { certificate::read_pem(pem) };
-    read.ok_or_else(|| invalid(field, "must be certificates in PEM, which start with -----BEGIN CERTIFICATE-----"))
+    read.ok_or_else(|| {
+        invalid(field, "must be certificates in PEM, which start with -----BEGIN CERTIFICATE-----")
+    })
 }
 
 /// Validates a profile's certificates and key. Returns the first expiry in its own chain.
@@ -103,5 +114,9 @@ pub fn check_certificates(profile: &StirShaken) -> Result<Option<ClusterTime>, V
         let why = "does not belong to the certificate; give its P-256 key in PEM, without a passphrase";
         return Err(invalid("private_key", why));
     }
-    Ok(chain.iter().map(certificate::expiry_s).min().map(|seconds| ClusterTime(seconds.saturating_mul(1_000))))
+    Ok(chain
+        .iter()
+        .map(certificate::expiry_s)
+        .min()
+        .map(|seconds| ClusterTime(seconds.saturating_mul(1_000))))
 }

@@ -34,7 +34,8 @@ impl World {
         let (root, repository) = (Ca::new("Root", None), Arc::new(Repository::default()));
         let ca = Ca::new("Intermediate", Some(&root));
         repository.put(CRL_URL, ca.revoke(99, &ca));
-        let profile = StirShaken { trusted_roots: Ca::new("Other", None).pem + &root.pem, ..StirShaken::default() };
+        let profile =
+            StirShaken { trusted_roots: Ca::new("Other", None).pem + &root.pem, ..StirShaken::default() };
         World { ca, verifier: Verifier::with_source(repository.clone()), repository, profile }
     }
 
@@ -79,7 +80,10 @@ fn a_passport_has_sorted_keys_and_no_spaces() {
     let signer = World::new().provider(URL);
     let identity = fresh(&signer);
     assert!(identity.ends_with(";info=<https://cr.example/1.pem>;alg=ES256;ppt=shaken"), "{identity}");
-    assert_eq!(part(&identity, 0), format!(r#"{{"alg":"ES256","ppt":"shaken","typ":"passport","x5u":"{URL}"}}"#));
+    assert_eq!(
+        part(&identity, 0),
+        format!(r#"{{"alg":"ES256","ppt":"shaken","typ":"passport","x5u":"{URL}"}}"#)
+    );
     let start = r#"{"attest":"B","dest":{"tn":["12025550199"]},"iat":1800000000,"orig":{"tn":"12025550100"},"origid":""#;
     assert_eq!(part(&identity, 1).strip_prefix(start).map(str::len), Some(36 + 2));
     let diversion = signer.diversion("2", ("1", "3"), 4).unwrap();
@@ -93,7 +97,9 @@ async fn a_signature_passes_only_for_its_numbers_and_within_a_minute_either_way(
     let signer = world.provider(URL);
     let passed = world.verify(&[fresh(&signer)], CALLED).await;
     assert_eq!(passed, Verification { attestation: Some(Attestation::Partial), ..Passed.into() });
-    for (iat, result) in [(NOW_S - 60, Passed), (NOW_S + 60, Passed), (NOW_S - 61, Stale), (NOW_S + 61, Stale)] {
+    for (iat, result) in
+        [(NOW_S - 60, Passed), (NOW_S + 60, Passed), (NOW_S - 61, Stale), (NOW_S + 61, Stale)]
+    {
         assert_eq!(world.result(signed(&signer, (CALLER, CALLED), iat)).await, result, "{iat}");
     }
     assert_eq!(world.result(signed(&signer, (FORMER, CALLED), NOW_S)).await, WrongNumber);
@@ -133,7 +139,8 @@ async fn a_certificate_needs_a_trusted_root_its_validity_and_authority_over_the_
     let range = |start: &str| der(0xa1, &[&der(0x30, &[&text(start), &der(2, &[&[10]])])]);
     let valid_in = |from, until| {
         let mut params = signer_params(1, Some(provider_code()));
-        (params.not_before, params.not_after) = (rcgen::date_time_ymd(from, 1, 1), rcgen::date_time_ymd(until, 1, 1));
+        (params.not_before, params.not_after) =
+            (rcgen::date_time_ymd(from, 1, 1), rcgen::date_time_ymd(until, 1, 1));
         params
     };
     let cases = [
@@ -182,7 +189,8 @@ async fn a_diverted_call_needs_an_unbroken_chain_whose_last_passport_is_fresh() 
     let passed = Verification { attestation: Some(Attestation::Partial), is_diverted: true, ..Passed.into() };
     assert_eq!(world.verify(&twice, FORMER).await, passed);
     assert_eq!(world.verify(&twice, CALLED).await, passed);
-    let untrusted = Ca::new("Untrusted", None).issue("https://x.example/", &signer_params(1, Some(provider_code())));
+    let untrusted =
+        Ca::new("Untrusted", None).issue("https://x.example/", &signer_params(1, Some(provider_code())));
     let forged = world.publish(&untrusted).diversion(FORMER, (CALLER, CALLED), NOW_S).unwrap();
     for (identities, result) in [
         ([original(0), div("13", CALLED, 0)], WrongNumber),

@@ -88,8 +88,10 @@ impl Verifier {
         // All fetches start before the first is awaited.
         let own_url = profile.x5u().unwrap_or_default();
         for passport in call.chain.all().filter(|one| one.x5u != own_url && fetch::is_short(&one.x5u)) {
-            let (source, document) = (Arc::clone(&self.source), (Document::Certificate, passport.x5u.as_str()));
-            self.certificates.refresh(&passport.x5u, || fetch::fetch(source, &profile.name, document, read_chain));
+            let (source, document) =
+                (Arc::clone(&self.source), (Document::Certificate, passport.x5u.as_str()));
+            self.certificates
+                .refresh(&passport.x5u, || fetch::fetch(source, &profile.name, document, read_chain));
         }
         let passports: Vec<&Passport> = call.chain.all().collect();
         for passport in passports {
@@ -105,7 +107,11 @@ impl Verifier {
     }
 
     /// A list that cannot be had revokes nothing, and shows as the profile's last error.
-    async fn check_revocation(&self, profile: &StirShaken, path: &Certificates) -> Result<(), VerificationResult> {
+    async fn check_revocation(
+        &self,
+        profile: &StirShaken,
+        path: &Certificates,
+    ) -> Result<(), VerificationResult> {
         for pair in path.windows(2) {
             let [subject, issuer] = pair else { continue };
             let Some(url) = parse(subject).as_ref().and_then(crl::url_of) else { continue };
@@ -114,7 +120,8 @@ impl Verifier {
             let Some(list) = self.crls.get(&url).await else { continue };
             if !is_authentic(profile, &list, issuer) {
                 let host = fetch::host(&url);
-                let error = format!("the revocation list from {host} has an unknown signer; add it to `crl_signers`");
+                let error =
+                    format!("the revocation list from {host} has an unknown signer; add it to `crl_signers`");
                 self.source.report(&profile.name, Some(&error));
             } else if parse(subject).is_some_and(|subject| list.has(&subject)) {
                 return Err(VerificationResult::CertificateRevoked);
@@ -125,7 +132,8 @@ impl Verifier {
 }
 
 fn read_chain(body: &[u8]) -> Result<Certificates, String> {
-    let chain = certificate::read_pem(&String::from_utf8_lossy(body)).filter(|chain| chain.len() <= CHAIN_MAX);
+    let chain =
+        certificate::read_pem(&String::from_utf8_lossy(body)).filter(|chain| chain.len() <= CHAIN_MAX);
     chain.ok_or_else(|| format!("the response is not 1 to {CHAIN_MAX} certificates in PEM"))
 }
 
@@ -140,12 +148,16 @@ fn check_passport(
         tracing::info!(host = fetch::host(&passport.x5u), why, "a caller's STIR certificate is not trusted");
         VerificationResult::CertificateUntrusted
     };
-    let path = certificate::trusted_path(chain, &profile.trusted_roots, now_s).map_err(|why| untrusted(&why))?;
+    let path =
+        certificate::trusted_path(chain, &profile.trusted_roots, now_s).map_err(|why| untrusted(&why))?;
     let number = passport.div.as_ref().unwrap_or(&passport.orig);
-    let signer = chain.first().and_then(|der| parse(der)).filter(|one| certificate::may_sign_for(one, number));
-    let signer = signer.ok_or_else(|| untrusted("its TNAuthList or key usage does not allow this signature"))?;
+    let signer =
+        chain.first().and_then(|der| parse(der)).filter(|one| certificate::may_sign_for(one, number));
+    let signer =
+        signer.ok_or_else(|| untrusted("its TNAuthList or key usage does not allow this signature"))?;
     let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, certificate::public_key(&signer));
-    key.verify(passport.signed.as_bytes(), &passport.signature).map_err(|_| VerificationResult::BadSignature)?;
+    key.verify(passport.signed.as_bytes(), &passport.signature)
+        .map_err(|_| VerificationResult::BadSignature)?;
     Ok(path)
 }
 

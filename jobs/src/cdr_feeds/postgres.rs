@@ -160,7 +160,9 @@ fn replace_nul(json: &mut Value) {
 fn describe(error: tokio_postgres::Error) -> String {
     match (error.as_db_error(), error.source().map(ToString::to_string)) {
         (Some(refusal), _) => format!("the database refused: {}", refusal.message()),
-        (None, Some(cause)) if cause == "password missing" => "the database asks for a password: set `secret`".into(),
+        (None, Some(cause)) if cause == "password missing" => {
+            "the database asks for a password: set `secret`".into()
+        }
         (None, Some(cause)) => format!("the connection to the database failed: {cause}"),
         (None, None) => format!("the connection to the database failed: {error}"),
     }
@@ -186,7 +188,8 @@ mod tests {
     fn a_nul_character_is_replaced_at_any_depth() {
         let mut json = json!([{"from_name": "a\0b", "carriers": [{"trunk": "\\u0000\0"}], "attempt": 1}]);
         replace_nul(&mut json);
-        let expected = json!([{"from_name": "a\u{fffd}b", "carriers": [{"trunk": "\\u0000\u{fffd}"}], "attempt": 1}]);
+        let expected =
+            json!([{"from_name": "a\u{fffd}b", "carriers": [{"trunk": "\\u0000\u{fffd}"}], "attempt": 1}]);
         assert_eq!(json, expected);
     }
 }

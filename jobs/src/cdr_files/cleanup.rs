@@ -35,7 +35,9 @@ fn day_of(time: ClusterTime) -> String {
 
 fn entries(folder: &Path) -> io::Result<Vec<PathBuf>> {
     match fs::read_dir(folder) {
-        Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => Ok(Vec::new()),
+        Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
+            Ok(Vec::new())
+        }
         found => found.map_err(|error| with_path(folder, error))?.map(|entry| Ok(entry?.path())).collect(),
     }
 }
@@ -47,7 +49,11 @@ fn day_files(data: &Path) -> io::Result<Vec<DayFile>> {
         for path in entries(&folder)? {
             match path.file_name().and_then(|name| name.to_str()?.split_once('.')) {
                 Some((day, kind @ ("json" | "csv" | "tsv"))) if day.parse::<jiff::civil::Date>().is_ok() => {
-                    files.push(DayFile { folder: folder.clone(), day: day.to_owned(), extension: kind.to_owned() });
+                    files.push(DayFile {
+                        folder: folder.clone(),
+                        day: day.to_owned(),
+                        extension: kind.to_owned(),
+                    });
                 }
                 _ if path.ends_with(COPY) => fs::remove_file(&path)?,
                 _ => {}
@@ -136,7 +142,8 @@ impl DayFile {
 
     /// Returns whether any line has changed.
     fn copy_to(&self, to: &mut dyn Write, edit: EditLine<'_>) -> io::Result<bool> {
-        let (mut from, mut line, mut has_changed) = (BufReader::new(File::open(self.path())?), Vec::new(), false);
+        let (mut from, mut line, mut has_changed) =
+            (BufReader::new(File::open(self.path())?), Vec::new(), false);
         while from.read_until(b'\n', &mut line)? > 0 {
             let text = std::str::from_utf8(&line).unwrap_or_default().trim_end_matches(['\r', '\n']);
             let kept = match edit(self, text) {
@@ -158,7 +165,8 @@ impl DayFile {
 fn blank(cdr: &mut CdrView, erasures: &[&Erasure]) -> bool {
     let before = cdr.clone();
     for erasure in erasures.iter().filter(|erasure| before.end <= erasure.at.rfc3339()) {
-        let Some(person) = erasure.person.as_ref().filter(|person| person.tenant_name == before.tenant) else {
+        let Some(person) = erasure.person.as_ref().filter(|person| person.tenant_name == before.tenant)
+        else {
             continue;
         };
         let is_pstn = cdr.direction == "outbound" && cdr.to.starts_with('+');
@@ -168,12 +176,18 @@ fn blank(cdr: &mut CdrView, erasures: &[&Erasure]) -> bool {
             if person.is_in(number) {
                 (*number, *name) = (rest, String::new());
                 cdr.phones.retain(|phone| phone.party != side && phone.party != "former");
-                cdr.faults.iter_mut().filter(|fault| fault.leg == side).for_each(|fault| fault.description.clear());
+                cdr.faults
+                    .iter_mut()
+                    .filter(|fault| fault.leg == side)
+                    .for_each(|fault| fault.description.clear());
             } else if person.is_in(name) {
                 name.clear();
             }
         }
-        cdr.tariff.iter_mut().filter(|tariff| person.is_in(&tariff.prefix)).for_each(|tariff| tariff.prefix.clear());
+        cdr.tariff
+            .iter_mut()
+            .filter(|tariff| person.is_in(&tariff.prefix))
+            .for_each(|tariff| tariff.prefix.clear());
     }
     *cdr != before
 }
@@ -194,12 +208,19 @@ fn blank_csv(line: &str, erasures: &[&Erasure]) -> Option<String> {
         is_quoted ^= c == '"';
         c == ',' && !is_quoted
     };
-    let mut fields: Vec<String> = may_have_person(line, erasures).then(|| line.split(is_separator))?.map(str::to_owned).collect();
+    let mut fields: Vec<String> =
+        may_have_person(line, erasures).then(|| line.split(is_separator))?.map(str::to_owned).collect();
     let [_, _, _, _, tenant, direction, from, from_name, to, to_name, _, _, end, ..] = &mut fields[..] else {
         return None;
     };
-    let mut cdr = CdrView { tenant: tenant.clone(), direction: direction.clone(), end: end.clone(), ..CdrView::default() };
-    (cdr.from, cdr.from_name, cdr.to, cdr.to_name) = (from.clone(), from_name.clone(), to.clone(), to_name.clone());
+    let mut cdr = CdrView {
+        tenant: tenant.clone(),
+        direction: direction.clone(),
+        end: end.clone(),
+        ..CdrView::default()
+    };
+    (cdr.from, cdr.from_name, cdr.to, cdr.to_name) =
+        (from.clone(), from_name.clone(), to.clone(), to_name.clone());
     let has_changed = blank(&mut cdr, erasures);
     (*from, *from_name, *to, *to_name) = (cdr.from, cdr.from_name, cdr.to, cdr.to_name);
     has_changed.then(|| fields.join(","))
@@ -242,7 +263,15 @@ mod tests {
         let person = Person { tenant_name: "acme".into(), numbers: vec![DANA.into()], ..Person::default() };
         let (tenant, position, files, reports, completed) = Default::default();
         // 2014-09-21T12:00:00Z
-        Erasure { tenant, at: ClusterTime(1_411_300_800_000), position, person: Some(person), files, reports, completed }
+        Erasure {
+            tenant,
+            at: ClusterTime(1_411_300_800_000),
+            position,
+            person: Some(person),
+            files,
+            reports,
+            completed,
+        }
     }
 
     #[test]
@@ -251,7 +280,8 @@ mod tests {
         let folder = data.join("cdrs/billing");
         fs::create_dir_all(&folder).unwrap();
         let written = |format, first: CdrView| {
-            text(&State::default(), format, vec![first, cdr("globex", "11"), cdr("acme", "13")], true).unwrap()
+            text(&State::default(), format, vec![first, cdr("globex", "11"), cdr("acme", "13")], true)
+                .unwrap()
         };
         let blanked = || CdrView { from: String::new(), from_name: String::new(), ..cdr("acme", "11") };
         for (format, name) in [(CdrFormat::Json, "2014-09-21.json"), (CdrFormat::Csv, "2014-09-21.csv")] {
@@ -269,7 +299,10 @@ mod tests {
         delete_before(&data, erasure().at).unwrap();
         assert_eq!(day_files(&data).unwrap().len(), 2, "their day has not ended");
         delete_before(&data, erasure().at.plus_ms(DAY_MS)).unwrap();
-        assert_eq!((entries(&folder).unwrap().len(), settled_progress(&folder).unwrap().unwrap().bytes), (2, 0));
+        assert_eq!(
+            (entries(&folder).unwrap().len(), settled_progress(&folder).unwrap().unwrap().bytes),
+            (2, 0)
+        );
         fs::remove_dir_all(data).unwrap();
     }
 
@@ -278,7 +311,10 @@ mod tests {
         let utc = classic_row(&cdr("acme", "11"));
         let local = utc.replace("11:00:00", "16:45:00");
         assert_eq!(classic_key("2014-09-21", &utc), classic_key("2014-09-21", &local));
-        assert_ne!(classic_key("2014-09-21", &utc), classic_key("2014-09-21", &utc.replace(":00:00\t00", ":00:01\t00")));
+        assert_ne!(
+            classic_key("2014-09-21", &utc),
+            classic_key("2014-09-21", &utc.replace(":00:00\t00", ":00:01\t00"))
+        );
         assert!(with_parties_of("\t101\tanother time", &local).starts_with("\t101\t21 Sep 2014 16:45:00\t"));
     }
 }

@@ -34,8 +34,11 @@ impl Job for Backups {
 
     fn keys(&self) -> Vec<Key> {
         let view = self.cluster().view();
-        let due = view.all_of::<ObjectStore>(TenantId::PROVIDER).filter(|store| view.is_backup_due(store, view.time));
-        due.filter_map(|store| Some((store.name.clone(), view.store_contents(&store.name)?.backup_requested))).collect()
+        let due = view
+            .all_of::<ObjectStore>(TenantId::PROVIDER)
+            .filter(|store| view.is_backup_due(store, view.time));
+        due.filter_map(|store| Some((store.name.clone(), view.store_contents(&store.name)?.backup_requested)))
+            .collect()
     }
 
     fn may_start<'a>((store, _): &Key, mut running: impl Iterator<Item = &'a Key>) -> bool {
@@ -46,7 +49,8 @@ impl Job for Backups {
         let Some(store) = self.cluster().view().object_store(name).cloned() else { return Ok(()) };
         let Err(BucketError { text, .. }) = self.back_up(&store).await else { return Ok(()) };
         let stored = CounterpartError::stored(&text);
-        let is_news = self.cluster().view().store_contents(name).is_some_and(|known| known.backup_error != stored);
+        let is_news =
+            self.cluster().view().store_contents(name).is_some_and(|known| known.backup_error != stored);
         if is_news && self.cluster().is_leader() {
             commit(self.cluster(), name, ObjectStoreAction::BackupFailed(stored.to_owned())).await?;
         }
@@ -66,7 +70,11 @@ impl Job for Backups {
 
 impl Backups {
     pub(crate) fn new(cluster: &Cluster) -> Backups {
-        Backups { outside: Outside::new(cluster.clone()), buckets: Buckets::default(), gauges: Gauges::default() }
+        Backups {
+            outside: Outside::new(cluster.clone()),
+            buckets: Buckets::default(),
+            gauges: Gauges::default(),
+        }
     }
 
     fn cluster(&self) -> &Cluster {
@@ -77,7 +85,8 @@ impl Backups {
         let bucket = self.buckets.open(store)?;
         // The listing comes first, so that an unreachable bucket costs no backup.
         let older = bucket.backups().await;
-        let older = older.inspect_err(|error| self.outside.report(counterpart(&store.name), Some(&error.text)))?;
+        let older =
+            older.inspect_err(|error| self.outside.report(counterpart(&store.name), Some(&error.text)))?;
         let missing = |file| format!("no reachable node has the file {file}");
         self.cluster().fetch_missing_files().await.map_err(missing)?;
         let time = self.cluster().view().time;
@@ -108,7 +117,11 @@ impl Backups {
         result
     }
 
-    async fn stream(&self, upload: &mut Upload<'_>, store: &ObjectStore) -> Result<(FileHash, u64), BucketError> {
+    async fn stream(
+        &self,
+        upload: &mut Upload<'_>,
+        store: &ObjectStore,
+    ) -> Result<(FileHash, u64), BucketError> {
         let (sender, mut parts) = mpsc::channel(1);
         let (cluster, passphrase) = (self.cluster().clone(), store.backup_passphrase.clone());
         let writer = tokio::task::spawn_blocking(move || {
@@ -132,12 +145,18 @@ impl Backups {
     }
 
     /// Deletes this cluster's backups beyond the number to keep, and none that the state lists.
-    async fn prune(&self, bucket: &Bucket, store: &ObjectStore, mut older: Vec<String>) -> Result<(), BucketError> {
+    async fn prune(
+        &self,
+        bucket: &Bucket,
+        store: &ObjectStore,
+        mut older: Vec<String>,
+    ) -> Result<(), BucketError> {
         let view = self.cluster().view();
         if view.object_store(&store.name) != Some(store) {
             return Ok(());
         }
-        let listed = view.store_contents(&store.name).map(|contents| contents.backups.clone()).unwrap_or_default();
+        let listed =
+            view.store_contents(&store.name).map(|contents| contents.backups.clone()).unwrap_or_default();
         let suffix = self.own_suffix();
         older.retain(|name| name.ends_with(&suffix));
         older.truncate((older.len() + 1).saturating_sub(store.backup_keep.into()));

@@ -22,7 +22,8 @@ impl Gauges {
 }
 
 fn set(view: &State, name: &str, age_ms: Option<u64>) {
-    let (files, bytes) = view.store_contents(name).map_or((0, 0), |contents| (contents.files, contents.bytes));
+    let (files, bytes) =
+        view.store_contents(name).map_or((0, 0), |contents| (contents.files, contents.bytes));
     let max_age_ms = view.object_store(name).and_then(|store| store.backup_max_age_ms());
     let seconds = |ms: Option<u64>| ms.unwrap_or_default() as f64 / 1e3;
     metrics::gauge!("tandem_object_store_files", "store" => name.to_owned()).set(files as f64);

@@ -31,7 +31,13 @@ impl Plan {
         }
         let used = used_files(state);
         for (hash, row) in state.integrations.moved_files.iter().filter(|(_, row)| row.store == store.name) {
-            plan.add_object(store, ObjectId { hash: *hash, serial: row.serial }, row, used.contains(hash), now);
+            plan.add_object(
+                store,
+                ObjectId { hash: *hash, serial: row.serial },
+                row,
+                used.contains(hash),
+                now,
+            );
         }
         if store.files == FilePolicy::Move {
             plan.add_uploads(state, store, now);
@@ -43,19 +49,28 @@ impl Plan {
         !(self.deletions.is_empty() && self.uploads.is_empty() && self.returns.is_empty())
     }
 
-    fn add_object(&mut self, store: &ObjectStore, id: ObjectId, row: &MovedFile, is_used: bool, now: ClusterTime) {
+    fn add_object(
+        &mut self,
+        store: &ObjectStore,
+        id: ObjectId,
+        row: &MovedFile,
+        is_used: bool,
+        now: ClusterTime,
+    ) {
         let is_verified = row.bytes.is_some();
         let stays = store.files == FilePolicy::Move || (store.files == FilePolicy::Keep && is_verified);
         if row.is_released {
             let list = if is_used && is_verified { &mut self.returns } else { &mut self.deletions };
             list.push(id);
-        } else if !(is_used && stays) && (is_verified || self.is_due(row.since.plus_ms(UPLOAD_GRACE_MS), now)) {
+        } else if !(is_used && stays) && (is_verified || self.is_due(row.since.plus_ms(UPLOAD_GRACE_MS), now))
+        {
             self.releases.push(id);
         }
     }
 
     fn add_uploads(&mut self, state: &State, store: &ObjectStore, now: ClusterTime) {
-        let is_unfinished = |row: &MovedFile| row.store == store.name && row.bytes.is_none() && !row.is_released;
+        let is_unfinished =
+            |row: &MovedFile| row.store == store.name && row.bytes.is_none() && !row.is_released;
         let mut listed = BTreeSet::new();
         for (hash, start) in state.movable_files() {
             if state.integrations.moved_files.get(&hash).is_none_or(is_unfinished)
@@ -78,7 +93,8 @@ impl Plan {
 
 /// The rows of removed stores that no file depends on, each with its store's name.
 pub(super) fn leftovers(state: &State) -> Vec<(String, ObjectId)> {
-    let rows = state.integrations.moved_files.iter().filter(|(_, row)| state.object_store(&row.store).is_none());
+    let rows =
+        state.integrations.moved_files.iter().filter(|(_, row)| state.object_store(&row.store).is_none());
     let rows: Vec<(&FileHash, &MovedFile)> = rows.collect();
     let used = if rows.is_empty() { BTreeSet::new() } else { used_files(state) };
     let unused = rows.into_iter().filter(|(hash, row)| row.bytes.is_none() || !used.contains(*hash));

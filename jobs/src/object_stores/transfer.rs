@@ -66,11 +66,23 @@ impl<'a> Pass<'a> {
         let results = join_all(ids.iter().map(|id| self.upload_one(*id))).await;
         let verified: BTreeMap<ObjectId, u64> = results.iter().flatten().copied().collect();
         if !verified.is_empty() {
-            commit(self.cluster, &self.store.name, ObjectStoreAction::Verified(self.store.location(), verified)).await?;
+            commit(
+                self.cluster,
+                &self.store.name,
+                ObjectStoreAction::Verified(self.store.location(), verified),
+            )
+            .await?;
         }
         for id in ids {
             // Another leader has deleted the object meanwhile, and this upload may have created it again.
-            if self.cluster.view().integrations.moved_files.get(&id.hash).is_none_or(|row| row.serial != id.serial) {
+            if self
+                .cluster
+                .view()
+                .integrations
+                .moved_files
+                .get(&id.hash)
+                .is_none_or(|row| row.serial != id.serial)
+            {
                 self.bucket.delete(&file_key(id)).await?;
             }
         }
@@ -114,7 +126,9 @@ impl<'a> Pass<'a> {
     /// Stores the file on two nodes. A former leader may have done so already, and deleted the object.
     async fn bring_back(&self, id: ObjectId) -> Result<(), BucketError> {
         let bytes = match self.bucket.file(id).await {
-            Err(error) if error.is_about_one_object => self.cluster.file(id.hash).await.ok().flatten().ok_or(error)?,
+            Err(error) if error.is_about_one_object => {
+                self.cluster.file(id.hash).await.ok().flatten().ok_or(error)?
+            }
             result => result?,
         };
         let stored = self.cluster.store_file(bytes).await;

@@ -15,15 +15,18 @@ impl Privacy {
     pub(super) fn erasure_tasks(&self, view: &State) -> Vec<Task> {
         let oldest = view.privacy.open_erasures().last();
         let open_ms = oldest.map_or(0, |(_, erasure)| self.cluster.now().since_ms(erasure.at));
-        metrics::gauge!("tandem_erasure_open_seconds").set(u32::try_from(open_ms / 1_000).unwrap_or(u32::MAX));
+        metrics::gauge!("tandem_erasure_open_seconds")
+            .set(u32::try_from(open_ms / 1_000).unwrap_or(u32::MAX));
         let completed = view.privacy.erasures.values().rev().find_map(|erasure| erasure.completed);
-        let unpurged = completed.map(|(position, _)| position).filter(|position| *position > self.memory().purged);
+        let unpurged =
+            completed.map(|(position, _)| position).filter(|position| *position > self.memory().purged);
         let mut tasks: Vec<Task> = unpurged.map(Task::Purge).into_iter().collect();
         tasks.extend((!self.has_reported(view)).then_some(Task::Erase));
         if oldest.is_some() && self.cluster.is_leader() {
             let members = self.cluster.member_ids();
             let mut open = view.privacy.open_erasures();
-            let reported = open.find(|(_, erasure)| members.iter().all(|node| erasure.reported_at(*node).is_some()));
+            let reported =
+                open.find(|(_, erasure)| members.iter().all(|node| erasure.reported_at(*node).is_some()));
             tasks.extend(reported.map(|(id, _)| Task::Complete(id)));
         }
         tasks
@@ -31,12 +34,16 @@ impl Privacy {
 
     /// Whether this node has reported all open erasures.
     pub(super) fn has_reported(&self, view: &State) -> bool {
-        view.privacy.open_erasures().next().is_none_or(|(_, last)| last.reported_at(self.cluster.node_id()).is_some())
+        view.privacy
+            .open_erasures()
+            .next()
+            .is_none_or(|(_, last)| last.reported_at(self.cluster.node_id()).is_some())
     }
 
     pub(super) async fn erase(&self) -> Result<(), String> {
         let view = self.cluster.view();
-        let Some((id, position)) = view.privacy.open_erasures().next().map(|(id, last)| (id, last.position)) else {
+        let Some((id, position)) = view.privacy.open_erasures().next().map(|(id, last)| (id, last.position))
+        else {
             return Ok(());
         };
         let known = self.memory().cleaned.clone().filter(|(cleaned, _)| *cleaned == id);
@@ -74,8 +81,11 @@ impl Privacy {
             && *id == view.privacy.last_erasure()
             && self.has_reported(&view)
         {
-            let differing = digests.iter().filter(|(stream, digest)| view.privacy.edits(*stream).digest != *digest);
-            faults.extend(differing.map(|(stream, _)| format!("the blanked {stream:?} differ from another node's")));
+            let differing =
+                digests.iter().filter(|(stream, digest)| view.privacy.edits(*stream).digest != *digest);
+            faults.extend(
+                differing.map(|(stream, _)| format!("the blanked {stream:?} differ from another node's")),
+            );
         }
         faults
     }

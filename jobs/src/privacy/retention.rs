@@ -25,10 +25,13 @@ impl Privacy {
     pub(super) fn retention_tasks(&self, view: &State) -> Vec<Task> {
         let is_due = |data: &RetainedData| match data {
             RetainedData::FeedFiles => true,
-            _ => crate::runs_leader_jobs(&self.cluster) && (data.stream().is_none() || self.has_reported(view)),
+            _ => {
+                crate::runs_leader_jobs(&self.cluster) && (data.stream().is_none() || self.has_reported(view))
+            }
         };
         let rules = RetainedData::ALL.into_iter().filter_map(|data| Some((data, view.retention_ms(data)?)));
-        let expiries = rules.filter(|(data, _)| is_due(data)).map(|(data, keep_ms)| Task::Expire(data, keep_ms));
+        let expiries =
+            rules.filter(|(data, _)| is_due(data)).map(|(data, keep_ms)| Task::Expire(data, keep_ms));
         expiries.chain(self.cluster.archive().has_expired_records(view).then_some(Task::Trim)).collect()
     }
 

@@ -47,7 +47,8 @@ impl Meter {
     /// Starts to measure a load, once the line has settled.
     pub fn new(now_us: u64, load: Load) -> Meter {
         let from_us = now_us + SETTLE_MS * 1_000;
-        let until_us = load.duration_ms.map_or(u64::MAX, |ms| from_us.saturating_add(ms.saturating_mul(1_000)));
+        let until_us =
+            load.duration_ms.map_or(u64::MAX, |ms| from_us.saturating_add(ms.saturating_mul(1_000)));
         Meter { calls: load.calls.min(STREAMS_MAX), from_us, until_us, ..Meter::default() }
     }
 
@@ -64,7 +65,14 @@ impl Meter {
         let Some(source) = self.sources.iter_mut().find(|source| source.ssrc == header.ssrc) else {
             if self.sources.len() < STREAMS_MAX as usize {
                 let (ssrc, highest) = (header.ssrc, header.sequence);
-                self.sources.push(Source { ssrc, highest, expected: 1, packets: 1, heard_us: now_us, timestamp });
+                self.sources.push(Source {
+                    ssrc,
+                    highest,
+                    expected: 1,
+                    packets: 1,
+                    heard_us: now_us,
+                    timestamp,
+                });
             }
             return;
         };
@@ -133,7 +141,12 @@ mod tests {
     const STEADY: Load = Load { calls: 1, duration_ms: None };
 
     /// Delivers the packets with these numbers, which are sent every 20 ms from the end of the settling time.
-    fn deliver(meter: &mut Meter, numbers: impl Iterator<Item = u16>, delay_us: fn(u16) -> u64, is_timely: bool) {
+    fn deliver(
+        meter: &mut Meter,
+        numbers: impl Iterator<Item = u16>,
+        delay_us: fn(u16) -> u64,
+        is_timely: bool,
+    ) {
         for nth in numbers {
             let (sequence, timestamp) = (nth.wrapping_add(65_500), u32::from(nth) * 160);
             let header = Header { marker: false, payload_type: 0, sequence, timestamp, ssrc: 7 };

@@ -45,7 +45,9 @@ impl Streams {
                 let header = Header { marker: false, payload_type: 0, sequence: *sequence, timestamp, ssrc };
                 packet::write(header, &mut plain);
                 *sequence = sequence.wrapping_add(1);
-                if let Some(packet) = srtp.protect(&plain, &mut encrypted).and_then(|len| encrypted.get(..len)) {
+                if let Some(packet) =
+                    srtp.protect(&plain, &mut encrypted).and_then(|len| encrypted.get(..len))
+                {
                     send(packet);
                 }
             }
@@ -62,7 +64,8 @@ mod tests {
     #[test]
     fn each_call_sends_fifty_packets_a_second_and_a_stall_is_neither_loss_nor_jitter() {
         let keys = Keys::from_dtls(&[7; 60], Suite::AesCm80, true).unwrap();
-        let (mut streams, mut meter) = (Streams::new(0, keys), Meter::new(0, Load { calls: 6, duration_ms: None }));
+        let (mut streams, mut meter) =
+            (Streams::new(0, keys), Meter::new(0, Load { calls: 6, duration_ms: None }));
         for now_us in (0..3_000_000).step_by(1_000).filter(|us| !(2_000_000..2_500_000).contains(us)) {
             streams.send(now_us, 6, &mut |packet| {
                 assert_eq!(packet.len(), 182);

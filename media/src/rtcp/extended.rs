@@ -38,7 +38,8 @@ pub(super) fn voip_metrics(mut blocks: &[u8]) -> Option<VoipMetrics> {
 
 fn decode(body: &[u8; 32]) -> VoipMetrics {
     // Some phones send 0 for a score that they do not compute.
-    let score = |value: u8, min: u8, max: u8| (value != UNAVAILABLE && (min..=max).contains(&value)).then_some(value);
+    let score =
+        |value: u8, min: u8, max: u8| (value != UNAVAILABLE && (min..=max).contains(&value)).then_some(value);
     VoipMetrics {
         loss_rate: body[4],
         discard_rate: body[5],

@@ -7,6 +7,7 @@ use crate::client::Client;
 use crate::output::show;
 
 pub(in crate::commands) async fn dns(client: Client, domain: String, format: Format) -> anyhow::Result<()> {
-    let failover: PhoneFailoverView = client.get("/v1/cluster/phone-failover", &[("domain", &domain)]).await?;
+    let failover: PhoneFailoverView =
+        client.get("/v1/cluster/phone-failover", &[("domain", &domain)]).await?;
     show(format, &failover.dns_records, |records| records.join("\n") + "\n")
 }

@@ -17,7 +17,10 @@ pub(super) fn show_progress(run: &LineRunView, left: Option<Duration>) {
         && std::io::stderr().is_terminal()
     {
         let (up_loss, down_loss, mos) = (up.loss_percent, down.loss_percent, up.mos.min(down.mos));
-        progress(&format!("{label}: {}, loss {up_loss} % up and {down_loss} % down, MOS {mos}", calls_of(*calls)));
+        progress(&format!(
+            "{label}: {}, loss {up_loss} % up and {down_loss} % down, MOS {mos}",
+            calls_of(*calls)
+        ));
     }
 }
 

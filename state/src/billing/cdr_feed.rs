@@ -152,7 +152,9 @@ impl Resource for CdrFeed {
         if self.writes_database() && !self.table.is_empty() {
             return self.check_database();
         }
-        if let Some(field) = [("table", &self.table), ("ca", &self.ca)].iter().find(|field| !field.1.is_empty()) {
+        if let Some(field) =
+            [("table", &self.table), ("ca", &self.ca)].iter().find(|field| !field.1.is_empty())
+        {
             return Err(ValidationError::new(field.0, "is used only with a postgres:// URL"));
         }
         let is_plain = self.url.bytes().all(|b| b.is_ascii_graphic());
@@ -220,7 +222,10 @@ mod tests {
         let stored = completed(DATABASE, "short", None).unwrap();
         assert_eq!(stored.table, "cdrs");
         assert_eq!(completed(DATABASE, "", Some(&stored)), Ok(stored.clone()));
-        assert_eq!(completed("postgres://tandem@other.example", "", Some(&stored)).unwrap_err().field, "secret");
+        assert_eq!(
+            completed("postgres://tandem@other.example", "", Some(&stored)).unwrap_err().field,
+            "secret"
+        );
         let webhook = completed(WEBHOOK, "", Some(&stored)).unwrap();
         assert!(webhook.table.is_empty() && !webhook.secret.is_none() && webhook.secret != stored.secret);
         assert!(completed(DATABASE, "", Some(&webhook)).unwrap().secret.is_none());

@@ -65,7 +65,9 @@ impl State {
             IntegrationAction::Push(action) => self.push_action(step, action),
             IntegrationAction::Chat(action) => self.chat_action(step, action),
             IntegrationAction::Sms(action) => self.sms_action(step, action),
-            IntegrationAction::QualityReport(tenant, report) => self.publish_phone_report(step, *tenant, report),
+            IntegrationAction::QualityReport(tenant, report) => {
+                self.publish_phone_report(step, *tenant, report)
+            }
             IntegrationAction::LineTest(action) => self.line_test_action(step, action),
             IntegrationAction::ObjectStore(store, action) => self.object_store_action(step, store, action),
             IntegrationAction::NoteError(counterpart, error) => {

@@ -109,7 +109,9 @@ impl State {
 
     /// Whether only a bucket has the file, and the last exchange with that bucket failed.
     pub fn is_in_failing_store(&self, hash: FileHash) -> bool {
-        let store = self.moved_file(hash).map(|moved| Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &moved.store));
+        let store = self
+            .moved_file(hash)
+            .map(|moved| Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &moved.store));
         store.is_some_and(|store| self.integrations.errors.contains_key(&store))
     }
 

@@ -82,7 +82,8 @@ impl DeniedPhone {
     pub fn check_conditions(&self) -> Result<(), ValidationError> {
         check_line("model", &self.model)?;
         if self.model.len() > MODEL_MAX || !model_name(&self.model).contains(char::is_alphanumeric) {
-            let why = format!("must name a model in at most {MODEL_MAX} bytes, such as Yealink T46S or Yealink *");
+            let why =
+                format!("must name a model in at most {MODEL_MAX} bytes, such as Yealink T46S or Yealink *");
             return Err(ValidationError::new("model", why));
         }
         self.check_firmware()
@@ -141,7 +142,9 @@ fn is_match(pattern: &str, text: &str) -> bool {
 
 fn is_version(text: &str) -> bool {
     let is_part = |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_alphanumeric());
-    text.len() <= FIRMWARE_MAX && text.starts_with(|c: char| c.is_ascii_digit()) && text.split('.').all(is_part)
+    text.len() <= FIRMWARE_MAX
+        && text.starts_with(|c: char| c.is_ascii_digit())
+        && text.split('.').all(is_part)
 }
 
 /// Compares a version with a bound by numbers, as far as the bound goes: `7.10.2e` equals `7.10` and `7.10.2`.

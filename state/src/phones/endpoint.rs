@@ -83,7 +83,8 @@ impl Cdr {
 impl Call {
     /// The number of the attempt whose CDR gets the endpoints: the measured one, or else the last answered one.
     pub(crate) fn attempt_with_endpoints(&self) -> Option<u32> {
-        let answered = self.attempts.values().filter(|attempt| attempt.answer.is_some() && !attempt.is_stream());
+        let answered =
+            self.attempts.values().filter(|attempt| attempt.answer.is_some() && !attempt.is_stream());
         answered.max_by_key(|attempt| attempt.quality.is_some()).map(|attempt| attempt.number)
     }
 
@@ -110,7 +111,8 @@ impl State {
 
     /// The endpoints that have taken part in an active call.
     pub(crate) fn endpoints(&self, id: CallId) -> Vec<Endpoint> {
-        let call = self.calls.active.get(&id).filter(|call| self.apply_version >= SINCE && call.answer.is_some());
+        let call =
+            self.calls.active.get(&id).filter(|call| self.apply_version >= SINCE && call.answer.is_some());
         let Some(call) = call else { return Vec::new() };
         let legs = call.legs.iter().filter_map(|id| self.calls.legs.get(id));
         let mut legs: Vec<&LegRecord> = legs.filter(|leg| is_answered(leg)).collect();
@@ -118,7 +120,8 @@ impl State {
         let mut endpoints = call.former_endpoints.clone();
         let caller = legs.iter().find(|leg| call.is_callers(leg, &endpoints)).map(|leg| leg.id);
         let others = legs.iter().filter(|leg| Some(leg.id) != caller);
-        let callee = others.max_by_key(|leg| (call.bridge.contains_key(&leg.id), leg.answered)).map(|leg| leg.id);
+        let callee =
+            others.max_by_key(|leg| (call.bridge.contains_key(&leg.id), leg.answered)).map(|leg| leg.id);
         for leg in legs {
             let role = match Some(leg.id) {
                 id if id == caller => EndpointRole::Caller,
@@ -136,7 +139,8 @@ impl State {
             return None;
         }
         let trunk = leg.trunk.clone();
-        let carrier = Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0) };
+        let carrier =
+            Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0) };
         if !leg.trunk.is_empty() {
             return Some(carrier);
         }
@@ -166,5 +170,6 @@ fn is_answered(leg: &LegRecord) -> bool {
 
 fn is_loopback(flow: &Flow) -> bool {
     let (local, remote) = (flow.local, flow.remote);
-    remote == local || (local.ip().is_unspecified() && remote.ip().is_loopback() && remote.port() == local.port())
+    remote == local
+        || (local.ip().is_unspecified() && remote.ip().is_loopback() && remote.port() == local.port())
 }

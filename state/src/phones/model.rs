@@ -46,8 +46,10 @@ impl PhoneModel {
 
 /// The text before the firmware version, and the version.
 fn split_at_version(text: &str) -> (&str, &str) {
-    let words = text.match_indices(SEPARATORS).filter_map(|(at, _)| Some((text.get(..at)?, text.get(at + 1..)?)));
-    let mut versions = words.filter_map(|(before, rest)| Some((before, version(rest)?, rest.starts_with('V'))));
+    let words =
+        text.match_indices(SEPARATORS).filter_map(|(at, _)| Some((text.get(..at)?, text.get(at + 1..)?)));
+    let mut versions =
+        words.filter_map(|(before, rest)| Some((before, version(rest)?, rest.starts_with('V'))));
     let Some((before, first, is_capital)) = versions.next() else { return (text, "") };
     // Grandstream's gateways name their hardware revision first: `GXW4224 V2.3B 1.0.5.8`.
     let second = versions.next().filter(|_| is_capital && text.starts_with("Grandstream"));
@@ -56,7 +58,8 @@ fn split_at_version(text: &str) -> (&str, &str) {
 
 /// The version with which the text starts: digits, a dot and more, after an optional `v`.
 fn version(text: &str) -> Option<&str> {
-    let text = ["rv", "v.", "v", "V"].into_iter().find_map(|prefix| text.strip_prefix(prefix)).unwrap_or(text);
+    let text =
+        ["rv", "v.", "v", "V"].into_iter().find_map(|prefix| text.strip_prefix(prefix)).unwrap_or(text);
     let word = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.').next()?.trim_end_matches('.');
     let (major, _) = word.split_once('.')?;
     (!major.is_empty() && major.bytes().all(|b| b.is_ascii_digit())).then_some(word)
@@ -66,13 +69,16 @@ fn version(text: &str) -> Option<&str> {
 pub(super) fn model_name(text: &str) -> String {
     let (vendor, model) = split_vendor(text.trim_matches(SEPARATORS));
     // Poly names the series twice: `VVX-VVX_411-UA`.
-    let model = model.strip_suffix("-UA").map_or(model, |model| model.split_once('-').map_or(model, |(_, own)| own));
+    let model =
+        model.strip_suffix("-UA").map_or(model, |model| model.split_once('-').map_or(model, |(_, own)| own));
     let words = model.split([' ', '/', '_']).map(|word| word.trim_start_matches("SIP-").trim_matches('-'));
     let words = vendor.into_iter().chain(words).filter(|word| is_part_of_name(word));
     let name = match words.collect::<Vec<&str>>().join(" ") {
         name if name == "Z" => "Zoiper".to_owned(),
         // Gigaset's DECT bases do not name their vendor.
-        name if vendor.is_none() && (name.ends_with(" IP") || name.ends_with(" PRO")) => format!("Gigaset {name}"),
+        name if vendor.is_none() && (name.ends_with(" IP") || name.ends_with(" PRO")) => {
+            format!("Gigaset {name}")
+        }
         name => name,
     };
     truncate(&name, MODEL_MAX).to_owned()
@@ -106,7 +112,11 @@ mod tests {
             ("Polycom/5.9.0 PolycomVVX-VVX_411-UA/5.9.0.9373", "Poly VVX 411", "5.9.0.9373"),
             ("PolyEdge-Edge_E450-UA/8.1.2.1063", "Poly Edge E450", "8.1.2.1063"),
             ("Grandstream GXP1610 1.0.4.33", "Grandstream GXP1610", "1.0.4.33"),
-            ("Grandstream Model HW GXP1400 SW 1.0.4.13 DevId 000b82123456", "Grandstream GXP1400", "1.0.4.13"),
+            (
+                "Grandstream Model HW GXP1400 SW 1.0.4.13 DevId 000b82123456",
+                "Grandstream GXP1400",
+                "1.0.4.13",
+            ),
             ("Grandstream GXW4224  V2.3B 1.0.5.8", "Grandstream GXW4224", "1.0.5.8"),
             ("snomD785/10.1.54.13", "Snom D785", "10.1.54.13"),
             ("Cisco/SPA504G-7.6.2e", "Cisco SPA504G", "7.6.2e"),

@@ -31,7 +31,8 @@ impl Person {
         match &mut record.payload {
             ArchivePayload::Cdr(cdr) if cdr.tenant == self.tenant => blanker.cdr(cdr),
             ArchivePayload::Event(event) => {
-                let claimed = if let EventKind::AuthFailed(report) = &event.kind { report.tenant } else { None };
+                let claimed =
+                    if let EventKind::AuthFailed(report) = &event.kind { report.tenant } else { None };
                 if event.tenant.or(claimed) == Some(self.tenant) {
                     blanker.event(&mut event.kind);
                 }
@@ -87,7 +88,8 @@ impl Blanker<'_> {
     /// An outbound call keeps its country code, so that traffic reports stay the same.
     fn cdr(&mut self, cdr: &mut Cdr) {
         let is_pstn = cdr.direction == CallDirection::Outbound && cdr.to.number.starts_with('+');
-        let code = Some(country(&cdr.to.number)).filter(|code| is_pstn && *code != cdr.to.number).map(str::to_owned);
+        let code =
+            Some(country(&cdr.to.number)).filter(|code| is_pstn && *code != cdr.to.number).map(str::to_owned);
         if self.party(&mut cdr.from) {
             blank_phone(cdr, EndpointRole::Caller);
         }
@@ -146,7 +148,8 @@ impl Blanker<'_> {
 
     fn binding(&mut self, binding: &mut NewBinding) {
         if self.number(&mut binding.number) {
-            (binding.contact, binding.path, binding.call_id, binding.user_agent, binding.device) = Default::default();
+            (binding.contact, binding.path, binding.call_id, binding.user_agent, binding.device) =
+                Default::default();
             binding.key = BindingKey::Contact(String::new());
             binding.flow.remote = SocketAddr::new(Ipv4Addr::UNSPECIFIED.into(), 0);
         }
@@ -215,7 +218,9 @@ fn numbers_in(kind: &mut EventKind) -> Vec<&mut String> {
         | EventKind::ScheduledCallDue { id: number, .. }
         | EventKind::VoicemailReceived { extension: number, .. } => vec![number],
         EventKind::Queue(event) => match &mut event.kind {
-            QueueEventKind::Offered { to: agents, .. } | QueueEventKind::Missed(agents) => agents.iter_mut().collect(),
+            QueueEventKind::Offered { to: agents, .. } | QueueEventKind::Missed(agents) => {
+                agents.iter_mut().collect()
+            }
             QueueEventKind::Answered { by, .. } | QueueEventKind::Served { by, .. } => vec![by],
             _ => Vec::new(),
         },

@@ -70,8 +70,14 @@ impl State {
 
     /// The first report of the latest erasure sets the digests. A report of an earlier one cannot, because its node may
     /// have fetched records that a peer had already blanked for the latest.
-    pub(super) fn report_erasure(&mut self, step: &ApplyStep<'_>, id: u64, digests: &[(Stream, Digest)]) -> Outcome {
-        let erasure = self.privacy.erasures.get(&id).ok_or_else(|| Refusal::NoSuch(format!("erasure {id}")))?;
+    pub(super) fn report_erasure(
+        &mut self,
+        step: &ApplyStep<'_>,
+        id: u64,
+        digests: &[(Stream, Digest)],
+    ) -> Outcome {
+        let erasure =
+            self.privacy.erasures.get(&id).ok_or_else(|| Refusal::NoSuch(format!("erasure {id}")))?;
         if erasure.reports.is_empty() && id == self.privacy.last_erasure() {
             for (stream, digest) in digests {
                 self.privacy.streams.entry(*stream).or_default().digest = *digest;
@@ -98,7 +104,8 @@ impl State {
     }
 
     fn change_open_erasures(&mut self, last: u64, change: &dyn Fn(&mut Erasure)) {
-        let open: Vec<u64> = self.privacy.open_erasures().map(|(id, _)| id).filter(|id| *id <= last).collect();
+        let open: Vec<u64> =
+            self.privacy.open_erasures().map(|(id, _)| id).filter(|id| *id <= last).collect();
         for id in open {
             if let Some(erasure) = self.privacy.erasures.get_mut(&id) {
                 change(Arc::make_mut(erasure));

@@ -102,13 +102,18 @@ impl State {
     /// The lowest position of the feeds that the leader delivers.
     fn first_unfed_cdr(&self) -> u64 {
         let delivered = self.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.writes_files());
-        delivered.filter_map(|feed| self.billing.feed_positions.get(&feed.name).copied()).min().unwrap_or(u64::MAX)
+        delivered
+            .filter_map(|feed| self.billing.feed_positions.get(&feed.name).copied())
+            .min()
+            .unwrap_or(u64::MAX)
     }
 
     fn awaits_invoice(&self, cdr: &Cdr) -> bool {
         let is_open = |payer: TenantId| {
             let account = self.billing.accounts.get(&payer).filter(|_| self.tenant(payer).is_some());
-            account.is_some_and(|own| cdr.start >= own.closed_months.first().map_or(own.month_start, |one| one.from))
+            account.is_some_and(|own| {
+                cdr.start >= own.closed_months.first().map_or(own.month_start, |one| one.from)
+            })
         };
         cdr.payers().any(|(payer, cost)| cost.is_some() && is_open(payer))
     }
@@ -116,11 +121,13 @@ impl State {
     pub(super) fn expire_records(&mut self, step: &ApplyStep<'_>, expiry: &Expiry) -> Outcome {
         let Expiry { stream, from, erasure, floor, costs } = expiry;
         let (first, end) = (floor.head.count, self.streams.get(stream).map_or(0, |head| head.count));
-        let is_current = *from == self.privacy.first_retained(*stream) && *erasure == self.privacy.last_erasure();
+        let is_current =
+            *from == self.privacy.first_retained(*stream) && *erasure == self.privacy.last_erasure();
         if !is_current || first <= *from || first > end {
             return Err(invalid("floor", "does not continue the expired records"));
         }
-        let is_old = self.stream_retention_ms(*stream).is_some_and(|keep| step.now.since_ms(floor.until) > keep);
+        let is_old =
+            self.stream_retention_ms(*stream).is_some_and(|keep| step.now.since_ms(floor.until) > keep);
         if !is_old || (*stream == Stream::Cdrs && first > self.first_unfed_cdr()) {
             return Err(invalid("floor", "includes records that must be kept"));
         }

@@ -4,8 +4,8 @@ use super::Person;
 use crate::apply::{ApplyStep, Publication};
 use crate::calls::{Call, Party};
 use crate::config::{
-    ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall, ScheduledTarget,
-    User, VoicemailMessage,
+    ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall,
+    ScheduledTarget, User, VoicemailMessage,
 };
 use crate::ids::{FileHash, TenantId};
 use crate::integrations::speech::{AudioKey, AudioKind};
@@ -43,7 +43,9 @@ impl Person {
 
     fn is_scheduled_in(&self, call: &ScheduledCall) -> bool {
         let is_target = matches!(&call.to, ScheduledTarget::Number(number) if self.is_in(number));
-        is_target || self.is_in(&call.calls) || call.callback.as_ref().is_some_and(|back| self.is_party(&back.party))
+        is_target
+            || self.is_in(&call.calls)
+            || call.callback.as_ref().is_some_and(|back| self.is_party(&back.party))
     }
 }
 
@@ -65,27 +67,44 @@ fn removals<T: ResourceTable>(tenant: &str, rows: &[&T]) -> impl Iterator<Item =
 /// The extension stays in service, because DIDs, queues and phones refer to it.
 fn without_person(extension: &Extension) -> Extension {
     let (name, email, mobile, teams_number, forward, calendar, speed_dials, refuses) = Default::default();
-    Extension { name, email, mobile, teams_number, forward, calendar, speed_dials, refuses, ..extension.clone() }
+    Extension {
+        name,
+        email,
+        mobile,
+        teams_number,
+        forward,
+        calendar,
+        speed_dials,
+        refuses,
+        ..extension.clone()
+    }
 }
 
 impl State {
     pub fn holdings(&self, person: &Person) -> Holdings<'_> {
         let tenant = person.tenant;
-        let (messages, recordings) = (self.all_of::<VoicemailMessage>(tenant), self.all_of::<Recording>(tenant));
-        let (scheduled_calls, texts) = (self.all_of::<ScheduledCall>(tenant), self.all_of::<InstantMessage>(tenant));
+        let (messages, recordings) =
+            (self.all_of::<VoicemailMessage>(tenant), self.all_of::<Recording>(tenant));
+        let (scheduled_calls, texts) =
+            (self.all_of::<ScheduledCall>(tenant), self.all_of::<InstantMessage>(tenant));
         Holdings {
             extension: self.extension(tenant, person.number()),
             users: self.users_of(person).collect(),
             contacts: self.contacts_of(person).collect(),
-            messages: messages.filter(|one| person.is_in(&one.extension) || person.is_in(&one.from)).collect(),
-            recordings: recordings.filter(|one| one.parties.iter().any(|party| person.is_party(party))).collect(),
+            messages: messages
+                .filter(|one| person.is_in(&one.extension) || person.is_in(&one.from))
+                .collect(),
+            recordings: recordings
+                .filter(|one| one.parties.iter().any(|party| person.is_party(party)))
+                .collect(),
             scheduled_calls: scheduled_calls.filter(|one| person.is_scheduled_in(one)).collect(),
             texts: texts.filter(|one| person.is_in(&one.from) || person.is_in(&one.to)).collect(),
         }
     }
 
     pub(super) fn users_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a User> {
-        self.all_of::<User>(person.tenant).filter(move |user| user.extension.as_deref() == Some(person.number()))
+        self.all_of::<User>(person.tenant)
+            .filter(move |user| user.extension.as_deref() == Some(person.number()))
     }
 
     pub(super) fn contacts_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a Contact> {

@@ -57,18 +57,25 @@ impl State {
         let config = self.tenant(tenant).ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
         let plain = ContactNumber::plain(written.trim().trim_start_matches("tel:"));
         if !is_number(&plain) || (plain.starts_with('+') && plain.len() < PSTN_DIGITS_MIN) {
-            return Err(invalid("number", "is neither an extension, such as 101, nor a number, such as +442079460123"));
+            return Err(invalid(
+                "number",
+                "is neither an extension, such as 101, nor a number, such as +442079460123",
+            ));
         }
         let is_extension = |number: &str| self.extension(tenant, number).is_some();
         let numbers = if plain.len() < PSTN_DIGITS_MIN || is_extension(&plain) {
             vec![plain]
         } else {
-            spellings(config.dial_rules.as_ref(), plain).into_iter().filter(|one| !is_extension(one)).collect()
+            spellings(config.dial_rules.as_ref(), plain)
+                .into_iter()
+                .filter(|one| !is_extension(one))
+                .collect()
         };
         let mut person = Person { tenant, tenant_name: config.name.clone(), numbers, ..Person::default() };
         person.emails = self.users_of(&person).map(|user| user.email.clone()).collect();
         person.contacts = self.contacts_of(&person).map(|contact| contact.id.clone()).collect();
-        person.threads = self.conversations_with(&person).map(|(_, conversation)| conversation.thread).collect();
+        person.threads =
+            self.conversations_with(&person).map(|(_, conversation)| conversation.thread).collect();
         Ok(person)
     }
 }
@@ -85,7 +92,8 @@ fn spellings(rules: Option<&DialRules>, plain: String) -> Vec<String> {
         }
     }
     // A spelling that the dial rules read as another number belongs to another person.
-    others.retain(|one| one.len() >= PSTN_DIGITS_MIN && e164(rules, one).is_none_or(|read| read == canonical));
+    others
+        .retain(|one| one.len() >= PSTN_DIGITS_MIN && e164(rules, one).is_none_or(|read| read == canonical));
     others.retain(|one| *one != canonical);
     others.sort();
     others.dedup();

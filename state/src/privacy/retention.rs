@@ -89,7 +89,8 @@ impl Resource for Retention {
             return Err(ValidationError::new("keep", why));
         }
         if self.keep.0 < DAY_MS && !self.allow_short {
-            let why = "is less than a day (`m` means minutes): write days, such as 180d, or set `allow_short`";
+            let why =
+                "is less than a day (`m` means minutes): write days, such as 180d, or set `allow_short`";
             return Err(ValidationError::new("keep", why));
         }
         Ok(())

@@ -93,7 +93,10 @@ fn an_extension_stays_without_its_person_and_the_rows_of_others_stay() {
         ConfigChange::put("acme", VoicemailMessage { id, extension, from, ..Default::default() })
     };
     let recording = |id: &str, number: &str| {
-        ConfigChange::put("acme", Recording { id: id.into(), parties: vec![party(number)], ..Default::default() })
+        ConfigChange::put(
+            "acme",
+            Recording { id: id.into(), parties: vec![party(number)], ..Default::default() },
+        )
     };
     let mail = ConfigChange::put("acme", Mail { message: "a".into(), to: "ann@acme.example".into() });
     let messages = [message("a", "101", DANA), message("b", "102", "101"), message("c", "102", DANA), mail];
@@ -156,12 +159,14 @@ fn a_retention_time_in_minutes_needs_a_confirmation() {
 #[test]
 fn a_cdr_expires_only_when_it_is_old_fed_and_invoiced() {
     let mut state = british();
-    let mut feed = CdrFeed { name: "billing".into(), url: "https://billing.example".into(), ..CdrFeed::default() };
+    let mut feed =
+        CdrFeed { name: "billing".into(), url: "https://billing.example".into(), ..CdrFeed::default() };
     feed.complete(None, "", &FakeEnv).unwrap();
     commit(&mut state, configure(vec![ConfigChange::put("", feed)]));
     let mut record = commit(&mut state, call_to(5, DANA)).remove(0);
     let may_expire = |state: &State, record: &ArchiveRecord| state.expiry_test(Stream::Cdrs)(record);
-    let floor = Floor { head: StreamHead { count: 1, chain: [1; 32] }, until: state.time, ..Floor::default() };
+    let floor =
+        Floor { head: StreamHead { count: 1, chain: [1; 32] }, until: state.time, ..Floor::default() };
     let costs = vec![(ACME, Money(5))];
     let expire = PrivacyAction::Expire(Expiry { stream: Stream::Cdrs, from: 0, erasure: 0, floor, costs });
     let is_refused = |state: &mut State| attempt_at(state, 1, expire.clone()).outcomes[0].is_err();
@@ -184,5 +189,8 @@ fn a_cdr_expires_only_when_it_is_old_fed_and_invoiced() {
     commit(&mut longer, configure(vec![ConfigChange::put("", rule("cdrs", "2d", false))]));
     assert!(!may_expire(&longer, &record) && is_refused(&mut longer));
     assert!(!is_refused(&mut state) && is_refused(&mut state), "the costs count once");
-    assert_eq!((state.privacy.first_retained(Stream::Cdrs), state.privacy.expired_costs[&ACME]), (1, Money(5)));
+    assert_eq!(
+        (state.privacy.first_retained(Stream::Cdrs), state.privacy.expired_costs[&ACME]),
+        (1, Money(5))
+    );
 }

@@ -73,7 +73,9 @@ impl State {
         };
         let bound = self.bindings_of(lost.spec.tenant, &lost.spec.number);
         let same = bound.filter(|binding| lost.spec.path.is_empty() && binding.is_same_phone(lost));
-        same.filter(is_usable).min_by_key(|binding| Reverse(binding.revision)).map(|binding| &binding.spec.flow)
+        same.filter(is_usable)
+            .min_by_key(|binding| Reverse(binding.revision))
+            .map(|binding| &binding.spec.flow)
     }
 }
 

@@ -317,7 +317,7 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
     let tries = |nth: u64| Command::RefuseCall {
         node_epoch: NodeEpoch(1),
         refused: RefusedCall {
-        verification: None,
+            verification: None,
             id: CallId(u128::from(nth) + 500),
             tenant: TenantId(1),
             direction: CallDirection::Outbound,

@@ -244,7 +244,10 @@ fn commands() -> Vec<Command> {
             "",
             json!({"name": "homer", "address": "homer.example", "transport": "tcp", "password": "key", "agent_id": 7}),
         ),
-        put::<CdrFeed>("", json!({"name": "warehouse", "url": "postgres://tandem@db.example", "table": "cdrs"})),
+        put::<CdrFeed>(
+            "",
+            json!({"name": "warehouse", "url": "postgres://tandem@db.example", "table": "cdrs"}),
+        ),
         crate::sample_faults::call_with_fault(7_201),
         // more commands
     ]
@@ -254,7 +257,8 @@ fn commands() -> Vec<Command> {
 fn line_test(nth: usize) -> Command {
     use tandem_state::integrations::line_test::{Direction, LineTest, LineTestAction, Run, Sample};
     let (id, run) = ("link".to_owned(), "run".to_owned());
-    let link = LineTest { name: "Bakery".into(), calls: 5, expires: ClusterTime(u64::MAX), ..LineTest::default() };
+    let link =
+        LineTest { name: "Bakery".into(), calls: 5, expires: ClusterTime(u64::MAX), ..LineTest::default() };
     let up = Direction { packets: 490, lost: 10, jitter_us: 2_000, mos_x100: 420 };
     let sample = Sample { calls: 1, duration_ms: 10_000, up, down: up, ..Sample::default() };
     Command::from(match nth {

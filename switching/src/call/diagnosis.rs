@@ -31,7 +31,8 @@ impl Leg {
     /// The facts by which the relay judges this leg's packets. `theirs` is the main line of the peer's SDP.
     pub(super) fn expected_media(&self, theirs: &Media) -> Expected {
         let lines = self.media.local.iter().flat_map(|sdp| sdp.lines());
-        let formats = lines.filter(|line| line.starts_with("m=audio ")).flat_map(|line| line.split(' ').skip(3));
+        let formats =
+            lines.filter(|line| line.starts_with("m=audio ")).flat_map(|line| line.split(' ').skip(3));
         let numbers = formats.filter_map(|format| format.parse::<u32>().ok());
         // The static payload types in use all have a clock of 8000 Hz.
         let dynamic = theirs.formats.iter().filter_map(|format| format.parse().ok()).filter(|n| *n >= 35);
@@ -81,7 +82,8 @@ impl Call {
     pub(super) fn note_rejected_offer(&mut self, id: LegId, response: &Message) {
         let before = self.diagnosis.rejections.extract_if(.., |(leg, ..)| *leg == id).last();
         let Some(leg) = self.find_leg(id).filter(|leg| !leg.is_link()) else { return };
-        let is_plain_rejected = before.is_some_and(|(.., fault)| fault.finding == FaultFinding::CodecsRejected);
+        let is_plain_rejected =
+            before.is_some_and(|(.., fault)| fault.finding == FaultFinding::CodecsRejected);
         let Some(fault) = offers::of_rejection(leg, response, is_plain_rejected) else { return };
         let rejection = (id, leg.party.number.clone(), leg.locate(fault, true));
         if self.diagnosis.rejections.len() < ATTEMPTS_MAX as usize {
@@ -133,7 +135,9 @@ impl Call {
         match answered().filter(is_called).map(|one| one.number).max() {
             Some(number) => Some((number, true)),
             None if is_caller => Some((last?, false)),
-            None if leg.party.number == self.from.number => Some((answered().map(|one| one.number).min()?, false)),
+            None if leg.party.number == self.from.number => {
+                Some((answered().map(|one| one.number).min()?, false))
+            }
             None => Some((last?, true)),
         }
     }

@@ -53,7 +53,8 @@ fn keeps_flows(request: &Message) -> bool {
 /// The instance and reg-id of an RFC 5626 contact; `None` for any other. A reg-id is ignored unless the phone supports
 /// `outbound`.
 pub(super) fn flow_of<'a>(request: &Message, contact: &NameAddr<'a>) -> Option<(&'a str, u32)> {
-    let reg_id = contact.param("reg-id")?.parse().ok().filter(|id| (1..super::second_site::REG_ID).contains(id))?;
+    let reg_id =
+        contact.param("reg-id")?.parse().ok().filter(|id| (1..super::second_site::REG_ID).contains(id))?;
     let instance = instance_of(contact)?;
     phone_supports(request, "outbound").then_some((instance, reg_id))
 }

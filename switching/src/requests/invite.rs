@@ -391,7 +391,8 @@ impl RequestHandler {
         (direction, to): (CallDirection, Party),
         cause: Cause,
     ) {
-        let faults = call::faults_of_refused_invite(&request.message, cause, direction == CallDirection::Inbound);
+        let faults =
+            call::faults_of_refused_invite(&request.message, cause, direction == CallDirection::Inbound);
         let answer = refusal::response_for_direction(direction, cause);
 
         let retry = answer.retry_after_s.map(|seconds| seconds.to_string());

@@ -38,8 +38,12 @@ impl RequestHandler {
     ) {
         match self.ask_pacer(|intake| intake.acquire(ctx.now.steady_ms, ctx.local.random())) {
             Ok(()) => {
-                let task =
-                    MessageTask { request: Some(request), command: Some(command), answer_to, outputs: VecDeque::new() };
+                let task = MessageTask {
+                    request: Some(request),
+                    command: Some(command),
+                    answer_to,
+                    outputs: VecDeque::new(),
+                };
                 self.emit(HandlerOutput::QueueTask(Box::new(task)));
             }
             Err(retry_after_s) => self.answer(request, Answer::retry_later(retry_after_s)),
@@ -81,9 +85,10 @@ impl RequestTask for MessageTask {
     fn handle_input(&mut self, _: &NodeContext<'_>, input: Input) {
         let output = match input {
             Input::Start => self.command.take().map(|command| Output::Propose(Box::new(command))),
-            Input::Proposed(outcome) => {
-                self.request.take().map(|request| Output::Answer(Box::new(request), (self.answer_to)(outcome)))
-            }
+            Input::Proposed(outcome) => self
+                .request
+                .take()
+                .map(|request| Output::Answer(Box::new(request), (self.answer_to)(outcome))),
             Input::CaughtUp(_) | Input::Phones(_) => None,
         };
         self.outputs.extend(output);

@@ -38,11 +38,12 @@ pub(super) fn handler(ctx: &NodeContext<'_>, request: &Message) -> Option<&'stat
 impl RequestHandler {
     fn on_publish(&mut self, ctx: &NodeContext<'_>, request: Request) {
         let Some((user, request)) = self.admit(ctx, request) else { return };
-        let report = session_report(&user, &request.message).and_then(|report| match self.has_room(ctx, &user) {
-            true => Ok(report),
-            // Not 503, which makes a phone leave the node.
-            false => Err(("limited", Answer::of(486).with(Header::RetryAfter, "60"))),
-        });
+        let report =
+            session_report(&user, &request.message).and_then(|report| match self.has_room(ctx, &user) {
+                true => Ok(report),
+                // Not 503, which makes a phone leave the node.
+                false => Err(("limited", Answer::of(486).with(Header::RetryAfter, "60"))),
+            });
         let result = report.as_ref().map_or_else(|(result, _)| *result, |_| "accepted");
         self.count(Count::of("tandem_quality_reports_total").by("result", result));
         match report {

@@ -22,7 +22,9 @@ impl RequestHandler {
         let is_rejected = verifying_profile(ctx.view, &line.trunk).is_some_and(|one| one.rejects(result))
             && ctx.view.customer(new.user.tenant).callback_until.is_none_or(|until| until <= ctx.now.cluster);
         let action = if is_rejected { "rejected" } else { "continued" };
-        self.count(Count::of("tandem_stir_verifications_total").by("result", result.name()).by("action", action));
+        self.count(
+            Count::of("tandem_stir_verifications_total").by("result", result.name()).by("action", action),
+        );
         if !is_rejected {
             return Some(new);
         }

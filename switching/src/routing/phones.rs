@@ -47,8 +47,9 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
     let mut phones: Vec<(&Binding, Target)> = Vec::new();
     for binding in bindings {
         let Some(target) = target(state, here, binding) else { continue };
-        let is_same =
-            |(other, phone): &(&Binding, Target)| other.is_same_phone(binding) || share_a_socket(phone, &target);
+        let is_same = |(other, phone): &(&Binding, Target)| {
+            other.is_same_phone(binding) || share_a_socket(phone, &target)
+        };
         let same_phone = phones.iter_mut().find(|phone| is_same(phone));
         match same_phone {
             Some((_, phone)) => phone.fallbacks.push(target),

@@ -155,10 +155,12 @@ fn carrier_verification(invite: &Message) -> Verification {
     let verstat = verstat.unwrap_or_default().to_ascii_uppercase();
     let Some(suffix) = verstat.strip_prefix("TN-VALIDATION-PASSED") else {
         let has_failed = verstat.starts_with("TN-VALIDATION-FAILED");
-        let result = if has_failed { VerificationResult::FailedAtCarrier } else { VerificationResult::Unsigned };
+        let result =
+            if has_failed { VerificationResult::FailedAtCarrier } else { VerificationResult::Unsigned };
         return result.into();
     };
-    let headers = ["Attestation-Info", "P-Attestation-Indicator"].into_iter().filter_map(|name| invite.header(name));
+    let headers =
+        ["Attestation-Info", "P-Attestation-Indicator"].into_iter().filter_map(|name| invite.header(name));
     let attestation = headers.chain(suffix.strip_prefix('-')).find_map(Attestation::from_letter);
     Verification { attestation, ..VerificationResult::Passed.into() }
 }

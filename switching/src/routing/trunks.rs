@@ -5,8 +5,8 @@ mod inbound;
 mod lcr;
 mod registration;
 
-pub(crate) use inbound::{called_did, inbound_parties};
 pub use inbound::{InboundCall, identify_inbound};
+pub(crate) use inbound::{called_did, inbound_parties};
 pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates};
 pub use registration::{NO_RESPONSE, RegistrationStatus, TrunkRegistration};
 
@@ -171,7 +171,8 @@ fn route_outbound(
         // An emergency call does not wait for a channel reservation.
         let has_channel_limit = offer.trunk.channels.is_some() && !is_emergency;
         let rate = rating::carrier_rate(ctx, tenant, offer.trunk, &to.number);
-        let hops = targets(ctx, (tenant, offer.trunk), &to, caller, (charge.as_ref(), rate.as_ref())).into_iter();
+        let hops =
+            targets(ctx, (tenant, offer.trunk), &to, caller, (charge.as_ref(), rate.as_ref())).into_iter();
         hops.map(move |hop| Target { has_channel_limit, ..hop })
     });
     let mut hops: Vec<Target> = hops.collect();

@@ -25,8 +25,12 @@ impl SeaweedFs {
         let folder = scratch(&format!("seaweedfs-{address}"));
         let [program, data] = [&installation, &folder].map(|path| path.display().to_string());
         let script = root.join("tests/integrations/object_stores/serve.sh");
-        let process =
-            ChildGuard::start(&script, &[&program, &data, &address.to_string()], Stdio::null(), Stdio::inherit());
+        let process = ChildGuard::start(
+            &script,
+            &[&program, &data, &address.to_string()],
+            Stdio::null(),
+            Stdio::inherit(),
+        );
         let server = SeaweedFs { url: format!("http://{address}:8333"), folder, _process: process };
         eventually(SOON * 9, "SeaweedFS stores an object", || {
             let _ = server.request("PUT", "", "");

@@ -48,18 +48,28 @@ impl Provider {
 }
 
 fn await_error(demo: &Demo, part: &str) {
-    eventually(SOON, part, || demo.items(2, "/v1/stir-shaken")[0]["last_error"].as_str()?.contains(part).then_some(()));
+    eventually(SOON, part, || {
+        demo.items(2, "/v1/stir-shaken")[0]["last_error"].as_str()?.contains(part).then_some(())
+    });
 }
 
 #[test]
 fn a_faulty_call_goes_on_with_verstat_and_reason_until_the_policy_rejects_it() {
     let demo = Demo::start();
     let mut provider = Provider::start(&demo);
-    assert_eq!(provider.settled(|provider| provider.verstat_by("other", "/other.pem")), "TN-Validation-Passed A");
+    assert_eq!(
+        provider.settled(|provider| provider.verstat_by("other", "/other.pem")),
+        "TN-Validation-Passed A"
+    );
     for signer in ["revoked", "plain", "untrusted"] {
-        assert_eq!(provider.settled(|provider| provider.verstat_by(signer, &format!("/{signer}.pem"))), FAILED);
+        assert_eq!(
+            provider.settled(|provider| provider.verstat_by(signer, &format!("/{signer}.pem"))),
+            FAILED
+        );
     }
-    let sign = |provider: &Provider, signer: &str, numbers| provider.pki.sign(signer, &format!("/{signer}.pem"), numbers);
+    let sign = |provider: &Provider, signer: &str, numbers| {
+        provider.pki.sign(signer, &format!("/{signer}.pem"), numbers)
+    };
     let good = sign(&provider, "other", (CALLER, DID));
     // `secsipidx` and Kamailio let the first three pass.
     let faults = [
@@ -72,7 +82,10 @@ fn a_faulty_call_goes_on_with_verstat_and_reason_until_the_policy_rejects_it() {
     ];
     for (identity, result, status) in &faults {
         let (verstat, reason) = provider.verstat_at((CALLER, DID), std::slice::from_ref(identity));
-        assert!(verstat == FAILED && reason.starts_with(&format!("STIR;cause={status};")), "{result}: {reason}");
+        assert!(
+            verstat == FAILED && reason.starts_with(&format!("STIR;cause={status};")),
+            "{result}: {reason}"
+        );
     }
     assert_eq!([provider.pki.fetches("/other.pem"), provider.pki.fetches("/crl.der")], [1, 1]);
     let claimed = format!("{CALLER};verstat=TN-Validation-Passed");
@@ -81,7 +94,8 @@ fn a_faulty_call_goes_on_with_verstat_and_reason_until_the_policy_rejects_it() {
     configure(&demo, json!({"reject_failed": true}));
     for (identity, result, status) in faults {
         assert!(provider.rejection(&[identity], status).starts_with(&format!("STIR;cause={status};")));
-        let is_rejection = |stir: &serde_json::Value| stir["verification"] == result && stir["rejected"] == true;
+        let is_rejection =
+            |stir: &serde_json::Value| stir["verification"] == result && stir["rejected"] == true;
         assert_eq!(cdr_where(&demo, |cdr| is_rejection(&cdr["stir_shaken"]))["sip_code"], status);
     }
     let rejected = "tandem_stir_verifications_total{result=\"stale\",action=\"rejected\"}";
@@ -125,8 +139,11 @@ fn a_repository_that_is_slow_broken_or_private_delays_no_call_by_more_than_half_
     assert_eq!(provider.pki.fetches("/slow/other.pem"), 1);
     cdr_where(&demo, |cdr| cdr["stir_shaken"]["verification"] == "certificate_late");
 
-    std::fs::write(provider.pki.dir.join("large.pem"), provider.pki.read("other.pem").repeat(100)).expect("a file");
-    for (path, error) in [("/crl.der", "certificates in PEM"), ("/large.pem", "too large"), ("/moved/other.pem", "307")] {
+    std::fs::write(provider.pki.dir.join("large.pem"), provider.pki.read("other.pem").repeat(100))
+        .expect("a file");
+    for (path, error) in
+        [("/crl.der", "certificates in PEM"), ("/large.pem", "too large"), ("/moved/other.pem", "307")]
+    {
         // A change of the profile clears its last error.
         configure(&demo, json!({"crl_signers": provider.pki.read("root.pem") + path}));
         assert_eq!(provider.verstat_by("other", path), UNKNOWN);

@@ -29,7 +29,8 @@ impl Pki {
         let pki = Pki { dir: demo.dir.join("pki"), url, gate: Gate::default(), requests: Arc::default() };
         std::fs::create_dir_all(&pki.dir).expect("a folder");
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/integrations/stir/pki.sh");
-        let made = Command::new(script).arg(&pki.dir).arg(format!("{}/crl.der", pki.url)).output().expect("a shell");
+        let made =
+            Command::new(script).arg(&pki.dir).arg(format!("{}/crl.der", pki.url)).output().expect("a shell");
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
         let (dir, gate, requests) = (pki.dir.clone(), pki.gate.clone(), Arc::clone(&pki.requests));
         std::thread::spawn(move || {
@@ -59,8 +60,8 @@ impl Pki {
     pub(super) fn sign(&self, signer: &str, path: &str, (orig, dest): (&str, &str)) -> String {
         let (x5u, key) = (format!("{}{path}", self.url), format!("{signer}.key"));
         let numbers = ["-orig-tn", &orig[1..], "-dest-tn", &dest[1..]];
-        let (is_ok, identity) =
-            self.secsipidx(&[&["-sign-full", "-attest", "A", "-x5u", &x5u, "-k", &key], &numbers[..]].concat());
+        let (is_ok, identity) = self
+            .secsipidx(&[&["-sign-full", "-attest", "A", "-x5u", &x5u, "-k", &key], &numbers[..]].concat());
         assert!(is_ok, "{identity}");
         identity
     }
@@ -70,7 +71,8 @@ impl Pki {
         let mut claims = part(identity, 1);
         claims["iat"] = json!(claims["iat"].as_i64().expect("a number") + offset_s);
         let (header, claims) = (part(identity, 0).to_string(), claims.to_string());
-        let (is_ok, token) = self.secsipidx(&["-sign", "-header", &header, "-payload", &claims, "-k", "other.key"]);
+        let (is_ok, token) =
+            self.secsipidx(&["-sign", "-header", &header, "-payload", &claims, "-k", "other.key"]);
         assert!(is_ok, "{token}");
         format!("{token};{}", identity.split_once(';').expect("parameters").1)
     }
@@ -84,7 +86,8 @@ impl Pki {
 
 /// A PASSporT's header (0) or claims (1).
 pub(super) fn part(identity: &str, nth: usize) -> Value {
-    let bytes = URL_SAFE_NO_PAD.decode(identity.split('.').nth(nth).expect("three parts")).expect("base64url");
+    let bytes =
+        URL_SAFE_NO_PAD.decode(identity.split('.').nth(nth).expect("three parts")).expect("base64url");
     serde_json::from_slice(&bytes).expect("JSON")
 }
 

@@ -51,7 +51,8 @@ pub(super) async fn download(
     let ((chunks, receiver), cluster) = (mpsc::channel(CHUNKS_MAX), api.cluster.clone());
     tokio::task::spawn_blocking(move || {
         let zip = ZipWriter::new_stream(BufWriter::with_capacity(CHUNK_BYTES, ChunkWriter(chunks.clone())));
-        let mut export = Export { cluster, view: &session.view, person, zip, is_abandoned: &|| chunks.is_closed() };
+        let mut export =
+            Export { cluster, view: &session.view, person, zip, is_abandoned: &|| chunks.is_closed() };
         let written = export.write(session.is_operator());
         if let Err(error) = &written {
             tracing::warn!(%error, "the export of a person's data failed");
@@ -61,7 +62,8 @@ pub(super) async fn download(
         let _ = export.zip.finish().map(|rest| rest.into_inner().flush());
         drop(permit);
     });
-    let body = futures_util::stream::unfold(receiver, |mut from| async move { Some((from.recv().await?, from)) });
+    let body =
+        futures_util::stream::unfold(receiver, |mut from| async move { Some((from.recv().await?, from)) });
     let name = "attachment; filename=\"personal-data.zip\"";
     let headers = [(header::CONTENT_TYPE, "application/octet-stream"), (header::CONTENT_DISPOSITION, name)];
     Ok((headers, Body::from_stream(body)).into_response())
@@ -98,14 +100,21 @@ impl Export<'_> {
 
     fn add(&mut self, name: &str, bytes: &[u8]) -> io::Result<()> {
         // Audio hardly compresses, and the node's cores are for calls.
-        let method = if name.ends_with(".json") { zip::CompressionMethod::DEFLATE } else { zip::CompressionMethod::STORE };
+        let method = if name.ends_with(".json") {
+            zip::CompressionMethod::DEFLATE
+        } else {
+            zip::CompressionMethod::STORE
+        };
         self.zip.start_file(name, SimpleFileOptions::default().compression_method(method))?;
         self.zip.write_all(bytes)
     }
 
     fn add_file(&mut self, name: &str, hash: FileHash) -> io::Result<()> {
         let bytes = Handle::current().block_on(self.cluster.file(hash))?;
-        self.add(name, &bytes.ok_or_else(|| io::Error::other(format!("no reachable node has the file {hash}")))?)
+        self.add(
+            name,
+            &bytes.ok_or_else(|| io::Error::other(format!("no reachable node has the file {hash}")))?,
+        )
     }
 
     fn add_transcript(&mut self, folder: &str, key: &AudioKey) -> io::Result<()> {
@@ -124,7 +133,8 @@ impl Export<'_> {
         let (mut separator, mut written) = ("", Ok(()));
         let searched = cluster.archive().records_of(person, stream, &mut |records| {
             let mut items = records.iter().filter_map(|record| item(view, &record.payload));
-            written = items.try_for_each(|item| write!(zip, "{}\n{item}", std::mem::replace(&mut separator, ",")));
+            written =
+                items.try_for_each(|item| write!(zip, "{}\n{item}", std::mem::replace(&mut separator, ",")));
             written.is_ok() && !is_abandoned()
         });
         written?;
@@ -142,7 +152,8 @@ fn summary(view: &State, person: &Person, held: &Holdings<'_>) -> Value {
             "teams_number": own.teams_number, "forward": own.forward, "speed_dials": own.speed_dials,
             "refuses": own.refuses})
     });
-    let users = held.users.iter().map(|user| json!({"email": user.email, "name": user.name, "role": user.role}));
+    let users =
+        held.users.iter().map(|user| json!({"email": user.email, "name": user.name, "role": user.role}));
     let messages = held.messages.iter().map(|one| json!(VoicemailView::of(view, person.tenant, one)));
     let recordings = held.recordings.iter().map(|one| json!(RecordingView::of(view, person.tenant, one)));
     json!({

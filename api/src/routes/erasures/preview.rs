@@ -45,17 +45,23 @@ pub(super) async fn show(
 
 fn of_state(view: &State, person: &Person) -> PersonalDataView {
     let held = view.holdings(person);
-    let names = held.extension.map(|own| &own.name).into_iter().chain(held.contacts.iter().map(|one| &one.name));
+    let names =
+        held.extension.map(|own| &own.name).into_iter().chain(held.contacts.iter().map(|one| &one.name));
     let of_contacts = held.contacts.iter().flat_map(|contact| &contact.numbers).map(|one| &one.number);
-    let numbers = held.extension.into_iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
+    let numbers =
+        held.extension.into_iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
     let faxes = held.messages.iter().filter(|message| message.pages > 0).count();
-    let configured = [naming::<Extension>(view, person), naming::<Callflow>(view, person), naming::<Number>(view, person)];
+    let configured =
+        [naming::<Extension>(view, person), naming::<Callflow>(view, person), naming::<Number>(view, person)];
     PersonalDataView {
         number: person.number().to_owned(),
         is_extension: held.extension.is_some(),
         names: names.filter(|name| !name.is_empty()).cloned().collect(),
         users: person.emails.clone(),
-        other_numbers: numbers.filter(|number| !number.is_empty() && !person.is_in(number)).cloned().collect(),
+        other_numbers: numbers
+            .filter(|number| !number.is_empty() && !person.is_in(number))
+            .cloned()
+            .collect(),
         configured_in: configured.concat(),
         is_in_call: view.is_in_call(person),
         voicemail: (held.messages.len() - faxes) as u64,
@@ -70,11 +76,16 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
 /// The resources of one type whose settings have the person's PSTN number.
 fn naming<T: ResourceTable>(view: &State, person: &Person) -> Vec<String> {
     let all = view.all_of::<T>(person.tenant).filter(|_| person.number().starts_with('+'));
-    let has_number = |one: &&T| serde_json::to_value(one).is_ok_and(|all: Value| person.is_in(&all.to_string()));
+    let has_number =
+        |one: &&T| serde_json::to_value(one).is_ok_and(|all: Value| person.is_in(&all.to_string()));
     all.filter(has_number).map(|one| format!("{} {}", T::NOUN, one.key())).collect()
 }
 
-fn with_records(mut data: PersonalDataView, archive: &Archive, person: &Person) -> Result<PersonalDataView, ArchiveError> {
+fn with_records(
+    mut data: PersonalDataView,
+    archive: &Archive,
+    person: &Person,
+) -> Result<PersonalDataView, ArchiveError> {
     data.is_complete = true;
     for (stream, count) in [
         (Stream::Cdrs, &mut data.cdrs),

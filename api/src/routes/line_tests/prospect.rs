@@ -131,7 +131,8 @@ async fn add_sample(
         let next = progress.as_ref().ok().and_then(|progress| progress.as_ref()?.load);
         set_load(&api, id_of(&secret), body.session, next.map(LineLoadView::load)).await?;
     }
-    let progress = progress?.ok_or_else(|| Problem::conflict("this session has no measurement; open a new one"))?;
+    let progress =
+        progress?.ok_or_else(|| Problem::conflict("this session has no measurement; open a new one"))?;
     Ok(JsonResponse::ok(api.cluster.applied(), progress))
 }
 
@@ -141,19 +142,26 @@ async fn store(api: &Api, secret: &str, body: &LineSampleBody) -> Result<Option<
     let (id, session) = (id_of(secret), body.session.clone());
     let reading = with_responder(api, move |responder| responder.read(&id, &session)).await?;
     let Some((run, upstream)) = reading else { return Ok(None) };
-    let (sample, interrupted_ms, is_last) = (sample_of(upstream, body), body.interrupted_ms.into(), body.last);
-    commit(api, LineTestAction::Measure { id: id_of(secret), run: run.clone(), sample, interrupted_ms, is_last })
-        .await?;
+    let (sample, interrupted_ms, is_last) =
+        (sample_of(upstream, body), body.interrupted_ms.into(), body.last);
+    commit(
+        api,
+        LineTestAction::Measure { id: id_of(secret), run: run.clone(), sample, interrupted_ms, is_last },
+    )
+    .await?;
     let view = api.cluster.view();
     let link = find_in(&view, secret)?;
-    let progress =
-        |run| LineProgressView { run: LineRunView::of(&view, run), load: next_load(run).map(LineLoadView::of) };
+    let progress = |run| LineProgressView {
+        run: LineRunView::of(&view, run),
+        load: next_load(run).map(LineLoadView::of),
+    };
     Ok(link.run(&run).map(progress))
 }
 
 fn sample_of(upstream: Reading, body: &LineSampleBody) -> Sample {
     let rtt_us = body.rtt_us.into();
-    let direction = |packets, lost, jitter_us| scored(Direction { packets, lost, jitter_us, mos_x100: 0 }, rtt_us);
+    let direction =
+        |packets, lost, jitter_us| scored(Direction { packets, lost, jitter_us, mos_x100: 0 }, rtt_us);
     Sample {
         duration_ms: upstream.duration_ms,
         calls: upstream.calls,
@@ -250,5 +258,6 @@ async fn find(api: &Api, secret: &str) -> Result<(Arc<State>, Arc<LineTest>), Pr
 fn find_in(view: &State, secret: &str) -> Result<Arc<LineTest>, Problem> {
     let link = view.integrations.line_tests.get(&id_of(secret));
     let link = link.filter(|link| link.hash == token::hash(secret) && link.expires > view.time);
-    link.cloned().ok_or_else(|| Problem::not_found("this link has expired or is incomplete; ask for a new one"))
+    link.cloned()
+        .ok_or_else(|| Problem::not_found("this link has expired or is incomplete; ask for a new one"))
 }

@@ -48,7 +48,19 @@ fn new_call(view: View<'_>, random: &mut Random) -> Command {
     let (from, to) = (party(random), party(random));
     if random.chance(150) {
         let (start, cause, direction) = (view.now, Cause::UnknownNumber, CallDirection::Internal);
-        let refused = RefusedCall { id, tenant, direction, from, to, start, cause, answer: None, end: None, faults: Vec::new(), verification: None };
+        let refused = RefusedCall {
+            id,
+            tenant,
+            direction,
+            from,
+            to,
+            start,
+            cause,
+            answer: None,
+            end: None,
+            faults: Vec::new(),
+            verification: None,
+        };
         return Command::RefuseCall { node_epoch: view.epoch(), refused };
     }
     let attempts = if random.chance(800) { vec![attempt(1, to.clone(), view)] } else { Vec::new() };

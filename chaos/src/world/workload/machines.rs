@@ -213,7 +213,7 @@ fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Comm
             let direction = CallDirection::Internal;
             let (tenant, start, cause) = (TenantId(1), view.now, none.cause);
             let refused = RefusedCall {
-        verification: None,
+                verification: None,
                 id,
                 tenant,
                 direction,

@@ -42,7 +42,13 @@ pub(super) fn plain_length(stored: u64) -> u64 {
 
 /// Reads `size` plain bytes at `offset` of an encrypted file of the plain length `total`. The error is `InvalidData` if
 /// they do not decrypt.
-pub(super) fn read(file: &File, key: &StorageKey, total: u64, offset: u64, size: usize) -> io::Result<Vec<u8>> {
+pub(super) fn read(
+    file: &File,
+    key: &StorageKey,
+    total: u64,
+    offset: u64,
+    size: usize,
+) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::with_capacity(size);
     while bytes.len() < size {
         let at = offset + bytes.len() as u64;
@@ -51,7 +57,12 @@ pub(super) fn read(file: &File, key: &StorageKey, total: u64, offset: u64, size:
             Some(in_body) => {
                 let nth = in_body / BLOCK as u64;
                 let begins = HEADER as u64 + nth * BLOCK as u64;
-                (nth + 1, begins, BODY_AT + nth * STORED_BLOCK, total.saturating_sub(begins).min(BLOCK as u64))
+                (
+                    nth + 1,
+                    begins,
+                    BODY_AT + nth * STORED_BLOCK,
+                    total.saturating_sub(begins).min(BLOCK as u64),
+                )
             }
         };
         let plain = read_block(file, key, number, stored_at, length as usize)?;
@@ -103,7 +114,9 @@ impl BlockWriter {
     pub(super) fn finish(&mut self, header: &[u8]) -> io::Result<()> {
         self.write(self.buffer.len())?;
         match &self.key {
-            Some(key) => self.file.write_at(0, &[MAGIC.as_slice(), &key.encrypt(&context(0), header)?].concat()),
+            Some(key) => {
+                self.file.write_at(0, &[MAGIC.as_slice(), &key.encrypt(&context(0), header)?].concat())
+            }
             None => self.file.write_at(0, header),
         }
     }

@@ -40,10 +40,13 @@ impl SnapshotFile {
             return Ok(plain);
         }
         let key = encryption.reading_key().ok_or_else(|| encryption.undecryptable(path, 0))?;
-        let opened = SnapshotFile { key: Some(Arc::new(key.clone())), bytes: blocks::plain_length(bytes), ..plain };
+        let opened =
+            SnapshotFile { key: Some(Arc::new(key.clone())), bytes: blocks::plain_length(bytes), ..plain };
         match opened.read_at(0, HEADER) {
             Ok(_) => Ok(opened),
-            Err(error) if error.kind() == io::ErrorKind::InvalidData => Err(encryption.undecryptable(path, 0)),
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                Err(encryption.undecryptable(path, 0))
+            }
             Err(error) => Err(io(error)),
         }
     }

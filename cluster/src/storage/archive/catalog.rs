@@ -67,7 +67,12 @@ fn terms(cdr: &Cdr) -> impl Iterator<Item = Term<'_>> {
     let numbers = [Term::Number(&cdr.from.number), Term::Number(&cdr.to.number)];
     let faults = cdr.faults.iter().flat_map(|fault| [fault.finding.code(), super::CdrFilter::ANY_FAULT]);
     let impaired = super::endpoints::is_impaired(cdr).then_some(Term::Impaired);
-    numbers.into_iter().chain(impaired).chain(trunk).chain(Term::of_cause(cdr.cause)).chain(faults.map(Term::Fault))
+    numbers
+        .into_iter()
+        .chain(impaired)
+        .chain(trunk)
+        .chain(Term::of_cause(cdr.cause))
+        .chain(faults.map(Term::Fault))
 }
 
 impl Archive {

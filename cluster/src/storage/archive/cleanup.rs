@@ -58,7 +58,8 @@ impl Archive {
             let floor = state.privacy.edits(stream).floor;
             let head = state.streams.get(&stream).copied().unwrap_or_default();
             let proof = Proof::at(stream, floor);
-            let mut pass = Pass { archive: self, stream, erasures, floor, head, proof, done: 0, is_past: false };
+            let mut pass =
+                Pass { archive: self, stream, erasures, floor, head, proof, done: 0, is_past: false };
             pass.run()?;
             digests.push((stream, pass.proof.digest));
         }
@@ -67,10 +68,15 @@ impl Archive {
     }
 
     /// Returns the state for a backup, and a guard that keeps its records on the disk.
-    pub(crate) fn pin(&self, view: &ArcSwap<State>) -> Result<(RwLockReadGuard<'_, ()>, Arc<State>), ArchiveError> {
+    pub(crate) fn pin(
+        &self,
+        view: &ArcSwap<State>,
+    ) -> Result<(RwLockReadGuard<'_, ()>, Arc<State>), ArchiveError> {
         let guard = self.shared.backups.read().unwrap_or_else(PoisonError::into_inner);
         let state = view.load_full();
-        STREAMS.into_iter().try_for_each(|stream| self.check_floor(stream, state.privacy.first_retained(stream)))?;
+        STREAMS
+            .into_iter()
+            .try_for_each(|stream| self.check_floor(stream, state.privacy.first_retained(stream)))?;
         Ok((guard, state))
     }
 
@@ -79,7 +85,10 @@ impl Archive {
         if self.shared.floor(stream).count <= first {
             return Ok(());
         }
-        Err(ArchiveError::Storage(format!("this node has not applied the latest expiry of {} yet", directory(stream))))
+        Err(ArchiveError::Storage(format!(
+            "this node has not applied the latest expiry of {} yet",
+            directory(stream)
+        )))
     }
 
     fn exclude_backups(&self) -> Result<RwLockWriteGuard<'_, ()>, ArchiveError> {
@@ -183,7 +192,8 @@ impl Pass<'_> {
             return Ok(None);
         }
         self.proof.check(number, stored)?;
-        let blanked = stored.blanked(&encode(&record)).filter(|new| new.decode().is_ok_and(|read| read == record));
+        let blanked =
+            stored.blanked(&encode(&record)).filter(|new| new.decode().is_ok_and(|read| read == record));
         let why = || format!("record {number} of {} cannot be blanked", directory(self.stream));
         blanked.map(Some).ok_or_else(|| ArchiveError::Storage(why()))
     }

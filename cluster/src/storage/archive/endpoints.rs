@@ -23,7 +23,8 @@ pub struct EndpointFilter {
 
 impl EndpointFilter {
     pub(super) fn matches(&self, cdr: &Cdr) -> bool {
-        *self == EndpointFilter::default() || parties(cdr).any(|endpoint| self.matches_endpoint(cdr, endpoint))
+        *self == EndpointFilter::default()
+            || parties(cdr).any(|endpoint| self.matches_endpoint(cdr, endpoint))
     }
 
     /// Whether only [impaired](is_impaired) CDRs can match.
@@ -48,7 +49,9 @@ impl EndpointFilter {
 
 /// Whether an endpoint of the CDR had poor audio or a media fault.
 pub(super) fn is_impaired(cdr: &Cdr) -> bool {
-    parties(cdr).map(|endpoint| QualityTotals::of(cdr, endpoint)).any(|totals| totals.poor + totals.faulty > 0)
+    parties(cdr)
+        .map(|endpoint| QualityTotals::of(cdr, endpoint))
+        .any(|totals| totals.poor + totals.faulty > 0)
 }
 
 /// The index key of the event with this sequence number, which holds a phone's report.

@@ -160,7 +160,11 @@ impl QualityRollups {
     }
 
     /// Appends the changed rows, with the stored totals added.
-    pub(super) fn write(self, index: &SledIndex, rows: &mut Vec<(Vec<u8>, Vec<u8>)>) -> Result<(), ArchiveError> {
+    pub(super) fn write(
+        self,
+        index: &SledIndex,
+        rows: &mut Vec<(Vec<u8>, Vec<u8>)>,
+    ) -> Result<(), ArchiveError> {
         for (key, mut totals) in self.0 {
             totals.add(&index.get(&key)?.map(|bytes| read(&bytes)).transpose()?.unwrap_or_default());
             rows.push((key, encode(&totals)));
@@ -173,7 +177,12 @@ fn read<T: Record>(bytes: &[u8]) -> Result<T, ArchiveError> {
     read_stored(bytes).map_err(|error| ArchiveError::Storage(error.to_string()))
 }
 
-fn count(report: &mut QualityReport, dimension: QualityDimension, group: QualityGroup, totals: &QualityTotals) {
+fn count(
+    report: &mut QualityReport,
+    dimension: QualityDimension,
+    group: QualityGroup,
+    totals: &QualityTotals,
+) {
     let firmware = group.firmware.filter(|_| dimension == QualityDimension::Firmware);
     let group = QualityGroup { firmware, ..group };
     let has_room = report.len() < GROUPS_MAX || report.contains_key(&group);
@@ -196,15 +205,23 @@ impl Archive {
             for (grain, piece) in pieces(period.start.0..period.end.0, grains(*scope)) {
                 let Some(grain) = grain else {
                     self.each_cdr(&index, *scope, piece, &mut |cdr| {
-                        dimension.shares(cdr).for_each(|(group, one)| count(&mut report, dimension, group, &one));
+                        dimension
+                            .shares(cdr)
+                            .for_each(|(group, one)| count(&mut report, dimension, group, &one));
                     })?;
                     continue;
                 };
-                let [from, to] = [piece.start, piece.end].map(|at| period_key(dimension.tag(), grain, *scope, at));
+                let [from, to] =
+                    [piece.start, piece.end].map(|at| period_key(dimension.tag(), grain, *scope, at));
                 let group_at = from.len();
                 for row in index.rows(from..to) {
                     let (key, value) = row?;
-                    count(&mut report, dimension, read(key.get(group_at..).unwrap_or_default())?, &read(&value)?);
+                    count(
+                        &mut report,
+                        dimension,
+                        read(key.get(group_at..).unwrap_or_default())?,
+                        &read(&value)?,
+                    );
                 }
             }
         }
@@ -218,7 +235,8 @@ mod tests {
 
     #[test]
     fn groups_beyond_the_limit_are_counted_together() {
-        let (mut report, one) = (QualityReport::new(), QualityTotals { calls: 1, ..QualityTotals::default() });
+        let (mut report, one) =
+            (QualityReport::new(), QualityTotals { calls: 1, ..QualityTotals::default() });
         let group = |nth: usize| QualityGroup { name: nth.to_string(), ..QualityGroup::default() };
         for nth in (0..GROUPS_MAX + 3).chain([0]) {
             count(&mut report, QualityDimension::Site, group(nth), &one);

@@ -254,7 +254,9 @@ impl Index for SledIndex {
 
     fn cdrs_of_call(&self, call: CallId) -> Result<Vec<u64>, ArchiveError> {
         let mut found = Vec::new();
-        for row in self.db.scan_prefix(join(b'C', &[&call.0.to_be_bytes()])).filter(|row| self.is_retained(row)) {
+        for row in
+            self.db.scan_prefix(join(b'C', &[&call.0.to_be_bytes()])).filter(|row| self.is_retained(row))
+        {
             found.extend(number(&row.map_err(storage_error)?.0, 1 + 16 + 4));
         }
         Ok(found)

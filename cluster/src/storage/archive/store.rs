@@ -168,7 +168,8 @@ impl ArchiveStore {
         for stored in records {
             let record = if stored.as_floor().is_some() { None } else { Some(stored.decode()?) };
             let head = self.head_mut(stream);
-            let is_next = record.as_ref().is_none_or(|record| record.stream == stream && record.seq == head.count);
+            let is_next =
+                record.as_ref().is_none_or(|record| record.stream == stream && record.seq == head.count);
             let Some(next) = stored.follow(*head).filter(|_| is_next) else {
                 return Err(ArchiveError::Storage("a fetched record is not the next of its stream".into()));
             };
@@ -269,7 +270,8 @@ impl ArchiveShared {
 
     /// Ends long work once the node stops.
     pub(super) fn check_open(&self) -> Result<(), ArchiveError> {
-        let is_closed = matches!(*self.index.read().unwrap_or_else(PoisonError::into_inner), IndexState::Closed);
+        let is_closed =
+            matches!(*self.index.read().unwrap_or_else(PoisonError::into_inner), IndexState::Closed);
         if is_closed { Err(closed()) } else { Ok(()) }
     }
 

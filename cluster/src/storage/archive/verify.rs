@@ -7,9 +7,9 @@ use sha2::{Digest as _, Sha256};
 use tandem_state::archive::{Stream, StreamHead};
 use tandem_state::privacy::{Digest, Floor, PrivacyTables};
 
+use super::ArchiveError;
 use super::record::{PerStream, STREAMS, StoredRecord, directory};
 use super::store::ArchiveShared;
-use super::ArchiveError;
 use crate::storage::segment::Cursor;
 
 /// How far each stream has been verified.
@@ -39,7 +39,9 @@ impl Proof {
             return Err(ArchiveError::Storage(format!("{name} lacks the records {next} to {}", number - 1)));
         }
         let head = stored.follow(self.head).filter(|head| head.count == next + 1);
-        head.ok_or_else(|| ArchiveError::Storage(format!("the hash chain of {name} breaks at record {number}")))
+        head.ok_or_else(|| {
+            ArchiveError::Storage(format!("the hash chain of {name} breaks at record {number}"))
+        })
     }
 
     /// A blanked record cannot prove its link, so the digest covers the hashes on both sides of it.
@@ -80,7 +82,8 @@ impl ArchiveShared {
     ) -> Result<(Cursor, Proof), String> {
         let edits = privacy.edits(stream);
         let from_floor = (Cursor::at(edits.floor.head.count), Proof::at(stream, edits.floor));
-        let known = known.filter(|(_, proof)| proof.digest == edits.digest && proof.head.count >= edits.floor.head.count);
+        let known = known
+            .filter(|(_, proof)| proof.digest == edits.digest && proof.head.count >= edits.floor.head.count);
         let (cursor, proof) = self.read_on(known.unwrap_or(from_floor)).map_err(|error| error.to_string())?;
         if proof.digest == edits.digest {
             return Ok((cursor, proof));

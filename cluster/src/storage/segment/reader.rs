@@ -69,7 +69,12 @@ const CHUNK: usize = 1024 * 1024;
 const FILES_MAX: usize = 32;
 
 impl Reader {
-    pub(crate) fn new(disk: &Arc<dyn Disk>, directory: &Path, files: &OpenFiles, floor: &SharedFloor) -> Reader {
+    pub(crate) fn new(
+        disk: &Arc<dyn Disk>,
+        directory: &Path,
+        files: &OpenFiles,
+        floor: &SharedFloor,
+    ) -> Reader {
         let (files, floor) = (Arc::clone(files), Arc::clone(floor));
         Reader { disk: Arc::clone(disk), directory: directory.to_owned(), files, floor }
     }

@@ -35,7 +35,11 @@ impl Reader {
     }
 
     /// Passes each record of a closed file to `edit`. A damaged file stays as it is.
-    pub(crate) fn rewrite<E: From<SegmentError>>(&self, file: &Range<u64>, edit: Edit<'_, E>) -> Result<(), E> {
+    pub(crate) fn rewrite<E: From<SegmentError>>(
+        &self,
+        file: &Range<u64>,
+        edit: Edit<'_, E>,
+    ) -> Result<(), E> {
         let path = scan::file_path(&self.directory, file.start);
         let mut bytes = self.disk.read(&path).map_err(|error| SegmentError::io(&path, error))?;
         let (mut at, mut number, mut has_changed) = (scan::FILE_HEADER, file.start, false);

@@ -46,16 +46,26 @@ async fn a_failure_is_remembered_briefly_and_a_certificate_outlasts_its_reposito
     world.repository.put(URL, "<html>");
     assert_eq!(world.result(identity.clone()).await, CertificateUnavailable);
     let error = world.repository.last_error.lock().unwrap().clone().unwrap();
-    assert_eq!(error, "cannot fetch the certificate from cr.example: the response is not 1 to 5 certificates in PEM");
+    assert_eq!(
+        error,
+        "cannot fetch the certificate from cr.example: the response is not 1 to 5 certificates in PEM"
+    );
     world.publish(&profile);
     assert_eq!(world.result(identity.clone()).await, CertificateUnavailable);
     advance(RETRY).await;
     assert_eq!(world.result(identity.clone()).await, Passed);
-    assert_eq!((world.repository.fetches(URL), world.repository.last_error.lock().unwrap().clone()), (2, None));
+    assert_eq!(
+        (world.repository.fetches(URL), world.repository.last_error.lock().unwrap().clone()),
+        (2, None)
+    );
 
     world.repository.documents.lock().unwrap().clear();
     advance(FRESH).await;
-    assert_eq!(timeout(LATENCY / 2, world.result(identity.clone())).await, Ok(Passed), "a refresh delays no call");
+    assert_eq!(
+        timeout(LATENCY / 2, world.result(identity.clone())).await,
+        Ok(Passed),
+        "a refresh delays no call"
+    );
     sleep(2 * LATENCY).await;
     assert_eq!((world.result(identity.clone()).await, world.repository.fetches(URL)), (Passed, 3));
     advance(KEPT).await;

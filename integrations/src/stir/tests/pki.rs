@@ -5,8 +5,8 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use rcgen::{
-    BasicConstraints, CertificateParams, CrlDistributionPoint, CustomExtension, DnType, IsCa, Issuer, KeyPair,
-    SigningKey as _,
+    BasicConstraints, CertificateParams, CrlDistributionPoint, CustomExtension, DnType, IsCa, Issuer,
+    KeyPair, SigningKey as _,
 };
 use tandem_state::config::{Secret, StirShaken};
 
@@ -43,7 +43,9 @@ fn named(name: &str) -> CertificateParams {
 /// The parameters of a signer's certificate. Without `entry`, it has no `TNAuthList`.
 pub(super) fn signer_params(serial: u8, entry: Option<Vec<u8>>) -> CertificateParams {
     let mut params = named("SHAKEN 1234");
-    let extension = |entry: Vec<u8>| CustomExtension::from_oid_content(&[1, 3, 6, 1, 5, 5, 7, 1, 26], der(0x30, &[&entry]));
+    let extension = |entry: Vec<u8>| {
+        CustomExtension::from_oid_content(&[1, 3, 6, 1, 5, 5, 7, 1, 26], der(0x30, &[&entry]))
+    };
     params.custom_extensions.extend(entry.map(extension));
     params.serial_number = Some(vec![serial].into());
     params.crl_distribution_points = vec![CrlDistributionPoint { uris: vec![CRL_URL.into()] }];

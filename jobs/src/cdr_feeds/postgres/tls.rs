@@ -21,7 +21,11 @@ pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 /// Returns the stream on which the login follows. The caller bounds the time.
-pub(super) async fn negotiate(mut tcp: TcpStream, url: &DatabaseUrl, ca: &str) -> Result<Box<dyn Stream>, String> {
+pub(super) async fn negotiate(
+    mut tcp: TcpStream,
+    url: &DatabaseUrl,
+    ca: &str,
+) -> Result<Box<dyn Stream>, String> {
     if url.ssl_mode == SslMode::Disable {
         return Ok(Box::new(tcp));
     }
@@ -29,7 +33,9 @@ pub(super) async fn negotiate(mut tcp: TcpStream, url: &DatabaseUrl, ca: &str) -
     tcp.write_all(&SSL_REQUEST).await.map_err(failed)?;
     match (tcp.read_u8().await.map_err(failed)?, url.ssl_mode) {
         (b'S', SslMode::VerifyFull) => Ok(Box::new(tls_client::secure(tcp, &url.host, ca).await?)),
-        (b'S', _) => Ok(Box::new(encrypt_only(tcp, &url.host).await.map_err(|why| format!("TLS failed: {why}"))?)),
+        (b'S', _) => {
+            Ok(Box::new(encrypt_only(tcp, &url.host).await.map_err(|why| format!("TLS failed: {why}"))?))
+        }
         (b'N', SslMode::Prefer) => Ok(Box::new(tcp)),
         (b'N', _) => Err("the database does not offer TLS, which `sslmode` requires".to_owned()),
         _ => Err("the server does not answer as PostgreSQL does: check the host and port".to_owned()),

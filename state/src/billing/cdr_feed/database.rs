@@ -96,7 +96,9 @@ fn ssl_mode(query: &str) -> Result<SslMode, ValidationError> {
             ("sslmode", "prefer") => SslMode::Prefer,
             ("sslmode", "require") => SslMode::Require,
             ("sslmode", "verify-full") => SslMode::VerifyFull,
-            ("sslmode", _) => return Err(wrong("must have `sslmode` disable, prefer, require or verify-full")),
+            ("sslmode", _) => {
+                return Err(wrong("must have `sslmode` disable, prefer, require or verify-full"));
+            }
             (name, _) => {
                 return Err(wrong(format!(
                     "has the parameter {:?}, but only `sslmode` is supported; the feed has the fields `table` and `ca`",
@@ -112,7 +114,9 @@ fn ssl_mode(query: &str) -> Result<SslMode, ValidationError> {
 pub(super) fn check_table(table: &str) -> Result<(), ValidationError> {
     let is_identifier = |name: &str| {
         let is_plain = name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'_');
-        is_plain && (1..=IDENTIFIER_MAX).contains(&name.len()) && !name.starts_with(|c: char| c.is_ascii_digit())
+        is_plain
+            && (1..=IDENTIFIER_MAX).contains(&name.len())
+            && !name.starts_with(|c: char| c.is_ascii_digit())
     };
     if table.splitn(2, '.').all(is_identifier) {
         return Ok(());
@@ -131,7 +135,8 @@ mod tests {
 
     #[test]
     fn a_url_gives_its_parts_and_the_defaults_of_libpq() {
-        let full = DatabaseUrl::parse("postgresql://a%40b@[2001:db8::1]:6432/c%20d?sslmode=verify-full").unwrap();
+        let full =
+            DatabaseUrl::parse("postgresql://a%40b@[2001:db8::1]:6432/c%20d?sslmode=verify-full").unwrap();
         assert_eq!((&*full.user, &*full.host, full.port), ("a@b", "2001:db8::1", 6432));
         assert_eq!((&*full.database, full.ssl_mode), ("c d", SslMode::VerifyFull));
         let short = DatabaseUrl::parse("postgres://tandem@db.example").unwrap();
@@ -141,14 +146,18 @@ mod tests {
 
     #[test]
     fn a_password_in_the_url_is_refused_and_not_repeated() {
-        for url in ["postgres://u:hunter2@db/x", "postgres://u:hunter2/?@@db", "postgres://u@db?password=hunter2"] {
+        for url in
+            ["postgres://u:hunter2@db/x", "postgres://u:hunter2/?@@db", "postgres://u@db?password=hunter2"]
+        {
             assert_eq!(why(url), "must not contain the password: remove it, and give it in `secret`");
         }
     }
 
     #[test]
     fn a_malformed_url_or_an_unknown_parameter_is_refused() {
-        for rest in ["", "db/x", "u@/x", "u@db:0/x", "u@db:port", "u@a,b/x", "u@db/%0", "u@db/%00", "u@db/a b"] {
+        for rest in
+            ["", "db/x", "u@/x", "u@db:0/x", "u@db:port", "u@a,b/x", "u@db/%0", "u@db/%00", "u@db/a b"]
+        {
             assert!(why(&format!("postgres://{rest}")).starts_with("must have the form"), "{rest}");
         }
         assert!(why("postgres://u@db?sslmode=allow").contains("verify-full"));

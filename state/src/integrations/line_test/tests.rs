@@ -48,8 +48,13 @@ fn apply(state: &mut State, stamp: u64, command: impl Into<Command>) -> bool {
 }
 
 fn create(id: &str, owner: TenantId) -> LineTestAction {
-    let link =
-        LineTest { owner, name: "Bakery".into(), calls: 5, expires: ClusterTime(9_000), ..LineTest::default() };
+    let link = LineTest {
+        owner,
+        name: "Bakery".into(),
+        calls: 5,
+        expires: ClusterTime(9_000),
+        ..LineTest::default()
+    };
     LineTestAction::Create(id.into(), link)
 }
 
@@ -78,6 +83,10 @@ fn a_link_expires_and_is_removed_later_or_with_its_reseller() {
     assert!(!apply(&mut state, 9_000, start("late")));
     assert!(apply(&mut state, 9_001 + KEPT_MS, create("b", TenantId(2))));
     assert_eq!(state.integrations.line_tests.keys().collect::<Vec<_>>(), ["b"]);
-    assert!(apply(&mut state, 9_001 + KEPT_MS, configure(vec![ConfigChange::remove::<Tenant>("", "partner")])));
+    assert!(apply(
+        &mut state,
+        9_001 + KEPT_MS,
+        configure(vec![ConfigChange::remove::<Tenant>("", "partner")])
+    ));
     assert!(state.integrations.line_tests.is_empty());
 }

@@ -87,7 +87,8 @@ impl State {
     }
 
     fn announce_uploads(&mut self, step: &ApplyStep<'_>, store: &str, files: &[FileHash]) {
-        if !self.object_store(store).is_some_and(|store| store.files == FilePolicy::Move && !store.read_only) {
+        if !self.object_store(store).is_some_and(|store| store.files == FilePolicy::Move && !store.read_only)
+        {
             return;
         }
         let rows = &mut self.integrations.moved_files;
@@ -103,7 +104,8 @@ impl State {
     }
 
     fn note_verified(&mut self, store: &str, id: ObjectId, bytes: u64) {
-        let Some(row) = self.object_row(store, id).filter(|row| row.bytes.is_none() && !row.is_released) else {
+        let Some(row) = self.object_row(store, id).filter(|row| row.bytes.is_none() && !row.is_released)
+        else {
             return;
         };
         self.integrations.moved_files.insert(id.hash, MovedFile { bytes: Some(bytes), ..row });

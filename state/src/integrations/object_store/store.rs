@@ -135,10 +135,18 @@ impl ObjectStore {
         let is_plain = self.url.bytes().all(|b| b.is_ascii_alphanumeric() || b":/._-[]".contains(&b));
         require("url", !self.url.is_empty() && is_plain, example)?;
         check_url("url", &self.url)?;
-        require("bucket", is_word(&self.bucket), "must be a bucket's name: letters, digits, '.', '_' and '-'")?;
+        require(
+            "bucket",
+            is_word(&self.bucket),
+            "must be a bucket's name: letters, digits, '.', '_' and '-'",
+        )?;
         let prefix = self.prefix.trim_matches('/');
         let fits = prefix.is_empty() || (prefix.len() <= 256 && prefix.split('/').all(is_word));
-        require("prefix", fits, "must be a folder such as tandem/production: letters, digits, '.', '_' and '-'")?;
+        require(
+            "prefix",
+            fits,
+            "must be a folder such as tandem/production: letters, digits, '.', '_' and '-'",
+        )?;
         require("region", is_word(&self.region), "must be a region such as us-east-1")?;
         let key = &self.access_key_id;
         let fits = (1..=256).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_graphic());
@@ -228,7 +236,10 @@ impl Resource for ObjectStore {
             name: "backup_overdue",
             description: "Backup overdue. Whether the last backup is older than the maximum age. Example: `false`.",
             value: |state, _, name| {
-                state.object_store(name).is_some_and(|store| state.is_backup_overdue(store, state.time)).into()
+                state
+                    .object_store(name)
+                    .is_some_and(|store| state.is_backup_overdue(store, state.time))
+                    .into()
             },
         },
         LiveField {
@@ -264,7 +275,8 @@ impl Resource for ObjectStore {
             let name = &other.name;
             let why = format!("is also that of object store {name}: choose another bucket or prefix");
             require("prefix", other.location() != self.location(), &why)?;
-            let why = format!("cannot be `move`, because files already move to {name}: set `keep` on one of them");
+            let why =
+                format!("cannot be `move`, because files already move to {name}: set `keep` on one of them");
             require("files", (self.files, other.files) != (FilePolicy::Move, FilePolicy::Move), &why)?;
         }
         self.check_repointing(state)

@@ -13,7 +13,12 @@ const FILE: FileHash = FileHash([7; 32]);
 /// The refusal, or an empty text.
 fn refusal(state: &mut State, command: Command) -> String {
     let proposal = propose(1, 10 + state.position, command);
-    run(state, proposal).outcomes.iter().filter_map(|outcome| outcome.as_ref().err()).map(|why| why.to_string()).collect()
+    run(state, proposal)
+        .outcomes
+        .iter()
+        .filter_map(|outcome| outcome.as_ref().err())
+        .map(|why| why.to_string())
+        .collect()
 }
 
 fn store() -> ObjectStore {

@@ -7,7 +7,12 @@ use crate::tables::State;
 
 impl State {
     /// A message that no gateway has seen is refunded. Later receipts of the others are ignored.
-    pub(crate) fn drop_sms_of(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, is_own: &dyn Fn(&str) -> bool) {
+    pub(crate) fn drop_sms_of(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        is_own: &dyn Fn(&str) -> bool,
+    ) {
         for (id, sms) in &self.integrations.sms.outbound.clone() {
             if sms.tenant != tenant || !(is_own(&sms.remote) || is_own(&sms.extension)) {
                 continue;

@@ -94,7 +94,9 @@ impl StirShaken {
 
     /// The seconds until the certificate expires. `None` if the profile signs nothing.
     pub fn signing_left_s(&self, now: ClusterTime) -> Option<u64> {
-        self.expires.filter(|_| !self.sign_trunks.is_empty()).map(|expires| expires.since_ms(now).div_ceil(1_000))
+        self.expires
+            .filter(|_| !self.sign_trunks.is_empty())
+            .map(|expires| expires.since_ms(now).div_ceil(1_000))
     }
 
     /// The file name under which the nodes serve the certificate. It changes with the certificate, because verifiers
@@ -158,16 +160,28 @@ impl StirShaken {
         for (field, url) in [("certificate_url", &self.certificate_url), ("public_url", &self.public_url)] {
             check_url(field, url)?;
             let is_plain = url.len() <= URL_MAX && !url.contains(['?', '#', ';', ',', '<', '>', '"']);
-            require(field, is_plain, "must have at most 200 characters, and no query, fragment or parameter")?;
+            require(
+                field,
+                is_plain,
+                "must have at most 200 characters, and no query, fragment or parameter",
+            )?;
         }
         if self.certificate.is_empty() {
             let is_needed = !self.sign_trunks.is_empty() || !self.private_key.is_none();
-            return require("certificate", !is_needed, "is required for signing; give the STI certificate in PEM");
+            return require(
+                "certificate",
+                !is_needed,
+                "is required for signing; give the STI certificate in PEM",
+            );
         }
         let why = "is required with a certificate; give its key in PEM, or export with --with-secrets";
         require("private_key", !self.private_key.is_none(), why)?;
         let has_one_url = self.certificate_url.is_empty() != self.public_url.is_empty();
-        require("certificate_url", has_one_url, "or `public_url` is required with a certificate, but not both")
+        require(
+            "certificate_url",
+            has_one_url,
+            "or `public_url` is required with a certificate, but not both",
+        )
     }
 }
 
@@ -218,7 +232,11 @@ impl Resource for StirShaken {
         let has_roots = self.verify_trunks.is_empty() || !self.trusted_roots.is_empty();
         require("trusted_roots", has_roots, "is required for verification; give the STI-CAs' roots in PEM")?;
         let is_apart = self.trusted_trunks.iter().all(|trunk| !self.verify_trunks.contains(trunk));
-        require("trusted_trunks", is_apart, "has a trunk that is also in `verify_trunks`; keep it in one list")
+        require(
+            "trusted_trunks",
+            is_apart,
+            "has a trunk that is also in `verify_trunks`; keep it in one list",
+        )
     }
 
     fn complete(

@@ -54,7 +54,8 @@ impl Signalling<'_> {
             ("the Call-ID", host_of(self.call_id)),
         ];
         fields.into_iter().find_map(|(field, text)| {
-            let own = text.parse().ok().filter(|own: &IpAddr| !own.is_loopback() && self.is_behind_nat(*own))?;
+            let own =
+                text.parse().ok().filter(|own: &IpAddr| !own.is_loopback() && self.is_behind_nat(*own))?;
             Some(Addressing::Rewritten { sdp: address, own, field })
         })
     }
@@ -71,7 +72,8 @@ impl Signalling<'_> {
                 is_private && !is_near
             }
             (IpAddr::V6(own), source) => {
-                let is_near = matches!(source, IpAddr::V6(source) if source.to_bits() >> 80 == own.to_bits() >> 80);
+                let is_near =
+                    matches!(source, IpAddr::V6(source) if source.to_bits() >> 80 == own.to_bits() >> 80);
                 (own.is_unique_local() || own.is_unicast_link_local()) && !is_near
             }
         }
@@ -91,7 +93,9 @@ mod tests {
     const NAT: &str = "203.0.113.7";
 
     fn sdp(origin: &str, connection: &str, more: &str) -> String {
-        format!("v=0\r\no=- 1 1 IN IP4 {origin}\r\ns=-\r\nc=IN IP4 {connection}\r\nt=0 0\r\nm=audio 4000 RTP/AVP 8\r\n{more}")
+        format!(
+            "v=0\r\no=- 1 1 IN IP4 {origin}\r\ns=-\r\nc=IN IP4 {connection}\r\nt=0 0\r\nm=audio 4000 RTP/AVP 8\r\n{more}"
+        )
     }
 
     fn from<'a>(source: &str, sdp: &'a str) -> Signalling<'a> {
@@ -122,14 +126,18 @@ mod tests {
 
     #[test]
     fn an_alg_shows_in_a_private_address_that_it_has_missed() {
-        let (origin, rtcp) = (sdp("192.168.1.5", NAT, ""), sdp(NAT, NAT, "a=rtcp:4001 IN IP4 192.168.1.5\r\n"));
+        let (origin, rtcp) =
+            (sdp("192.168.1.5", NAT, ""), sdp(NAT, NAT, "a=rtcp:4001 IN IP4 192.168.1.5\r\n"));
         assert_eq!(field(&from(NAT, &origin)), Some("the SDP origin"));
         assert_eq!(field(&from(NAT, &rtcp)), Some("the SDP's RTCP address"));
         let whole = sdp(NAT, NAT, "");
         assert_eq!(field(&from(NAT, &whole)), None);
         let contact = Signalling { contact: "sip:192.168.1.5:5060;ob", ..from(NAT, &whole) };
         assert_eq!(field(&contact), Some("the Contact header"));
-        assert_eq!(field(&Signalling { call_id: "abc@192.168.1.5", ..from(NAT, &whole) }), Some("the Call-ID"));
+        assert_eq!(
+            field(&Signalling { call_id: "abc@192.168.1.5", ..from(NAT, &whole) }),
+            Some("the Call-ID")
+        );
     }
 
     #[test]
@@ -137,7 +145,9 @@ mod tests {
         let stun = sdp("192.168.1.5", "192.168.1.5", "c=IN IP4 203.0.113.7\r\n");
         let ice = sdp("192.168.1.5", NAT, "a=candidate:1 1 UDP 1 192.168.1.5 4000 typ host\r\n");
         let plain = sdp("192.168.1.5", NAT, "");
-        for signalling in [from(NAT, &stun), from(NAT, &ice), Signalling { is_readable: false, ..from(NAT, &plain) }] {
+        for signalling in
+            [from(NAT, &stun), from(NAT, &ice), Signalling { is_readable: false, ..from(NAT, &plain) }]
+        {
             assert_eq!(signalling.addressing(), Addressing::Plausible, "{}", signalling.sdp);
         }
     }

@@ -76,7 +76,8 @@ pub(crate) fn faults_of_refused_invite(invite: &Message, cause: Cause, is_carrie
     let cryptos = line.attributes.iter().filter(|attribute| attribute.name == "crypto");
     let suites = cryptos.filter_map(|attribute| attribute.value.as_deref()?.split(' ').nth(1));
     let suites: Vec<&str> = suites.filter(|suite| !suite.contains(':')).collect();
-    let text = if suites.is_empty() { format!("{} and no SDES key", line.protocol) } else { suites.join(", ") };
+    let text =
+        if suites.is_empty() { format!("{} and no SDES key", line.protocol) } else { suites.join(", ") };
     vec![MediaFault { is_carrier, ..MediaFault::new(FaultFinding::SrtpUnsupported, 0, 0).with_text(&text) }]
 }
 
@@ -108,8 +109,14 @@ mod tests {
         assert_eq!(finding("", false, false), CodecsRejected);
         assert_eq!(finding("", true, false), SrtpRejected);
         assert_eq!(finding("", true, true), CodecsRejected);
-        assert_eq!(finding("Warning: 305 phone \"Incompatible media format\"\r\n", true, false), CodecsRejected);
-        assert_eq!(finding("Warning: 302 phone \"Incompatible transport protocol\"\r\n", false, false), SrtpRequired);
+        assert_eq!(
+            finding("Warning: 305 phone \"Incompatible media format\"\r\n", true, false),
+            CodecsRejected
+        );
+        assert_eq!(
+            finding("Warning: 302 phone \"Incompatible transport protocol\"\r\n", false, false),
+            SrtpRequired
+        );
         assert_eq!(finding("Warning: 399 phone \"No suitable SRTP suite\"\r\n", true, true), SrtpRejected);
         let capabilities = message("SIP/2.0 488 Not Acceptable Here", "", &sdp("m=audio 0 RTP/SAVP 8"));
         assert_eq!(rejection_finding(&capabilities, false, false), SrtpRequired);

@@ -56,13 +56,17 @@ pub(super) fn judge(evidence: &Evidence, leg: &Circumstances) -> Vec<MediaFault>
     }
     let rebinding = rebinding(evidence);
     // An outage in both directions is one fault.
-    let outage = stopped(evidence, leg).or_else(|| not_received(evidence, leg).filter(|_| rebinding.is_none()));
+    let outage =
+        stopped(evidence, leg).or_else(|| not_received(evidence, leg).filter(|_| rebinding.is_none()));
     let jitter_to = jitter(&evidence.outbound, 2, FaultFinding::JitterTo);
     // Many phones report a late packet as lost.
     let loss_to = loss(&evidence.outbound, 1, evidence, FaultFinding::LossTo).filter(|_| jitter_to.is_none());
     let loss_from = loss(&evidence.inbound, 3, evidence, FaultFinding::LossFrom);
     let jitter_from = jitter(&evidence.inbound, 3, FaultFinding::JitterFrom);
-    [rebinding, outage, loss_from, loss_to, jitter_from, jitter_to, drift(evidence)].into_iter().flatten().collect()
+    [rebinding, outage, loss_from, loss_to, jitter_from, jitter_to, drift(evidence)]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 fn mismatch(evidence: &Evidence, leg: &Circumstances) -> Option<MediaFault> {
@@ -72,7 +76,8 @@ fn mismatch(evidence: &Evidence, leg: &Circumstances) -> Option<MediaFault> {
         return Some(MediaFault::new(FaultFinding::SrtpAuthentication, undecryptable.packets, seconds));
     }
     (foreign.seconds >= BAD_SECONDS).then(|| {
-        MediaFault::new(FaultFinding::WrongPayloadType, foreign.packets, foreign_type.into()).with_text(&leg.codecs)
+        MediaFault::new(FaultFinding::WrongPayloadType, foreign.packets, foreign_type.into())
+            .with_text(&leg.codecs)
     })
 }
 
@@ -100,7 +105,8 @@ fn never_sent(evidence: &Evidence, leg: &Circumstances) -> Option<MediaFault> {
 fn alg(evidence: &Evidence, leg: &Circumstances, unreceived: u64) -> Option<MediaFault> {
     let Addressing::Rewritten { sdp, own, field } = leg.addressing else { return None };
     let fault = MediaFault::new(FaultFinding::SipAlg, unreceived, evidence.expected_ms.div_ceil(1_000));
-    (evidence.latched != Some(sdp)).then(|| fault.with_addresses([sdp, SocketAddr::new(own, 0)]).with_text(field))
+    (evidence.latched != Some(sdp))
+        .then(|| fault.with_addresses([sdp, SocketAddr::new(own, 0)]).with_text(field))
 }
 
 /// Silence alone may be mute or silence suppression.
@@ -141,7 +147,8 @@ fn loss(path: &Path, lossy_min: u32, evidence: &Evidence, finding: FaultFinding)
     let unexplained = lost.saturating_sub(u64::from(evidence.rebinds) * REBIND_PACKETS);
     let is_high = unexplained >= LOST_MIN && unexplained * 1_000 >= path.packets * LOSS_PER_MILLE;
     let is_lasting = path.lossy >= lossy_min || lost >= OUTAGE_PACKETS;
-    (path.packets >= PACKETS_MIN && is_high && is_lasting).then(|| MediaFault::new(finding, lost, path.packets))
+    (path.packets >= PACKETS_MIN && is_high && is_lasting)
+        .then(|| MediaFault::new(finding, lost, path.packets))
 }
 
 /// The jitter must be high in a third of the samples, and in `jittery_min` of them. A short call has only one report.

@@ -24,7 +24,8 @@ pub struct SigningOrder {
 
 impl SigningOrder {
     pub fn signature(&self) -> Signature {
-        let first = self.diverts.as_ref().and_then(|received| received.chain.as_ref().ok()?.first.attestation);
+        let first =
+            self.diverts.as_ref().and_then(|received| received.chain.as_ref().ok()?.first.attestation);
         Signature { attestation: first.unwrap_or(self.claims.attestation), is_diversion: first.is_some() }
     }
 }
@@ -39,14 +40,17 @@ pub(crate) fn stir_reason(result: VerificationResult) -> Option<String> {
 impl Call {
     /// The signing for this request, if it is the first INVITE of a leg on a signing trunk.
     pub fn signing_order(&self, invite: &Message) -> Option<SigningOrder> {
-        let is_sender = |leg: &&Leg| leg.initial_invite.as_ref().is_some_and(|own| own.bytes() == invite.bytes());
+        let is_sender =
+            |leg: &&Leg| leg.initial_invite.as_ref().is_some_and(|own| own.bytes() == invite.bytes());
         self.signing_order_of(self.callees.iter().find(is_sender)?)
     }
 
     fn signing_order_of(&self, leg: &Leg) -> Option<SigningOrder> {
         let claims = leg.trunk_line.as_ref()?.stir.claims.clone()?;
         let is_about_call = |received: &Arc<Received>| {
-            let fits = |chain: &Chain| chain.first.orig == claims.orig && chain.last().dest.contains(&received.called);
+            let fits = |chain: &Chain| {
+                chain.first.orig == claims.orig && chain.last().dest.contains(&received.called)
+            };
             claims.attestation == Attestation::Gateway && received.chain.as_ref().is_ok_and(fits)
         };
         let received = self.caller.trunk_line.as_ref().and_then(|line| line.stir.received.clone());
@@ -86,7 +90,10 @@ impl Leg {
         let Some(verification) = self.shown_verification else { return invite };
         let caller = self.dialog.local.rsplit_once(";tag=").map(|(caller, _)| caller);
         invite
-            .optional_header(Header::PAssertedIdentity, caller.filter(|caller| !caller.contains("<sip:anonymous@")))
+            .optional_header(
+                Header::PAssertedIdentity,
+                caller.filter(|caller| !caller.contains("<sip:anonymous@")),
+            )
             .optional_header("Attestation-Info", verification.attestation.map(Attestation::letter))
     }
 

@@ -18,10 +18,13 @@ fn faults(transcript: &str, silent: &[&str]) -> Vec<(u32, bool, FaultFinding)> {
     }
     let phones = harness.phones.iter().filter(|phone| silent.contains(&phone.name.as_str()));
     let parties = phones.map(|phone| u64::try_from(phone.leg.0).unwrap());
-    let evidence = parties.map(|party| Evidence { party, expected_ms: 5_000, ..Evidence::default() }).collect();
+    let evidence =
+        parties.map(|party| Evidence { party, expected_ms: 5_000, ..Evidence::default() }).collect();
     harness.input(Input::MediaEvidence(evidence));
     let faults = harness.call.unwrap().final_change().faults.into_iter();
-    faults.flat_map(|(number, all)| all.into_iter().map(move |one| (number, one.is_callee, one.finding))).collect()
+    faults
+        .flat_map(|(number, all)| all.into_iter().map(move |one| (number, one.is_callee, one.finding)))
+        .collect()
 }
 
 #[test]

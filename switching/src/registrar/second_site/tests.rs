@@ -13,7 +13,8 @@ const MAC: &str = "001565aabbcc";
 
 fn two_sites() -> State {
     let mut state = fixture::state();
-    let west = NodeRecord { id: NodeId(WEST), site: "far".into(), ..state.nodes.records[&NodeId(EAST)].clone() };
+    let west =
+        NodeRecord { id: NodeId(WEST), site: "far".into(), ..state.nodes.records[&NodeId(EAST)].clone() };
     state.nodes.records.insert(west.id, west);
     state.nodes.leases.insert(NodeId(WEST), state.nodes.leases[&NodeId(EAST)]);
     state
@@ -28,7 +29,8 @@ fn flow(node: u64) -> Flow {
 /// Registers 101 at a node, and returns the nodes of its bindings.
 fn register(state: &mut State, node: u64, call_id: &str, key: &BindingKey, device: &str) -> Vec<u64> {
     let (flow, bound) = (flow(node), state.bindings_of(TenantId(1), "101").collect::<Vec<_>>());
-    let key = Registration { key: key.clone(), call_id, flow: &flow, is_removal: false }.resolve(state, &bound);
+    let key =
+        Registration { key: key.clone(), call_id, flow: &flow, is_removal: false }.resolve(state, &bound);
     state.position += 1;
     let (call_id, device) = (call_id.to_owned(), device.to_owned());
     let spec = NewBinding { key: key.clone(), call_id, flow, device, ..fixture::binding() };
@@ -51,7 +53,10 @@ fn a_phone_with_an_instance_or_a_device_keeps_one_binding_at_each_site() {
         }
         let expiring = state.bindings_of(TenantId(1), "101").cloned().zip([9_000, 60_000].map(ClusterTime));
         let listed = contact_values(&expiring.collect::<Vec<_>>(), ClusterTime(0));
-        assert!(matches!(&listed[..], [one] if one.contains("expires=60") && !one.contains("reg-id")), "{listed:?}");
+        assert!(
+            matches!(&listed[..], [one] if one.contains("expires=60") && !one.contains("reg-id")),
+            "{listed:?}"
+        );
     }
 }
 

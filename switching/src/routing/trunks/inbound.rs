@@ -58,7 +58,11 @@ fn is_sent_to_contact(trunk: &Trunk, invite: &Message) -> bool {
 }
 
 /// The DID that an inbound INVITE calls, and its tenant.
-pub(crate) fn called_did<'a>(view: &'a State, trunk: &Trunk, invite: &Message) -> Option<(TenantId, &'a Number)> {
+pub(crate) fn called_did<'a>(
+    view: &'a State,
+    trunk: &Trunk,
+    invite: &Message,
+) -> Option<(TenantId, &'a Number)> {
     use DialledIn::{PCalledPartyId, RequestUri, To};
     let places = match &trunk.dialled_in {
         Some(place) => std::slice::from_ref(place),

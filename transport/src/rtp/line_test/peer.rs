@@ -65,7 +65,8 @@ impl Peer {
         line: Arc<Mutex<Line>>,
     ) -> io::Result<Peer> {
         let groups = [NamedGroup::X25519, NamedGroup::Secp256r1];
-        let config = Config::builder().kx_groups(&groups).with_crypto_provider(rust_crypto::default_provider());
+        let config =
+            Config::builder().kx_groups(&groups).with_crypto_provider(rust_crypto::default_provider());
         let config = Arc::new(config.build().map_err(io::Error::other)?);
         let certificate = DtlsCertificate { certificate: identity.certificate, private_key: identity.key };
         let mut dtls = Dtls::new_auto(config, certificate, Instant::now());
@@ -137,7 +138,13 @@ impl Peer {
         }
     }
 
-    fn receive(&mut self, socket: &UdpSocket, (now_us, is_timely): (u64, bool), from: SocketAddr, datagram: &[u8]) {
+    fn receive(
+        &mut self,
+        socket: &UdpSocket,
+        (now_us, is_timely): (u64, bool),
+        from: SocketAddr,
+        datagram: &[u8],
+    ) {
         if self.remote.is_some_and(|remote| remote != from) {
             return;
         }

@@ -71,7 +71,10 @@ fn a_probe_connects_and_only_its_link_ends_the_session() {
 fn sessions_are_limited_for_a_link_and_for_the_node() {
     let (responder, _) = responder(3, 40);
     let open = |link: &str, calls_max| responder.open(link, "run", calls_max, ONE_CALL).err();
-    assert_eq!([open("a", 100), open("a", 1), open("a", 1), open("a", 1)], [None, None, None, Some(Busy::Link)]);
+    assert_eq!(
+        [open("a", 100), open("a", 1), open("a", 1), open("a", 1)],
+        [None, None, None, Some(Busy::Link)]
+    );
     assert_eq!([open("b", 99), open("b", 98)], [Some(Busy::Node), None]);
 }
 

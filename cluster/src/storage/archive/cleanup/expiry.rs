@@ -18,11 +18,18 @@ pub const EXPIRY_RECORDS_MAX: u64 = 100_000;
 impl Archive {
     /// The records below `end` that can expire in `state`; `None` if there are none. This node must have reported all
     /// open erasures. Blocks.
-    pub fn next_expiry(&self, state: &State, stream: Stream, end: u64) -> Result<Option<Expiry>, ArchiveError> {
+    pub fn next_expiry(
+        &self,
+        state: &State,
+        stream: Stream,
+        end: u64,
+    ) -> Result<Option<Expiry>, ArchiveError> {
         let mut floor = state.privacy.edits(stream).floor;
         let (from, may_expire) = (floor.head.count, state.expiry_test(stream));
-        let end = end.min(from + EXPIRY_RECORDS_MAX).min(state.streams.get(&stream).map_or(0, |head| head.count));
-        let (mut cursor, mut proof, mut costs) = (Cursor::at(from), Proof::at(stream, floor), BTreeMap::new());
+        let end =
+            end.min(from + EXPIRY_RECORDS_MAX).min(state.streams.get(&stream).map_or(0, |head| head.count));
+        let (mut cursor, mut proof, mut costs) =
+            (Cursor::at(from), Proof::at(stream, floor), BTreeMap::new());
         let mut add_chunk = || {
             let scanned = self.shared.reader(stream)?.scan(&mut cursor)?;
             let has_more = !scanned.is_empty();

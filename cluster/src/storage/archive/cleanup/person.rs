@@ -38,13 +38,22 @@ impl Archive {
     }
 
     /// Passes the person's records to `visit` in chunks, oldest first. Returns false if `visit` ended the search.
-    pub fn records_of(&self, person: &Person, stream: Stream, visit: Visit<'_>) -> Result<bool, ArchiveError> {
+    pub fn records_of(
+        &self,
+        person: &Person,
+        stream: Stream,
+        visit: Visit<'_>,
+    ) -> Result<bool, ArchiveError> {
         self.shared.wait_indexed();
         self.visit_own(person, stream, 0..u64::MAX, visit)
     }
 
     /// Passes each CDR on this node's disk that the erasures change, before and after the change.
-    pub fn erased_cdrs(&self, erasures: &[&Erasure], visit: &mut dyn FnMut(&Cdr, &Cdr)) -> Result<(), ArchiveError> {
+    pub fn erased_cdrs(
+        &self,
+        erasures: &[&Erasure],
+        visit: &mut dyn FnMut(&Cdr, &Cdr),
+    ) -> Result<(), ArchiveError> {
         self.shared.wait_indexed();
         let mut cursor = Cursor::at(0);
         let mut visit_chunk = || {

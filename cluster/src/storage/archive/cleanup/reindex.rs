@@ -42,7 +42,8 @@ impl NewIndex {
 
 impl Archive {
     pub(super) fn replace_index(&self) -> Result<(), ArchiveError> {
-        let (old_path, moves) = self.shared.on_writer(|writer| Ok((writer.index_path.clone(), writer.moves)))?;
+        let (old_path, moves) =
+            self.shared.on_writer(|writer| Ok((writer.index_path.clone(), writer.moves)))?;
         let index = Arc::new(SledIndex::recreate(&index_slot::other(&old_path))?);
         let mut new = NewIndex { index, cursors: [Cursor::at(0); STREAMS.len()] };
         while self.paced(|| new.add_chunks(&self.shared))? > REST_MAX {}
@@ -61,7 +62,11 @@ impl Archive {
 
 impl Writer {
     /// Returns the former index, unless that was being rebuilt.
-    fn switch_index(&mut self, mut new: NewIndex, moves: u64) -> Result<Option<Arc<SledIndex>>, ArchiveError> {
+    fn switch_index(
+        &mut self,
+        mut new: NewIndex,
+        moves: u64,
+    ) -> Result<Option<Arc<SledIndex>>, ArchiveError> {
         if self.moves != moves {
             return Err(ArchiveError::Storage("records moved while a new index was being built".into()));
         }

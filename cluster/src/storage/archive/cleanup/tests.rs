@@ -65,7 +65,8 @@ impl Replica {
     fn add(&mut self, payload: ArchivePayload, stream: Stream) {
         self.state.position += 1;
         let head = self.state.streams.entry(stream).or_default();
-        let record = Archived::from(ArchiveRecord { stream, seq: head.count, position: self.state.position, payload });
+        let record =
+            Archived::from(ArchiveRecord { stream, seq: head.count, position: self.state.position, payload });
         *head = head.after(&record.bytes);
         self.store.append(&[record]).unwrap();
     }

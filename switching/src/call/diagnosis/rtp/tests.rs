@@ -15,7 +15,11 @@ fn private() -> Addressing {
 }
 
 fn rewritten() -> Addressing {
-    Addressing::Rewritten { sdp: address("192.0.2.1:9"), own: [192, 168, 1, 2].into(), field: "the SDP origin" }
+    Addressing::Rewritten {
+        sdp: address("192.0.2.1:9"),
+        own: [192, 168, 1, 2].into(),
+        field: "the SDP origin",
+    }
 }
 
 /// A delay of up to `max_ms` that looks random.
@@ -56,7 +60,11 @@ fn missing_rtp_is_named_by_its_cause() {
     assert_eq!(findings(blocked()), [NoRtp]);
     assert_eq!(findings(unheard()), [NoRtp]);
     assert_eq!(findings(Scene { addressing: private(), ..unheard() }), [PrivateAddress]);
-    assert_eq!(findings(Scene { addressing: private(), ..blocked() }), [NoRtp], "its RTCP shows that it sends");
+    assert_eq!(
+        findings(Scene { addressing: private(), ..blocked() }),
+        [NoRtp],
+        "its RTCP shows that it sends"
+    );
     assert_eq!(findings(Scene { addressing: rewritten(), ..unheard() }), [SipAlg]);
     assert_eq!(findings(sends(|packet| packet.is_lost = packet.at_us > seconds(4))), [RtpStopped]);
 }
@@ -99,7 +107,8 @@ fn slight_loss_and_jitter_and_packets_in_bursts_are_no_faults() {
     };
     assert_eq!(findings(Scene { sends: slight, receives: slight, ..Scene::default() }), []);
     assert_eq!(findings(sends(|packet| packet.at_us += (2 - packet.number % 3) * 19_990)), []);
-    let stall: fn(&mut Packet) = |packet| packet.at_us = packet.at_us.max(packet.at_us / seconds(2) * seconds(2) + 90_000);
+    let stall: fn(&mut Packet) =
+        |packet| packet.at_us = packet.at_us.max(packet.at_us / seconds(2) * seconds(2) + 90_000);
     assert_eq!(findings(sends(stall)), []);
 }
 
@@ -117,7 +126,8 @@ fn wrong_payload_types_and_keys_take_the_place_of_their_symptoms() {
     let [faults, _] = sends(|packet| packet.header.payload_type = 18).run();
     assert_eq!((faults[0].finding, faults[0].total, faults.len()), (WrongPayloadType, 18, 1));
     assert_eq!(findings(Scene { expects_srtp: true, ..Scene::default() }), [SrtpAuthentication]);
-    let transition: fn(&mut Packet) = |packet| packet.header.payload_type = if packet.number < 40 { 0 } else { 8 };
+    let transition: fn(&mut Packet) =
+        |packet| packet.header.payload_type = if packet.number < 40 { 0 } else { 8 };
     assert_eq!(findings(sends(transition)), []);
 }
 
@@ -172,7 +182,8 @@ fn nothing_is_judged_in_short_calls_on_hold_in_fax_calls_or_during_a_takeover() 
     let fax = (6, scene::switch_to_t38 as fn(&mut _));
     assert_eq!(findings(Scene { change: fax, ..unheard() }), []);
     assert_eq!(findings(Scene { is_taken_over: true, ..unheard() }), [], "it may be muted");
-    let settling: fn(&mut Packet) = |packet| packet.is_lost = packet.at_us < seconds(5) && packet.number % 4 > 0;
+    let settling: fn(&mut Packet) =
+        |packet| packet.is_lost = packet.at_us < seconds(5) && packet.number % 4 > 0;
     assert_eq!(findings(Scene { is_taken_over: true, receives: settling, ..sends(settling) }), []);
 }
 

@@ -102,7 +102,8 @@ impl Phone {
             last_report: 0,
             delay: 0,
         });
-        let sender = (self.sent > 0).then_some(SenderInfo { ntp: 1, timestamp: 0, packets: self.sent, octets: 0 });
+        let sender =
+            (self.sent > 0).then_some(SenderInfo { ntp: 1, timestamp: 0, packets: self.sent, octets: 0 });
         Report { ssrc: 1, sender, block, cname: 1 }
     }
 }
@@ -127,26 +128,36 @@ impl Scene {
             ..EndPlan::symmetric(end(nth), Some(address(nth, 9)))
         });
         let key = Secret::default().key(b"test");
-        one.srtp = self.expects_srtp.then_some(Keys { ours: key, theirs: key, suite: Suite::default(), their_mki_len: 0 });
+        one.srtp = self.expects_srtp.then_some(Keys {
+            ours: key,
+            theirs: key,
+            suite: Suite::default(),
+            their_mki_len: 0,
+        });
         MediaPlan::bridge(one, other)
     }
 
     /// The steps by time. The second part of a key makes it unique.
     fn script(&self) -> BTreeMap<(u64, u64), Step> {
-        let mut steps: BTreeMap<_, _> = (1..=self.seconds).map(|at| ((seconds(at), 0), Step::Second(at))).collect();
+        let mut steps: BTreeMap<_, _> =
+            (1..=self.seconds).map(|at| ((seconds(at), 0), Step::Second(at))).collect();
         for nth in [0, 1] {
             let mut sequence = 1;
             for number in 0..self.seconds * 50 {
                 let timestamp = u32::try_from(number * 160).unwrap();
                 let header = Header { marker: false, payload_type: 8, sequence, timestamp, ssrc: 1 };
                 let (at_us, is_lost, is_suppressed) = (number * 20_000 + 1_000, false, false);
-                let mut packet = Packet { number, at_us, header, payload_len: 160, port: 4_000, is_lost, is_suppressed };
+                let mut packet =
+                    Packet { number, at_us, header, payload_len: 160, port: 4_000, is_lost, is_suppressed };
                 if nth == 0 {
                     (self.sends)(&mut packet);
                 }
                 if !packet.is_suppressed {
                     sequence += 1;
-                    steps.insert((packet.at_us, 1 + number * 4 + u64::from(end(nth).0)), Step::Send(nth, packet));
+                    steps.insert(
+                        (packet.at_us, 1 + number * 4 + u64::from(end(nth).0)),
+                        Step::Send(nth, packet),
+                    );
                 }
             }
         }
@@ -177,7 +188,8 @@ impl Scene {
             }
         }
         [(0, self.addressing), (1, Addressing::Plausible)].map(|(nth, addressing)| {
-            let leg = Circumstances { addressing, is_taken_over: self.is_taken_over, ..Circumstances::default() };
+            let leg =
+                Circumstances { addressing, is_taken_over: self.is_taken_over, ..Circumstances::default() };
             judge(&relay.counters(seconds(self.seconds), end(nth)).unwrap().evidence, &leg)
         })
     }
