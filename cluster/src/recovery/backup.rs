@@ -187,6 +187,9 @@ impl Node {
             }
             let wanted = usize::try_from(count - seq).unwrap_or(usize::MAX);
             let floor = found.first().and_then(StoredRecord::as_floor);
+            if floor.is_some_and(|floor| floor.count > count) {
+                return Err(BackupError::Archive(format!("{stream:?} expired during the backup; try again")));
+            }
             let records: Vec<Vec<u8>> = found.into_iter().take(wanted).map(|stored| stored.0).collect();
             seq = floor.map_or(seq + records.len() as u64, |floor| floor.count);
             put(to, &BackupPart::Records(stream, records))?;

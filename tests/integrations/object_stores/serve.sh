@@ -10,6 +10,10 @@ cat >keys.json <<'KEYS'
 {"identities": [{"name": "tandem", "actions": ["Admin", "Read", "Write", "List"],
   "credentials": [{"accessKey": "tandem", "secretKey": "tandem-secret"}]}]}
 KEYS
+# SeaweedFS also listens on 127.0.0.1, and names Unix sockets after its ports, so each test subnet has its own ports.
+port=$((20000 + $(echo "$address" | cut -d. -f3) * 10))
 exec "$weed" server -dir=. -ip="$address" -ip.bind="$address" -master.telemetry=false \
-    -master.volumeSizeLimitMB=256 -volume.max=32 -volume.port=8081 -volume.minFreeSpace=0 \
-    -s3 -s3.config=keys.json -s3.port.iceberg=0 >log 2>&1
+    -master.port=$port -master.port.grpc=$((port + 1)) -master.volumeSizeLimitMB=256 \
+    -volume.port=$((port + 2)) -volume.port.grpc=$((port + 3)) -volume.max=32 -volume.minFreeSpace=0 \
+    -filer.port=$((port + 4)) -filer.port.grpc=$((port + 5)) \
+    -s3 -s3.config=keys.json -s3.port.grpc=$((port + 6)) -s3.port.iceberg=0 >log 2>&1
