@@ -74,6 +74,11 @@ impl<T: Send + Sync + 'static> Cache<T> {
         });
     }
 
+    /// Whether the URL's fetch has been started.
+    pub(super) fn has(&self, url: &str) -> bool {
+        lock(&self.entries).contains_key(url)
+    }
+
     /// The download, if it succeeded. Waits for a running fetch only if there is no earlier download.
     pub(super) async fn get(&self, url: &str) -> Option<Arc<T>> {
         let (value, running) =

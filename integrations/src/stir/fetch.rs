@@ -37,6 +37,8 @@ pub(super) trait Source: Send + Sync {
 
     /// Sets or clears the profile's last error.
     fn report(&self, profile: &str, error: Option<&str>);
+
+    fn has_error(&self, profile: &str) -> bool;
 }
 
 impl Source for Outside {
@@ -47,6 +49,11 @@ impl Source for Outside {
 
     fn report(&self, profile: &str, error: Option<&str>) {
         Outside::report(self, Counterpart::of::<StirShaken>(TenantId::PROVIDER, profile), error);
+    }
+
+    fn has_error(&self, profile: &str) -> bool {
+        let counterpart = Counterpart::of::<StirShaken>(TenantId::PROVIDER, profile);
+        self.cluster().view().integrations.errors.contains_key(&counterpart)
     }
 }
 

@@ -94,31 +94,54 @@ impl Verifier {
                 .refresh(&passport.x5u, || fetch::fetch(source, &profile.name, document, read_chain));
         }
         let passports: Vec<&Passport> = call.chain.all().collect();
+        let mut has_all_lists = true;
         for passport in passports {
-            let chain = match passport.x5u == own_url {
-                true => certificate::read_pem(&profile.certificate).map(Arc::new),
-                false => self.certificates.get(&passport.x5u).await,
-            };
-            let chain = chain.ok_or(VerificationResult::CertificateUnavailable)?;
+            let chain = self.chain_at(profile, &passport.x5u, &own_url).await?;
             let path = check_passport(profile, passport, &chain, call.now_s)?;
-            self.check_revocation(profile, &path).await?;
+            has_all_lists &= self.check_revocation(profile, &path).await?;
+        }
+        // One caller's broken URL must not keep the alert on while other calls pass.
+        if has_all_lists && self.source.has_error(&profile.name) {
+            self.source.report(&profile.name, None);
         }
         Ok(())
     }
 
-    /// A list that cannot be had revokes nothing, and shows as the profile's last error.
+    async fn chain_at(
+        &self,
+        profile: &StirShaken,
+        url: &str,
+        own_url: &str,
+    ) -> Result<Arc<Certificates>, VerificationResult> {
+        let chain = match url {
+            _ if url == own_url => certificate::read_pem(&profile.certificate).map(Arc::new),
+            // Too many other fetches are running, which is not this signer's fault.
+            _ if fetch::is_short(url) && !self.certificates.has(url) => {
+                return Err(VerificationResult::CertificateLate);
+            }
+            _ => self.certificates.get(url).await,
+        };
+        chain.ok_or(VerificationResult::CertificateUnavailable)
+    }
+
+    /// Returns false if a list cannot be had. Such a list revokes nothing, and shows as the profile's last error.
     async fn check_revocation(
         &self,
         profile: &StirShaken,
         path: &Certificates,
-    ) -> Result<(), VerificationResult> {
+    ) -> Result<bool, VerificationResult> {
+        let mut has_all = true;
         for pair in path.windows(2) {
             let [subject, issuer] = pair else { continue };
             let Some(url) = parse(subject).as_ref().and_then(crl::url_of) else { continue };
             let (source, document) = (Arc::clone(&self.source), (Document::Crl, url.as_str()));
             self.crls.refresh(&url, || fetch::fetch(source, &profile.name, document, Crl::read));
-            let Some(list) = self.crls.get(&url).await else { continue };
+            let Some(list) = self.crls.get(&url).await else {
+                has_all = false;
+                continue;
+            };
             if !is_authentic(profile, &list, issuer) {
+                has_all = false;
                 let host = fetch::host(&url);
                 let error =
                     format!("the revocation list from {host} has an unknown signer; add it to `crl_signers`");
@@ -127,7 +150,7 @@ impl Verifier {
                 return Err(VerificationResult::CertificateRevoked);
             }
         }
-        Ok(())
+        Ok(has_all)
     }
 }
 

@@ -89,3 +89,23 @@ async fn a_full_cache_drops_failures_first_and_running_fetches_have_a_limit() {
     cache.refresh("one more", || Box::pin(async { Some(1) }));
     assert_eq!(cache.get("one more").await, None);
 }
+
+#[tokio::test(start_paused = true)]
+async fn other_callers_broken_urls_neither_fail_a_signer_nor_keep_the_error() {
+    let world = World::new();
+    let good = fresh(&world.provider(URL));
+    let profile = world.ca.issue(URL, &signer_params(1, Some(provider_code())));
+    let broken = |nth: usize| {
+        fresh(&Signer::of(&StirShaken { certificate_url: format!("{URL}{nth}"), ..profile.clone() }).unwrap())
+    };
+    for nth in 0..FETCHES_MAX {
+        assert!(timeout(LATENCY / 1_000, world.result(broken(nth))).await.is_err());
+    }
+    assert_eq!(world.result(good.clone()).await, CertificateLate);
+    sleep(2 * LATENCY).await;
+    assert_eq!(world.result(good.clone()).await, Passed);
+    assert_eq!(world.result(broken(FETCHES_MAX)).await, CertificateUnavailable);
+    assert!(world.repository.last_error.lock().unwrap().is_some());
+    assert_eq!(world.result(good).await, Passed);
+    assert_eq!(*world.repository.last_error.lock().unwrap(), None);
+}

@@ -127,4 +127,8 @@ impl Source for Repository {
     fn report(&self, _: &str, error: Option<&str>) {
         *self.last_error.lock().unwrap() = error.map(str::to_owned);
     }
+
+    fn has_error(&self, _: &str) -> bool {
+        self.last_error.lock().unwrap().is_some()
+    }
 }
