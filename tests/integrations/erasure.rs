@@ -67,7 +67,7 @@ fn leave_voicemail(demo: &Demo, from: &Account, mailbox: &Account) -> String {
     let caller = Baresip::start(from, demo.host(), demo.sip(1), 440.0);
     demo.await_registrations(1, from, 1);
     caller.command("dial", &format!("sip:600@{}", from.domain));
-    hang_up_after(&caller, 4.0);
+    hang_up_after(&caller, 7.0);
     let message = eventually(SOON * 3, "the message", || demo.items(1, "/v1/tenants/acme/messages").pop());
     demo.await_no_calls(from);
     message["sound"].as_str().unwrap().to_owned()
