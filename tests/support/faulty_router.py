@@ -1,7 +1,8 @@
 """Runs a phone behind a router with one defect: faulty_router.py PUBLIC PRIVATE DEFECT FOLDER PROGRAM [ARGUMENT...]
 
 Like wan_link.py, but this program is the NAT, so it can misbehave. A defect is a name in `Router`. FOLDER/reports
-gets one byte for each RTCP report that the phone sends after the first five seconds of its media.
+gets one byte for each RTCP report that the phone sends after the first five seconds of its media. A burst of reports,
+as at a re-INVITE, counts once.
 """
 
 import heapq
@@ -55,7 +56,7 @@ class Router:
         self.reports = (folder / "reports").open("wb", buffering=0)
         self.bindings: dict[int, int] = {}
         self.first_media_s: float | None = None
-        self.has_received_rtp = False
+        self.has_received_rtp, self.next_report_s = False, 5.0
         self.chance, self.count = random.Random(1), itertools.count()
 
     def media_age_s(self) -> float:
@@ -92,7 +93,8 @@ class Router:
 
     def upstream(self, packet: bytes) -> tuple[float | None, bytes]:
         payload, (port,) = packet[IP_AND_UDP_HEADERS:], struct.unpack_from("!H", packet, SOURCE[1])
-        if port != SIP_PORT and self.media_age_s() > 5 and is_rtcp(payload):
+        if port != SIP_PORT and self.media_age_s() > self.next_report_s and is_rtcp(payload):
+            self.next_report_s = self.media_age_s() + 3
             self.reports.write(b".")
         delay_s = self.delay_s("up") if is_rtp(payload) else DELAY_S
         # Some gateways send no media until they have received some.
