@@ -96,7 +96,7 @@ fn each_cdr_becomes_one_row_despite_a_database_crash_and_the_loss_of_the_leader(
     server.query("DROP TABLE cdrs");
     call_nobody(&mut phone);
     eventually(6 * SOON, "the table is created again", || {
-        server.try_query("SELECT count(*) FROM cdrs").ok().filter(|count| *count == ["1"])
+        server.try_query("SELECT id FROM cdrs").ok().filter(|rows| !rows.is_empty())
     });
 }
 

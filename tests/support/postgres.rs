@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use super::demo::ChildGuard;
-use super::{SOON, eventually, is_root};
+use super::{SOON, eventually, is_root, scratch};
 
 /// The port of a server that the package started may be taken.
 pub const PORT: u16 = 15_432;
@@ -80,7 +80,8 @@ impl Postgres {
         );
         let line = self.command_line("postgres", &options);
         let line: Vec<&str> = line.iter().map(String::as_str).collect();
-        self.process = Some(ChildGuard::start(Path::new("env"), &line, Stdio::null(), Stdio::inherit()));
+        let log = fs::File::create(scratch(&format!("postgres-{}", self.host)).join("log")).expect("a log");
+        self.process = Some(ChildGuard::start(Path::new("env"), &line, Stdio::null(), log.into()));
         eventually(3 * SOON, "PostgreSQL answers", || self.try_query("SELECT 1").ok());
     }
 
