@@ -178,7 +178,7 @@ fn a_forwarded_call_keeps_its_passport_and_verstat_across_the_loss_of_its_node()
     let mut provider = Provider::start(&demo);
     let steps = json!({
         "desk": {"dial": {"to": [provider.desk.account.number]}, "then": {"busy": "mobile"}},
-        "mobile": {"dial": {"to": [MOBILE]}},
+        "mobile": {"transfer": {"to": MOBILE}},
     });
     let flows = json!([{"name": "follow", "start": "desk", "steps": steps}]);
     let tenant =
