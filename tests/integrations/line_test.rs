@@ -16,7 +16,7 @@ const MEDIA: &str = "meta l4proto udp meta length 205-240";
 /// Adds a rule that every packet passes.
 pub(crate) fn filter(rule: &str) {
     let table =
-        format!("table ip line {{ chain all {{ type filter hook prerouting priority 0; {rule}; }}; }}");
+        format!("table ip line {{ chain impair {{ type filter hook prerouting priority 0; {rule}; }}; }}");
     assert!(Command::new("nft").arg(table).status().expect("nft (Debian's nftables)").success(), "{rule}");
 }
 
