@@ -11,7 +11,7 @@ use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::integrations::speech::{AudioKey, AudioKind};
 use tandem_state::messaging::chat::ChatRecord;
 use tandem_state::privacy::{Holdings, Person};
-use tandem_state::{FileHash, State};
+use tandem_state::{ClusterTime, FileHash, State};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use zip::ZipWriter;
@@ -105,7 +105,9 @@ impl Export<'_> {
         } else {
             zip::CompressionMethod::STORE
         };
-        self.zip.start_file(name, SimpleFileOptions::default().compression_method(method))?;
+        let time = zip_time(self.view.time).unwrap_or_default();
+        let options = SimpleFileOptions::default().compression_method(method).last_modified_time(time);
+        self.zip.start_file(name, options)?;
         self.zip.write_all(bytes)
     }
 
@@ -143,6 +145,14 @@ impl Export<'_> {
             false => Err(io::ErrorKind::BrokenPipe.into()),
         }
     }
+}
+
+/// The time in UTC, as a ZIP file stores it.
+fn zip_time(time: ClusterTime) -> Option<zip::DateTime> {
+    let text = rfc3339(time);
+    let part = |at: usize| text.get(at..at + 2)?.parse::<u8>().ok();
+    let year = text.get(..4)?.parse().ok()?;
+    zip::DateTime::from_date_and_time(year, part(5)?, part(8)?, part(11)?, part(14)?, part(17)?).ok()
 }
 
 /// The extension's secrets are left out.
