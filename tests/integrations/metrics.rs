@@ -181,7 +181,9 @@ fn a_call_is_counted_once_after_a_takeover_and_not_again_when_the_log_is_replaye
     await_sum(&demo, "tandem_tenant_calls_active{tenant=\"acme\"}", 1.0);
     assert_eq!(demo.metric(2, &acme("answered")), Some(1.0));
 
+    moved.callee.await_ack(&moved.inc);
     demo.kill(2);
+    moved.caller.set_server(demo.sip(1));
     std::thread::scope(|scope| {
         scope.spawn(|| moved.caller.accept_takeover_reinvite(&moved.out));
         moved.callee.accept_takeover_reinvite(&moved.inc);

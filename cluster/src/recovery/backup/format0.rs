@@ -55,11 +55,13 @@ impl Migration {
 
     fn record(&mut self, stream: Stream, stored: &StoredRecord) -> Result<Vec<u8>, Malformed> {
         let old = self.old.entry(stream).or_default();
-        *old = old.after(stored.record());
+        // `StoredRecord::record` would take the zero with which a CDR of format 0 starts for padding.
+        let original = stored.0.get(old.chain.len()..).unwrap_or_default();
+        *old = old.after(original);
         if stored.chain() != Some(old.chain) {
             return Err(Malformed("the hash chain of the archive is broken"));
         }
-        let mut from = Input::new(stored.record());
+        let mut from = Input::new(original);
         let record: ArchiveRecord = from.read()?;
         let bytes = encode(&from.finish(record)?);
         let new = self.new.entry(stream).or_default();
