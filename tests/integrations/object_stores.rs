@@ -52,6 +52,13 @@ fn add_mailbox(demo: &Demo) -> Account {
     desk
 }
 
+#[track_caller]
+fn downloaded_hash(demo: &Demo, node: u8, message: &str) -> String {
+    let bytes = demo.download(node, &format!("{message}/sound"));
+    let hash = ring::digest::digest(&ring::digest::SHA256, &bytes);
+    hash.as_ref().iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
+}
+
 /// A voicemail message, by its path in the API and its file's hash.
 struct Message {
     path: String,
@@ -68,8 +75,8 @@ impl Message {
             demo.items(1, MESSAGES).into_iter().find(|one| one["from"] == account.number.as_str())
         });
         demo.await_applied();
-        let [id, hash] = ["id", "sound"].map(|field| message[field].as_str().unwrap().to_owned());
-        Message { path: format!("{MESSAGES}/{id}"), hash }
+        let path = format!("{MESSAGES}/{}", message["id"].as_str().unwrap());
+        Message { hash: downloaded_hash(demo, 1, &path), path }
     }
 
     fn is_on_disk(&self, demo: &Demo, node: u8) -> bool {
@@ -91,12 +98,7 @@ impl Message {
 
     #[track_caller]
     fn assert_download(&self, demo: &Demo, node: u8) {
-        let bytes = demo.download(node, &format!("{}/sound", self.path));
-        let hash = ring::digest::digest(&ring::digest::SHA256, &bytes);
-        assert_eq!(
-            hash.as_ref().iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat(),
-            self.hash
-        );
+        assert_eq!(downloaded_hash(demo, node, &self.path), self.hash);
     }
 }
 
@@ -111,7 +113,7 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
             json!({"secret_access_key": "wrong"}),
             json!("cannot list the bucket: the secret access key is wrong"),
         ),
-        (json!({}), Value::Null),
+        (json!({"files": "keep"}), Value::Null),
     ] {
         call(&demo, 2, "PUT", STORE, &s3.store(settings));
         assert_eq!(call(&demo, 2, "POST", &format!("{STORE}/test"), &json!({}))["error"], error);
@@ -121,6 +123,7 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
     // The mail waits for the transcript, so both read the audio after it has left the nodes.
     speech.set_fault("garbage", true);
     let message = Message::leave(&demo, 500.0);
+    call(&demo, 1, "PUT", STORE, &s3.store(json!({})));
     message.await_move(&demo);
     speech.set_fault("garbage", false);
     assert_eq!(await_transcript(&demo, 3, "messages", "done")["transcript"]["text"], "A tone of 500 hertz.");
@@ -134,7 +137,6 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
     }
 
     let follower = demo.leader(1).expect("a leader") % 3 + 1;
-    let key = format!("/live/files/{}", s3.names("files")[0]);
     let owner = phone(&demo, &desk, follower, 900.0);
     owner.command("dial", &format!("sip:*97@{}", desk.domain));
     eventually(SOON * 3, "the message plays", || {
@@ -144,15 +146,6 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
     message.assert_download(&demo, follower);
     assert!((1..=3).all(|node| !message.is_on_disk(&demo, node)));
     assert_eq!(demo.cli(1, &["cluster", "hash"]).0, 0);
-
-    s3.request("PUT", &key, "damaged").expect("the object is replaced");
-    let uncached = (1..=3)
-        .find(|node| demo.metric(*node, r#"tandem_object_store_downloads_total{result="ok"}"#).is_none());
-    let uncached = uncached.expect("a node that has not read the file");
-    assert_eq!(send(&demo, uncached, "GET", &format!("{}/sound", message.path), &Value::Null).0, 503);
-    await_store(&demo, 1, "the error", |store| {
-        store["last_error"].to_string().contains("does not match its hash")
-    });
 
     call(&demo, 1, "DELETE", &message.path, &Value::Null);
     await_store(&demo, 1, "the deletion", |store| {
@@ -165,8 +158,8 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
 fn an_outage_delays_only_the_move_and_the_next_leader_finishes_it_and_brings_files_back() {
     let demo = Demo::start();
     let (s3, desk) = (SeaweedFs::start(demo.host()), add_mailbox(&demo));
-    call(&demo, 1, "PUT", STORE, &s3.store(json!({})));
     let first = Message::leave(&demo, 500.0);
+    call(&demo, 1, "PUT", STORE, &s3.store(json!({})));
     first.await_move(&demo);
 
     assert!(s3.signal("-STOP"));
@@ -247,9 +240,9 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     };
     let has_alert =
         |node| demo.items(node, "/v1/alerts").iter().any(|alert| alert["kind"] == "backup_too_old");
+    let message = Message::leave(&demo, 500.0);
     call(&demo, 1, "PUT", STORE, &with_interval("1d"));
     let first = await_store(&demo, 1, "the first backup", |store| store["backups"][0].is_object());
-    let message = Message::leave(&demo, 500.0);
     message.await_move(&demo);
     assert_eq!(s3.names("backups"), [first["backups"][0]["name"].as_str().unwrap()], "one node makes it");
 
@@ -284,4 +277,8 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     message.assert_download(&restored, 1);
     let prompt = "/v1/tenants/acme/objects/b";
     assert!(restored.download(1, prompt) == demo.download(other, prompt));
+
+    s3.request("PUT", &format!("/live/files/{}", s3.names("files")[0]), "damaged").expect("the object is replaced");
+    assert_eq!(send(&demo, other, "GET", &format!("{}/sound", message.path), &Value::Null).0, 503);
+    await_store(&demo, other, "the error", |store| store["last_error"].to_string().contains("does not match its hash"));
 }
