@@ -78,7 +78,7 @@ impl SitePhone {
     /// The calls that the phone has answered.
     fn answered(&self) -> usize {
         String::from_utf8_lossy(&std::fs::read(self.dir.join("log")).unwrap())
-            .matches("answering call")
+            .matches("call: answering call")
             .count()
     }
 
@@ -205,12 +205,10 @@ fn with_dns_srv_phones_are_reachable_within_a_minute() {
         assert_eq!(code, 0, "{error}");
         let (first, second) = if zone.lines().next().unwrap().contains(" n1.") { (1, 2) } else { (2, 1) };
         let server = demo.host().to_string();
-        let _dns = ChildGuard::start(
-            &python(),
-            &[&script("dns.py"), &server, &zone],
-            Stdio::null(),
-            Stdio::inherit(),
-        );
+        let api = format!("TANDEM_API=http://{}:8080", demo.sip(second).ip());
+        let (token, program) = (format!("TANDEM_TOKEN={}", demo.token()), env!("CARGO_BIN_EXE_tandem"));
+        let dns: [&str; 9] = [&script("dns.py"), &server, "env", &api, &token, program, "cluster", "dns", &account.domain];
+        let _dns = ChildGuard::start(&python(), &dns, Stdio::null(), Stdio::inherit());
         let kinds = [["baresip", "srv"], ["pjsua", "srv"]];
         let phones = kinds.map(|kind| SitePhone::start(&demo, kind, std::slice::from_ref(&server)));
         // A phone that has just registered is the last to notice.

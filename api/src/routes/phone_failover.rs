@@ -22,7 +22,7 @@ pub struct PhoneFailoverView {
     /// Sites. The sites that have full nodes.
     pub sites: Vec<SitePhonesView>,
     /// DNS records. The lines of a zone file for `domain`. Empty without that parameter.
-    /// Example: `["_sip._udp.acme.example. 60 IN SRV 10 0 5060 n1.sip.example.net."]`.
+    /// Example: `["_sip._udp.acme.example. 30 IN SRV 10 0 5060 n1.sip.example.net."]`.
     pub dns_records: Vec<String>,
 }
 
@@ -49,7 +49,7 @@ pub(crate) struct DomainQuery {
 /// Get the phones' failover
 ///
 /// Returns how many phones of each site are also registered at another one. With `domain`, it adds the DNS records by
-/// which phones find the nodes: the priorities alternate between the sites.
+/// which phones find the nodes: the priorities alternate between the sites, and nodes that are down come last.
 #[utoipa::path(get, path = "/v1/cluster/phone-failover", tag = "cluster", params(DomainQuery),
     responses((status = 200, body = PhoneFailoverView)))]
 pub(crate) async fn phone_failover(
@@ -124,15 +124,17 @@ fn sites(view: &State) -> Vec<SitePhonesView> {
 
 /// An SRV record for each full node, and an address record for each that advertises no name. A phone waits for each
 /// dead target, so no two neighbours share a site. The domain rotates the order, which spreads tenants over the nodes.
+/// Nodes that are down come last, because some phones try only the first target.
 fn dns_records(view: &State, domain: &str) -> Vec<String> {
-    let nodes = nodes_across_sites(view, domain.bytes().map(usize::from).sum());
+    let mut nodes = nodes_across_sites(view, domain.bytes().map(usize::from).sum());
+    nodes.sort_by_key(|node| view.is_down(node.id));
     let (mut services, mut addresses) = (Vec::new(), Vec::new());
     for (node, rank) in nodes.into_iter().zip(1..) {
         let mut target = node.sip_advertise.clone();
         if let Ok(address) = target.parse::<IpAddr>() {
             target = format!("{}.{domain}", node.name);
             addresses
-                .push(format!("{target}. 60 IN {} {address}", if address.is_ipv4() { "A" } else { "AAAA" }));
+                .push(format!("{target}. 30 IN {} {address}", if address.is_ipv4() { "A" } else { "AAAA" }));
         }
         let (transport, port) = listener(node);
         let service = match transport {
@@ -140,7 +142,7 @@ fn dns_records(view: &State, domain: &str) -> Vec<String> {
             Transport::Tcp | Transport::Ws => "_sip._tcp",
             Transport::Tls | Transport::Wss => "_sips._tcp",
         };
-        services.push(format!("{service}.{domain}. 60 IN SRV {} 0 {port} {target}.", 10 * rank));
+        services.push(format!("{service}.{domain}. 30 IN SRV {} 0 {port} {target}.", 10 * rank));
     }
     [services, addresses].concat()
 }

@@ -1,10 +1,17 @@
-"""A DNS server for the A and SRV records of one zone: dns.py ADDRESS ZONE"""
+"""A DNS server for A and SRV records: dns.py ADDRESS COMMAND...
 
+The command prints the zone. The server runs it every 10 s, as a provider's timer would.
+"""
+
+import select
 import socket
 import struct
+import subprocess
 import sys
+import time
 
 HEADER_BYTES = 12
+REFRESH_S = 10
 TYPES = {"A": 1, "SRV": 33}
 # An authoritative response with recursion available.
 FLAGS = 0x8580
@@ -24,16 +31,21 @@ def parse(line: str) -> tuple[bytes, bytes]:
     return encode(name) + kind_and_class, ASKED_NAME + kind_and_class + struct.pack("!IH", int(ttl), len(data)) + data
 
 
-def main(address: str, zone: str) -> None:
+def serve(server: socket.socket, zone: str, until: float) -> None:
     records = [parse(line) for line in zone.splitlines()]
+    while select.select([server], [], [], max(0, until - time.monotonic()))[0]:
+        query, client = server.recvfrom(512)
+        question = query[HEADER_BYTES : query.index(0, HEADER_BYTES) + 5]
+        answers = [answer for asked, answer in records if asked == question.lower()]
+        header = query[:2] + struct.pack("!5H", FLAGS, 1, len(answers), 0, 0)
+        server.sendto(header + question + b"".join(answers), client)
+
+
+def main(address: str, *command: str) -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
         server.bind((address, 53))
         while True:
-            query, client = server.recvfrom(512)
-            question = query[HEADER_BYTES : query.index(0, HEADER_BYTES) + 5]
-            answers = [answer for asked, answer in records if asked == question.lower()]
-            header = query[:2] + struct.pack("!5H", FLAGS, 1, len(answers), 0, 0)
-            server.sendto(header + question + b"".join(answers), client)
+            serve(server, subprocess.check_output(command, text=True), time.monotonic() + REFRESH_S)
 
 
 if __name__ == "__main__":

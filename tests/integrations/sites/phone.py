@@ -82,7 +82,7 @@ class Line(pj.Account):  # type: ignore[misc]
         self.create(config)
 
     def onIncomingCall(self, incoming: Any) -> None:  # noqa: N802 - pjsua2's name
-        print("answering call", flush=True)
+        print("call: answering call", flush=True)
         answer = pj.CallOpParam(True)
         answer.statusCode = 200
         Call(self, incoming.callId).answer(answer)
