@@ -125,7 +125,7 @@ fn linphones_reports_reach_their_call_and_the_nodes_mark_their_packets() {
         demo.kill(1);
         assert_eq!(demo.items(2, &path), [report]);
         let rows = demo.json(2, &["quality", "--by", "site"]);
-        let calls = rows["items"].as_array().unwrap().iter().map(|row| row["calls"].as_u64().unwrap());
+        let calls = rows.as_array().unwrap().iter().map(|row| row["calls"].as_u64().unwrap());
         assert_eq!(calls.sum::<u64>(), 2, "{rows}");
     });
 }
@@ -152,7 +152,7 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
     let mut transferred = carla.incoming();
     carla.answer(&mut transferred, 200, "OK");
     carla.await_ack(&transferred);
-    ben.await_refer_notify("200");
+    ben.await_refer_notify("SIP/2.0 200 ");
     carla.hang_up(&mut transferred);
     let cdr = demo.cdr(&ann.account, &carla.account.number);
     let phones = cdr["phones"].as_array().unwrap().iter();
