@@ -198,12 +198,12 @@ fn an_outage_delays_only_the_move_and_the_next_leader_finishes_it_and_brings_fil
 }
 
 /// Stores prompts that make a backup longer than one part of an upload.
-fn store_large_files(demo: &Demo) {
+fn store_large_files(demo: &Demo, node: u8) {
     for (name, hertz) in [("a", 400.0), ("b", 800.0)] {
         let file = demo.dir.join("large.wav");
         tone::write_with_format(&file, hertz, 540, (16_000, 1));
         let (code, _, error) =
-            demo.cli(1, &["objects", "put", "--tenant", "acme", name, file.to_str().unwrap()]);
+            demo.cli(node, &["objects", "put", "--tenant", "acme", name, file.to_str().unwrap()]);
         assert_eq!(code, 0, "{error}");
     }
 }
@@ -256,7 +256,6 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
             .map(|name| demo.metric(3, &format!(r#"tandem_backup_{name}_seconds{{store="s3"}}"#)));
         (age? > max?).then_some(())
     });
-    store_large_files(&demo);
     call(&demo, 1, "PUT", STORE, &with_interval("1d"));
 
     let leader = demo.leader(1).expect("a leader");
@@ -265,6 +264,7 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     demo.kill(leader);
     assert!(s3.signal("-CONT"));
     await_store(&demo, other, "the next leader's backup", |store| store["backup_due"] == false);
+    store_large_files(&demo, other);
     call(&demo, other, "POST", &format!("{STORE}/backup"), &json!({}));
     let last = await_store(&demo, other, "the third backup", |store| store["backup_due"] == false);
     let kept = [1, 0].map(|nth| last["backups"][nth]["name"].as_str().unwrap());
