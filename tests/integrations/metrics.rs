@@ -129,6 +129,14 @@ fn make_calls(demo: &Demo, prometheus: &Prometheus, ann: &mut Phone, carrier: &m
     ann.expect(&mut out, 404);
 }
 
+/// Gives the panel of media faults its data.
+fn make_call_with_one_way_audio(demo: &Demo) {
+    let mut call = ConnectedCall::begin(demo, (1, 1));
+    let audio = RtpEndpoint::new(call.caller.rtp_address(), Call::rtp_address_of(&call.answer));
+    audio.send_for(Duration::from_secs(7));
+    call.hang_up();
+}
+
 fn acme(outcome: &str) -> String {
     format!("tandem_tenant_calls_total{{tenant=\"acme\",outcome=\"{outcome}\"}}")
 }
@@ -167,6 +175,7 @@ fn calls_are_counted_by_tenant_and_trunk_and_every_dashboard_query_has_data() {
     ] {
         await_sum(&demo, series, expected);
     }
+    make_call_with_one_way_audio(&demo);
     let queries = dashboard_queries();
     assert!(queries.len() > 30, "{queries:?}");
     queries.iter().for_each(|query| prometheus.await_data(query));

@@ -64,7 +64,7 @@ mod tests {
             "report_blocks": [{"source_ssrc": 7, "fraction_lost": 8, "packets_lost": 9, "highest_seq_no": 10,
                 "ia_jitter": 11, "lsr": 12, "dlsr": 13}],
         });
-        assert_eq!(report_as_json(&datagram), Some(expected.to_string()));
+        assert_eq!(serde_json::from_str::<Value>(&report_as_json(&datagram).unwrap()).unwrap(), expected);
         assert_eq!(report_as_json(b"\x81\xcb\x00\x01\0\0\0\x01"), None, "a BYE");
         assert_eq!(report_as_json(&datagram[..20]), None);
     }
