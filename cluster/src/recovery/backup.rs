@@ -1,8 +1,8 @@
 //! Takes an online backup of the whole cluster from any node, and restores one as a new cluster.
 //!
 //! A backup holds the state at one log position, the archive up to that position, prompts and messages, and the cluster
-//! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]). Of a file in an
-//! object store, it holds only the object's name.
+//! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]). Of a file in
+//! an object store, it holds only the object's name.
 //!
 //! A restored cluster gets a new id and a new CA. It rejects the old cluster's nodes and certificates, so both clusters
 //! can run. It keeps the old cluster keys, to decrypt the secrets.

@@ -141,7 +141,11 @@ export function StoreCard({ store, onEdit }: { store: Store; onEdit: () => void 
       <Problems store={store} />
       <StatGrid>
         <Stat label="Files in the bucket" value={formatNumber(store.stored_files)} hint={filesHint(store)} />
-        <Stat label="Size of the files" value={formatBytes(store.stored_bytes)} hint="Recordings, voicemail and faxes" />
+        <Stat
+          label="Size of the files"
+          value={formatBytes(store.stored_bytes)}
+          hint="Recordings, voicemail and faxes"
+        />
         <Stat
           label="Last backup"
           value={last ? formatRelative(last.time) : "None"}

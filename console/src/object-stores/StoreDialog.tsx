@@ -95,7 +95,12 @@ export function StoreDialog({ saved, isFirst, onClose }: Props) {
         />
       </FieldRow>
       <Divider />
-      <SelectField name="files" label="Recordings, voicemail and faxes" options={POLICIES} description={EFFECTS[files]} />
+      <SelectField
+        name="files"
+        label="Recordings, voicemail and faxes"
+        options={POLICIES}
+        description={EFFECTS[files]}
+      />
       {files === "move" && (
         <DurationField
           name="move_after"
@@ -109,7 +114,11 @@ export function StoreDialog({ saved, isFirst, onClose }: Props) {
       {saved && (
         <>
           <Divider />
-          <SwitchField name="read_only" label="Read-only" description="Moved files play. Nothing is written or deleted." />
+          <SwitchField
+            name="read_only"
+            label="Read-only"
+            description="Moved files play. Nothing is written or deleted."
+          />
           <SwitchField
             name="protected"
             label="Protected"

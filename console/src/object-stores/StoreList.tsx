@@ -16,7 +16,7 @@ export default function StoreList() {
   return (
     <Page
       title="Object stores"
-      description="S3 buckets that take recordings, voicemail and faxes off the nodes’ disks, and receive scheduled backups."
+      description="S3 buckets for recordings, voicemail, faxes and scheduled backups."
       actions={
         <Button leftSection={<Plus size={16} />} onClick={() => setDialog({})}>
           Add object store
@@ -32,7 +32,7 @@ export default function StoreList() {
               <EmptyState
                 icon={Archive}
                 title="No object stores yet"
-                description="Every node keeps all audio, and no backup is scheduled. Create a bucket and a key, then add them here."
+                description="Add a bucket to take audio off the nodes’ disks, or to schedule backups."
               />
             </Section>
           )

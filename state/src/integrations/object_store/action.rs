@@ -1,4 +1,4 @@
-//! The commands with which the leader moves files and records backups. A command that a change has overtaken is ignored.
+//! The commands that move files and record backups. A command that a change has overtaken is ignored.
 
 use std::collections::BTreeMap;
 
