@@ -6,13 +6,14 @@ use super::relay::main_line;
 
 const NAME: &str = "rtcp-xr";
 
-/// Asks the offerer for VoIP metrics if it offers extended reports, and the answer is silent about them. RTCP ends at
-/// the relay, so the reports need no support from the party that answered.
-pub(super) fn request_metrics(answer: &mut Sdp, offer: &Sdp) {
-    if !has_attribute(offer) || has_attribute(answer) {
+/// Asks for VoIP metrics in our SDP if a party's SDP has extended reports. RTCP ends at the relay, so the reports need
+/// no support from the other party. The relay uses no other block, and Linphone omits the metrics if it is asked for
+/// all that it offers.
+pub(super) fn request_metrics(ours: &mut Sdp, theirs: &Sdp) {
+    if !has_attribute(theirs) || has_attribute(ours) {
         return;
     }
-    let line = main_line(answer).and_then(|at| answer.media.get_mut(at));
+    let line = main_line(ours).and_then(|at| ours.media.get_mut(at));
     if let Some(line) = line.filter(|line| !line.is_fax()) {
         line.attributes.push(Attribute::new(NAME, "voip-metrics"));
     }
@@ -25,12 +26,19 @@ fn has_attribute(sdp: &Sdp) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::relay::align_answer;
+    use super::super::relay::{LocalMedia, align_answer, rewrite};
     use super::*;
 
     fn sdp([session, media]: [&str; 2]) -> Sdp {
         let head = "v=0\r\no=- 1 1 IN IP4 192.0.2.1\r\ns=-\r\nc=IN IP4 192.0.2.1\r\nt=0 0\r\n";
         Sdp::parse(&format!("{head}{session}m=audio 4000 RTP/AVP 8\r\n{media}")).unwrap()
+    }
+
+    #[test]
+    fn a_relayed_sdp_asks_for_voip_metrics_alone() {
+        let ours = LocalMedia { session_id: 1, version: 1, address: "192.0.2.1", ports: &[Some(4000)] };
+        let relayed = rewrite(&sdp(["a=rtcp-xr:rcvr-rtt=all:10000 voip-metrics\r\n", ""]), &ours).to_string();
+        assert!(relayed.ends_with("a=rtcp-xr:voip-metrics\r\n") && !relayed.contains("rcvr-rtt"), "{relayed}");
     }
 
     #[test]
