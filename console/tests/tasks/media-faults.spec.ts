@@ -13,7 +13,10 @@ test("an administrator finds the call with a media fault", async ({ page, api, m
   carrier.stop();
   await api.delete(`/v1/trunks/${trunk}`);
 
-  const [healthy, faulty] = [page.getByRole("row", { name: "Not registered" }), page.getByRole("row", { name: "Codec mismatch" })];
+  const [healthy, faulty] = [
+    page.getByRole("row", { name: "Not registered" }),
+    page.getByRole("row", { name: "Codec mismatch" }),
+  ];
   await expect(faulty).toBeVisible();
   await expect(healthy).toBeVisible();
   await choose(page, "Media fault", "Any fault");

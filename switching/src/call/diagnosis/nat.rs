@@ -94,7 +94,8 @@ mod tests {
 
     fn sdp(origin: &str, connection: &str, more: &str) -> String {
         format!(
-            "v=0\r\no=- 1 1 IN IP4 {origin}\r\ns=-\r\nc=IN IP4 {connection}\r\nt=0 0\r\nm=audio 4000 RTP/AVP 8\r\n{more}"
+            "v=0\r\no=- 1 1 IN IP4 {origin}\r\ns=-\r\nc=IN IP4 {connection}\r\nt=0 0\r\n\
+             m=audio 4000 RTP/AVP 8\r\n{more}"
         )
     }
 
