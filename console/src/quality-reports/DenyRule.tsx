@@ -18,10 +18,25 @@ function Matches({ rule: { model, firmware, firmware_min, firmware_max } }: { ru
   const [typed] = useDebouncedValue(JSON.stringify({ model, firmware, firmware_min, firmware_max }), 300);
   const query = JSON.parse(typed) as Omit<Rule, "name" | "reason">;
   const { data, error } = useGet("/v1/registered-phones", { query, enabled: Boolean(query.model), live: false });
-  if (!query.model) return <Text size="sm" c="dimmed">Enter a model to see the phones that the rule would refuse.</Text>;
-  if (error) return <Text size="sm" c="dimmed">{errorText(error)}</Text>;
+  if (!query.model)
+    return (
+      <Text size="sm" c="dimmed">
+        Enter a model to see the phones that the rule would refuse.
+      </Text>
+    );
+  if (error)
+    return (
+      <Text size="sm" c="dimmed">
+        {errorText(error)}
+      </Text>
+    );
   if (!data) return <Loading />;
-  if (data.items.length === 0) return <Text size="sm" role="status">No registered phone matches this rule.</Text>;
+  if (data.items.length === 0)
+    return (
+      <Text size="sm" role="status">
+        No registered phone matches this rule.
+      </Text>
+    );
   const customers = new Set(data.items.map((phone) => phone.tenant)).size;
   return (
     <>

@@ -49,7 +49,12 @@ function useGroup() {
 function DenyButton({ model, firmware }: { model: string; firmware: string }) {
   const draft = new URLSearchParams({ model, firmware: firmware === "unknown" ? "" : firmware });
   return (
-    <Button component={Link} href={`/denied-phones/new?${draft.toString()}`} variant="default" leftSection={<Ban size={16} />}>
+    <Button
+      component={Link}
+      href={`/denied-phones/new?${draft.toString()}`}
+      variant="default"
+      leftSection={<Ban size={16} />}
+    >
       Add to deny list
     </Button>
   );
@@ -67,7 +72,9 @@ export default function GroupCalls() {
       title={name ? `Calls of ${name}` : "Calls"}
       description="Each call shows the figures of its worse direction. Open a call to see both."
       breadcrumbs={[{ label: "Phone quality", href: report }]}
-      actions={model && model !== "unknown" && may("PUT /v1/denied-phones/{key}") && <DenyButton {...{ model, firmware }} />}
+      actions={
+        model && model !== "unknown" && may("PUT /v1/denied-phones/{key}") && <DenyButton {...{ model, firmware }} />
+      }
     >
       <Group gap="sm" align="flex-start">
         <PeriodPicker />

@@ -60,7 +60,10 @@ export default function QualityReport() {
     query,
   });
   return (
-    <Page title="Phone quality" description="The groups with the most poor calls come first. Open one to see its calls.">
+    <Page
+      title="Phone quality"
+      description="The groups with the most poor calls come first. Open one to see its calls."
+    >
       <Group gap="sm" align="flex-start">
         <PeriodPicker />
         <Select

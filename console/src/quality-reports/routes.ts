@@ -17,7 +17,7 @@ export const routes: PageRoute[] = [
     path: "/denied-phones",
     needs: "GET /v1/denied-phones",
     load: () => import("./DenyList"),
-    nav: { group: "system", label: "Denied phones", icon: Ban, order: 45 },
+    nav: { group: "system", label: "Denied phones", icon: Ban, order: 35 },
   },
   { path: "/denied-phones/new", ...rule },
   { path: "/denied-phones/rule/:name", ...rule },

@@ -5,7 +5,11 @@ import { choose, expect, test, unique } from "../fixtures";
 test("leads from a firmware's quality to its calls and to a deny rule", async ({ page, api, logIn }) => {
   await logIn("operator", { path: "/phone-quality" });
   await choose(page, "Group by", "Firmware");
-  await page.getByRole("row", { name: /66\.84\.0\.125/ }).getByRole("link").first().click();
+  await page
+    .getByRole("row", { name: /66\.84\.0\.125/ })
+    .getByRole("link")
+    .first()
+    .click();
   await expect(page.getByRole("heading", { name: "Calls of Yealink T46S 66.84.0.125" })).toBeVisible();
   await choose(page, "Show", "All calls");
   await page.getByRole("table", { name: "Calls" }).getByRole("link").first().click();
