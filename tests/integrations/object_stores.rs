@@ -278,7 +278,10 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     let prompt = "/v1/tenants/acme/objects/b";
     assert!(restored.download(1, prompt) == demo.download(other, prompt));
 
-    s3.request("PUT", &format!("/live/files/{}", s3.names("files")[0]), "damaged").expect("the object is replaced");
+    s3.request("PUT", &format!("/live/files/{}", s3.names("files")[0]), "damaged")
+        .expect("the object is replaced");
     assert_eq!(send(&demo, other, "GET", &format!("{}/sound", message.path), &Value::Null).0, 503);
-    await_store(&demo, other, "the error", |store| store["last_error"].to_string().contains("does not match its hash"));
+    await_store(&demo, other, "the error", |store| {
+        store["last_error"].to_string().contains("does not match its hash")
+    });
 }

@@ -207,7 +207,8 @@ fn with_dns_srv_phones_are_reachable_within_a_minute() {
         let server = demo.host().to_string();
         let api = format!("TANDEM_API=http://{}:8080", demo.sip(second).ip());
         let (token, program) = (format!("TANDEM_TOKEN={}", demo.token()), env!("CARGO_BIN_EXE_tandem"));
-        let dns: [&str; 9] = [&script("dns.py"), &server, "env", &api, &token, program, "cluster", "dns", &account.domain];
+        let dns: [&str; 9] =
+            [&script("dns.py"), &server, "env", &api, &token, program, "cluster", "dns", &account.domain];
         let _dns = ChildGuard::start(&python(), &dns, Stdio::null(), Stdio::inherit());
         let kinds = [["baresip", "srv"], ["pjsua", "srv"]];
         let phones = kinds.map(|kind| SitePhone::start(&demo, kind, std::slice::from_ref(&server)));

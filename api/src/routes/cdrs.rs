@@ -152,7 +152,10 @@ async fn read(
         filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
     }
     let archive = api.cluster.archive();
-    let found = super::blocking(move || archive.search_cdrs(&query, &filter)).await??;
+    let mut found = super::blocking(move || archive.search_cdrs(&query, &filter)).await??;
+    if session.only_extension().is_some() {
+        found.items.iter_mut().flat_map(|cdr| &mut cdr.faults).for_each(|fault| fault.addresses.clear());
+    }
     let view = if session.is_operator() { CdrView::for_operator } else { CdrView::of };
     let mut items: Vec<CdrView> = found.items.iter().map(|cdr| view(&session.view, cdr)).collect();
     if session.only_extension().is_some() {

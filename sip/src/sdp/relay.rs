@@ -17,8 +17,8 @@ pub struct LocalMedia<'a> {
 }
 
 /// Attributes that are not relayed, because they bind media to the other party's addresses or keys (ICE, DTLS, SDES,
-/// BUNDLE, RTCP addresses).
-const DROPPED: [&str; 22] = [
+/// BUNDLE, RTCP addresses), or ask for reports that end at the relay.
+const DROPPED: [&str; 23] = [
     "candidate",
     "end-of-candidates",
     "remote-candidates",
@@ -32,6 +32,7 @@ const DROPPED: [&str; 22] = [
     "rtcp-mux",
     "rtcp-mux-only",
     "rtcp-rsize",
+    "rtcp-xr",
     "crypto",
     "fingerprint",
     "setup",
@@ -107,7 +108,7 @@ pub fn main_line_only(mut sdp: Sdp) -> Sdp {
 pub fn rewrite(theirs: &Sdp, ours: &LocalMedia<'_>) -> Sdp {
     let ports = ours.ports.iter().copied().chain(std::iter::repeat(None));
     let media = theirs.media.iter().zip(ports).map(|(line, port)| rewrite_media(theirs, line, port));
-    Sdp {
+    let mut sdp = Sdp {
         origin: origin(ours),
         session_name: "-".to_owned(),
         connection: Some(Connection { address: ours.address.to_owned() }),
@@ -117,7 +118,9 @@ pub fn rewrite(theirs: &Sdp, ours: &LocalMedia<'_>) -> Sdp {
             .filter(|a| super::Direction::parse(&a.name).is_none())
             .collect(),
         media: media.collect(),
-    }
+    };
+    super::xr::request_metrics(&mut sdp, theirs);
+    sdp
 }
 
 /// Answers `offer` when the other party's SDP `theirs` is already known. The answer has the codecs common to both, with

@@ -38,7 +38,10 @@ mod tests {
     fn a_relayed_sdp_asks_for_voip_metrics_alone() {
         let ours = LocalMedia { session_id: 1, version: 1, address: "192.0.2.1", ports: &[Some(4000)] };
         let relayed = rewrite(&sdp(["a=rtcp-xr:rcvr-rtt=all:10000 voip-metrics\r\n", ""]), &ours).to_string();
-        assert!(relayed.ends_with("a=rtcp-xr:voip-metrics\r\n") && !relayed.contains("rcvr-rtt"), "{relayed}");
+        assert!(
+            relayed.ends_with("a=rtcp-xr:voip-metrics\r\n") && !relayed.contains("rcvr-rtt"),
+            "{relayed}"
+        );
     }
 
     #[test]
