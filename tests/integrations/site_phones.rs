@@ -141,8 +141,22 @@ fn times_until(phones: &[SitePhone], since: Instant, is_met: impl Fn(usize) -> b
 
 #[test]
 fn with_two_flows_calls_have_audio_within_three_seconds_and_phones_ring_once() {
+    lose_east_under_two_flows(2, Duration::from_secs(3));
+}
+
+/// The lost node's lease may be counted from the election, so the limit is that of `witness-lose-east.yaml`.
+#[test]
+fn with_two_flows_the_loss_of_the_leaders_site_adds_an_election() {
+    lose_east_under_two_flows(1, Duration::from_secs(4));
+}
+
+fn lose_east_under_two_flows(leader: u8, gap_max: Duration) {
     namespace::isolated(|| {
         let demo = Demo::start_with_layout("witness");
+        if demo.leader(2) != Some(leader) {
+            let (code, _, error) = demo.cli(2, &["cluster", "transfer-leader", &format!("n{leader}")]);
+            assert_eq!(code, 0, "{error}");
+        }
         delay_sites(&demo);
         // The flows to east register last, so that calls use them.
         filter(&format!("ip saddr 192.0.2.0/24 ip daddr {} drop", demo.sip(1).ip()));
@@ -164,6 +178,7 @@ fn with_two_flows_calls_have_audio_within_three_seconds_and_phones_ring_once() {
         assert_eq!(phones.each_ref().map(SitePhone::answered), [0, 1, 0, 1]);
         demo.await_applied();
 
+        println!("the leader is {:?}", demo.leader(2));
         let lost = lose(&demo, 1);
         // The link may still hold a packet or two, which is less than one window.
         let before = phones.each_ref().map(SitePhone::audio_bytes);
@@ -171,7 +186,7 @@ fn with_two_flows_calls_have_audio_within_three_seconds_and_phones_ring_once() {
         for (phone, gap) in phones.iter().zip(&gaps) {
             println!("{}: audio {gap:.2?} after the loss", phone.name);
         }
-        assert!(gaps.iter().all(|gap| *gap < timing::limit(Duration::from_secs(3))), "{gaps:?}");
+        assert!(gaps.iter().all(|gap| *gap < timing::limit(gap_max)), "{gaps:?}");
 
         phones.iter().step_by(2).for_each(|phone| phone.command("/hangup"));
         eventually(PATIENCE, "the calls' end", || demo.items(2, "/v1/calls").is_empty().then_some(()));
