@@ -59,8 +59,12 @@ fn dial_out(demo: &Demo, account: &Account, number: &str) {
     eventually(SOON, "the CDR", || (demo.items(1, &path).len() > before).then_some(()));
 }
 
-/// Leaves a message in the mailbox, and returns its file's name.
-fn leave_voicemail(demo: &Demo, from: &Account, mailbox: &Account) -> String {
+fn stored_files(demo: &Demo, node: u8) -> usize {
+    std::fs::read_dir(demo.dir.join(format!("n{node}/data/files"))).unwrap().count()
+}
+
+/// Leaves a message in the mailbox, and waits until every node has its file.
+fn leave_voicemail(demo: &Demo, from: &Account, mailbox: &Account) {
     let steps = json!({"start": {"voicemail": {"of": mailbox.number, "greeting": "beep"}}});
     demo.apply(&json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "box"}}],
         "flows": [{"name": "box", "start": "start", "steps": steps}]}]}));
@@ -68,9 +72,9 @@ fn leave_voicemail(demo: &Demo, from: &Account, mailbox: &Account) -> String {
     demo.await_registrations(1, from, 1);
     caller.command("dial", &format!("sip:600@{}", from.domain));
     hang_up_after(&caller, 7.0);
-    let message = eventually(SOON * 3, "the message", || demo.items(1, "/v1/tenants/acme/messages").pop());
+    eventually(SOON * 3, "the message", || demo.items(1, "/v1/tenants/acme/messages").pop());
     demo.await_no_calls(from);
-    message["sound"].as_str().unwrap().to_owned()
+    eventually(LONG, "its file", || (1..=3).all(|node| stored_files(demo, node) == 1).then_some(()));
 }
 
 /// A new voter proves that its archive verifies, because the leader promotes no other.
@@ -103,7 +107,8 @@ fn restored_cdrs(demo: &Demo) -> Value {
     let _node =
         ChildGuard::start(&tandem(), &["node", "run", "--config", config], Stdio::null(), Stdio::null());
     eventually(LONG, "the restored CDRs", || {
-        serde_json::from_str(&cli(&new, &["cdrs", "--tenant", "acme", "-o", "json"]).1).ok()
+        let (_, out, _) = cli(&new, &["cdrs", "--tenant", "acme", "-o", "json"]);
+        serde_json::from_str::<Value>(&out).ok()?.get("items").cloned()
     })
 }
 
@@ -123,7 +128,7 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
     let ben = demo.account();
     demo.apply(&json!({"tenants": [{"name": "acme", "extensions": [{"number": zelda.number, "name": NAME}],
         "contacts": [{"id": "dana", "name": "Dana", "numbers": [{"number": "020 7946 0321"}]}]}]}));
-    let sound = leave_voicemail(&demo, &zelda, &ben);
+    leave_voicemail(&demo, &zelda, &ben);
     let phones = (Phone::new(&demo, &zelda, 1), Phone::registered(&demo, &ben, 1));
     let mut call = ConnectedCall::between(phones.0, phones.1);
     let erase =
@@ -173,7 +178,7 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
     eventually(LONG, "the completion", || latest(1).filter(|one| one["completed"].is_string()));
     for node in 1..=3 {
         assert_eq!(files_with(&demo, &format!("n{node}/data"), &TRACES), "");
-        assert!(!demo.dir.join(format!("n{node}/data/files/{sound}")).exists());
+        assert_eq!(stored_files(&demo, node), 0);
         assert_eq!(files_with(&demo, &format!("n{node}/data/cdrs"), &["4930123456"]).lines().count(), 3);
     }
 

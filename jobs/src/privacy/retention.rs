@@ -14,7 +14,8 @@ use crate::cdr_files::cleanup;
 /// Data expires in steps of this fraction of its retention time, and at least once in [`STEP_MAX`].
 const STEPS: u64 = 20;
 const STEP_MAX: Duration = Duration::from_secs(3_600);
-/// A trim builds a new index, so a node then waits this many times as long as that took, and at most a day.
+/// A trim builds a new index, so a node then waits this many times as long as that took, and at most a day or
+/// the shortest retention time.
 const TRIM_IDLE_FACTOR: u32 = 50;
 const TRIM_DELAY_MAX: Duration = Duration::from_secs(86_400);
 /// The most messages in one command. Calls wait while it is applied.
@@ -80,8 +81,10 @@ impl Privacy {
 
     pub(super) async fn trim(&self) -> Result<(), String> {
         let (archive, view, began) = (self.cluster.archive(), self.cluster.view(), Instant::now());
+        let times = RetainedData::ALL.into_iter().filter_map(|data| view.retention_ms(data));
+        let delay_max = times.map(Duration::from_millis).fold(TRIM_DELAY_MAX, Duration::min);
         blocking(move || archive.remove_expired(&view)).await?;
-        self.postpone(Task::Trim, (began.elapsed() * TRIM_IDLE_FACTOR).min(TRIM_DELAY_MAX));
+        self.postpone(Task::Trim, (began.elapsed() * TRIM_IDLE_FACTOR).min(delay_max));
         Ok(())
     }
 }
