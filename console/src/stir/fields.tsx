@@ -1,6 +1,7 @@
 // The form of a STIR/SHAKEN profile.
 
 import { Fieldset, FileInput, Stack } from "@mantine/core";
+import { Upload } from "lucide-react";
 import { useState } from "react";
 import type { Schemas } from "../api";
 import { FieldRow, MultiPickerField, SwitchField, TextField, plural, useField } from "../kit";
@@ -34,6 +35,8 @@ function PemFiles({ name, stored, required, ...props }: PemProps) {
       {...{ placeholder, error, clearButtonProps }}
       multiple
       clearable
+      leftSection={<Upload size={16} />}
+      leftSectionPointerEvents="none"
       withAsterisk={required}
       value={files}
       onChange={choose}
