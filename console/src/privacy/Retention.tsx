@@ -7,7 +7,7 @@ import { durationMs, formatDate, plural, useForm, useNow } from "../kit";
 const PATH = "/v1/retention/{key}";
 const DAY_MS = 86_400_000;
 const KINDS = [
-  { key: "cdrs", label: "CDRs", note: "A CDR stays until it is invoiced and its feeds have it. Reports lose it too." },
+  { key: "cdrs", label: "CDRs", note: "Reports cover only retained CDRs. A CDR stays until it is invoiced and fed." },
   { key: "events", label: "Events", note: "The history from which event streams resume and webhooks replay." },
   { key: "audit", label: "Audit log", note: "The record of configuration changes and of access to recordings." },
   { key: "voicemail", label: "Voicemail", note: "Heard and unheard messages, with their transcripts." },

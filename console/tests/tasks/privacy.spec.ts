@@ -18,7 +18,7 @@ test("an administrator finds, exports and erases a person", async ({ page, api, 
 
   await page.getByRole("button", { name: "Erase" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Erase" }).click();
-  await expect(page.getByRole("table", { name: "Erasures" })).toContainText("n1: clean");
+  await expect(page.getByRole("table", { name: "Erasures" })).toContainText(/n1: clean(?!ing)/, { timeout: 45_000 });
   await expect(page.getByText("Dana Scully")).toHaveCount(0);
   expect(await api.get(`/v1/tenants/${tenant}/contacts`)).toMatchObject({ items: [] });
 });
