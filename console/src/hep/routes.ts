@@ -6,6 +6,6 @@ export const routes: PageRoute[] = [
     path: "/hep-collectors",
     needs: "GET /v1/hep-collectors",
     load: () => import("./HepCollectors"),
-    nav: { group: "integrations", label: "SIP capture", icon: Radar, order: 90 },
+    nav: { group: "integrations", label: "HEP collectors", icon: Radar, order: 90 },
   },
 ];

@@ -1,5 +1,5 @@
 import { createSocket } from "node:dgram";
-import { type Schemas, choose, expect, test, unique } from "../fixtures";
+import { type Schemas, expect, test, unique } from "../fixtures";
 
 test("an operator adds, changes and deletes a HEP collector", async ({ page, api, logIn }) => {
   const collector = createSocket("udp4").unref();
@@ -18,7 +18,8 @@ test("an operator adds, changes and deletes a HEP collector", async ({ page, api
 
   await row.getByText(name).click();
   await dialog.getByRole("switch", { name: "Send secrets unmasked" }).check();
-  await choose(page, "Skipped methods", "OPTIONS");
+  await dialog.getByRole("combobox", { name: "Skipped methods" }).press("ArrowDown");
+  await page.getByRole("option", { name: "OPTIONS" }).click();
   await dialog.getByRole("textbox", { name: "Address" }).click();
   await dialog.getByRole("button", { name: "Save" }).click();
   await expect(row).toContainText("Unmasked");
