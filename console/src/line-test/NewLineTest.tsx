@@ -32,13 +32,19 @@ export function NewLineTest({ onClose }: { onClose: () => void }) {
   const form = useForm({
     initial: { name: "", calls: 20, days: 7 },
     validate: ({ days }) => ({ days: !(days >= 1 && days <= DAYS_MAX) && `Enter 1 to ${DAYS_MAX} days.` }),
-    onSubmit: ({ days, ...body }) => api.post("/v1/line-tests", { body: { ...body, valid_s: Math.round(days * DAY_S) } }),
+    onSubmit: ({ days, ...body }) =>
+      api.post("/v1/line-tests", { body: { ...body, valid_s: Math.round(days * DAY_S) } }),
     onSuccess: (test) => setCreated(test),
   });
   if (created) return <Created test={created} onClose={onClose} />;
   return (
     <FormDialog form={form} title="New line test" submitLabel="Create link" onClose={onClose}>
-      <TextField name="name" label="Prospect" description="The company or site. The prospect sees this name." required />
+      <TextField
+        name="name"
+        label="Prospect"
+        description="The company or site. The prospect sees this name."
+        required
+      />
       <FieldRow>
         <NumberField name="calls" label="Calls to try" description="At the same time, up to 100" required />
         <NumberField name="days" label="Days valid" description={`Up to ${DAYS_MAX}`} required />

@@ -15,10 +15,7 @@ import { type Link, type Run, callsTried, runTest } from "./run";
 const path = `/v1/line-test-links/${location.pathname.split("/")[2]}`;
 
 type Stage =
-  | { is: "ready" }
-  | { is: "running"; calls?: number }
-  | { is: "done"; run: Run }
-  | { is: "failed"; error: unknown };
+  { is: "ready" } | { is: "running"; calls?: number } | { is: "done"; run: Run } | { is: "failed"; error: unknown };
 
 function Panel({ title, description, children }: { title: string; description?: string; children?: ReactNode }) {
   return (

@@ -5,7 +5,11 @@ import { capacity } from "./Result";
 export function RunBadge({ run }: { run: Schemas["LineRunView"] }) {
   const { calls_fit, status, quality, interruptions } = run;
   if (typeof calls_fit !== "number") {
-    return status === "running" ? <StatusBadge tone="info">Running</StatusBadge> : <StatusBadge>Incomplete</StatusBadge>;
+    return status === "running" ? (
+      <StatusBadge tone="info">Running</StatusBadge>
+    ) : (
+      <StatusBadge>Incomplete</StatusBadge>
+    );
   }
   if (calls_fit === 0) return <StatusBadge tone="bad">No call fits</StatusBadge>;
   const isSteady = quality?.good && interruptions === 0;

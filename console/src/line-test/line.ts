@@ -54,7 +54,10 @@ export class Line {
 
   /** Must be called from a click, because browsers start no audio without one. No microphone is needed. */
   constructor(callsMax: number) {
-    const [source, sink] = [new ConstantSourceNode(this.audio, { offset: 0 }), this.audio.createMediaStreamDestination()];
+    const [source, sink] = [
+      new ConstantSourceNode(this.audio, { offset: 0 }),
+      this.audio.createMediaStreamDestination(),
+    ];
     source.connect(sink);
     source.start();
     this.silence = sink.stream.getAudioTracks()[0] ?? null;
@@ -90,7 +93,8 @@ export class Line {
     const grown = (ssrc: number, field: "packetsReceived" | "packetsLost") =>
       Math.max(0, (readings.at(-1)?.streams.get(ssrc)?.[field] ?? 0) - (first.streams.get(ssrc)?.[field] ?? 0));
     // A stream of which nothing arrives shows no gap in its sequence numbers.
-    const lost = (ssrc: number) => (grown(ssrc, "packetsReceived") ? grown(ssrc, "packetsLost") : durationMs / PACKET_MS);
+    const lost = (ssrc: number) =>
+      grown(ssrc, "packetsReceived") ? grown(ssrc, "packetsLost") : durationMs / PACKET_MS;
     const jitters = readings.flatMap(({ streams }) => ssrcs.flatMap((ssrc) => streams.get(ssrc)?.jitter ?? []));
     return {
       packets: sum(ssrcs.map((ssrc) => grown(ssrc, "packetsReceived"))),

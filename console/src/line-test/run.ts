@@ -41,14 +41,17 @@ export async function runTest(link: Link, path: string, onStep: (calls: number) 
   try {
     const [session, url] = await openSession(link, path);
     await line.connect(session);
-    for (let load: Load = session.load; ; ) {
+    for (let load: Load = session.load; ;) {
       onStep(load.calls);
       await line.setCalls(load.calls);
       await sleep(load.settle_ms);
       const downstream = await line.measure(load.calls, load.duration_ms);
       // An overloaded line must not delay the request.
       await line.setCalls(1);
-      const progress = await post<Schemas["LineProgressView"]>(`${url}/samples`, { session: session.id, ...downstream });
+      const progress = await post<Schemas["LineProgressView"]>(`${url}/samples`, {
+        session: session.id,
+        ...downstream,
+      });
       if (!progress.load) return progress.run;
       load = progress.load;
     }

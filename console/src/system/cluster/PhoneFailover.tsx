@@ -1,6 +1,6 @@
 // The phones of each site that would keep their calls without it, and the DNS records for the others.
 
-import { Code, Group, Text } from "@mantine/core";
+import { Code, Group } from "@mantine/core";
 import { useState } from "react";
 import { useGet } from "../../api";
 import { CopyButton, ErrorAlert, Picker, Section, SimpleTable, formatNumber } from "../../kit";
@@ -30,7 +30,7 @@ export function PhoneFailover() {
   return (
     <Section
       title="Phones when a site is lost"
-      description="A phone that is registered at two sites keeps its call. Any other phone behind NAT is silent until it registers again."
+      description="Behind NAT, only a phone that is registered at two sites keeps its audio."
     >
       <SimpleTable
         label="Phones by site"
@@ -42,11 +42,14 @@ export function PhoneFailover() {
           { header: "Also at another site", align: "right", cell: (site) => formatNumber(site.with_second_flow) },
         ]}
       />
-      <Picker kind="tenant" label="DNS records of a customer" value={tenant} onChange={setTenant} />
+      <Picker
+        kind="tenant"
+        label="DNS records of a customer"
+        description="Phones that are set up by hand find the nodes by these records. Nodes that are down come last."
+        value={tenant}
+        onChange={setTenant}
+      />
       {tenant && <Records tenant={tenant} />}
-      <Text size="xs" c="dimmed">
-        Publish these records for phones that are set up by hand. They then find the other site by themselves.
-      </Text>
     </Section>
   );
 }
