@@ -91,7 +91,7 @@ function Problems({ store: { last_error, backup_error, read_only } }: { store: S
           {sentence(last_error)}
         </Alert>
       )}
-      {backup_error && backup_error !== last_error && (
+      {backup_error && !last_error?.endsWith(backup_error) && (
         <Alert color="red" title="The last backup failed">
           {sentence(backup_error)}
         </Alert>
