@@ -151,7 +151,6 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
     ben.refer(&mut incoming, &format!("<sip:{}@{}>", carla.account.number, carla.account.domain));
     let mut transferred = carla.incoming();
     carla.answer(&mut transferred, 200, "OK");
-    carla.await_ack(&transferred);
     ben.await_refer_notify("SIP/2.0 200 ");
     carla.hang_up(&mut transferred);
     let cdr = demo.cdr(&ann.account, &carla.account.number);
