@@ -34,7 +34,6 @@ impl SeaweedFs {
         let server = SeaweedFs { url: format!("http://{address}:8333"), folder, _process: process };
         eventually(SOON * 9, "SeaweedFS stores an object", || {
             let _ = server.request("PUT", "", "");
-            // A tiny object needs no volume, and the first volume takes some seconds.
             server.request("PUT", "/ready", &"x".repeat(100_000))
         });
         server
