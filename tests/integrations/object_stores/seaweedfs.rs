@@ -32,10 +32,13 @@ impl SeaweedFs {
             Stdio::inherit(),
         );
         let server = SeaweedFs { url: format!("http://{address}:8333"), folder, _process: process };
-        eventually(SOON * 9, "SeaweedFS stores an object", || {
-            let _ = server.request("PUT", "", "");
-            server.request("PUT", "/ready", &"x".repeat(100_000))
-        });
+        // A new server takes one object, and then holds the next upload until it has warmed up.
+        for key in ["/first", "/second", "/third"] {
+            eventually(SOON * 9, "SeaweedFS stores an object", || {
+                let _ = server.request("PUT", "", "");
+                server.request("PUT", key, "ready")
+            });
+        }
         server
     }
 

@@ -12,8 +12,6 @@ cat >keys.json <<'KEYS'
 KEYS
 # SeaweedFS also listens on 127.0.0.1, and names Unix sockets after its ports, so each test subnet has its own ports.
 port=$((20000 + $(echo "$address" | cut -d. -f3) * 10))
-# A new master creates a second volume only after some seconds, and holds all uploads until then.
-export WEED_MASTER_VOLUME_GROWTH_COPY_1=1
 exec "$weed" server -dir=. -ip="$address" -ip.bind="$address" -master.telemetry=false \
     -master.port=$port -master.port.grpc=$((port + 1)) -master.volumeSizeLimitMB=256 \
     -volume.port=$((port + 2)) -volume.port.grpc=$((port + 3)) -volume.max=32 -volume.minFreeSpace=0 \
