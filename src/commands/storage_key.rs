@@ -4,6 +4,7 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, chown};
 use std::path::Path;
 
+use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
 use tandem_cluster::KeyLocation;
 
 use crate::config::Config;
@@ -54,11 +55,24 @@ fn create_for_owner(file: &Path, data: &Path) -> io::Result<()> {
     }
 }
 
+/// In a container, any folder may be an anonymous volume, so only the data's own mount is known to last.
 fn lasts_as_long_as(folder: &Path, data: &Path) -> bool {
-    let device = |path| nearest(path).map(|found| found.dev());
     let is_volatile =
         rustix::fs::statfs(folder).is_ok_and(|found| VOLATILE.contains(&i128::from(found.f_type)));
-    !is_volatile || device(folder) == device(data)
+    !(is_volatile || is_in_container()) || mount(folder).is_some_and(|id| Some(id) == mount(data))
+}
+
+fn is_in_container() -> bool {
+    std::process::id() == 1
+        || std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
+        || ["/.dockerenv", "/run/.containerenv"].iter().any(|mark| Path::new(mark).exists())
+}
+
+/// The device and mount ID of a directory, or of its nearest existing ancestor.
+fn mount(path: &Path) -> Option<(u32, u32, u64)> {
+    let stat = |folder: &Path| statx(CWD, folder, AtFlags::empty(), StatxFlags::MNT_ID).ok();
+    let found = std::path::absolute(path).ok()?.ancestors().find_map(stat)?;
+    Some((found.stx_dev_major, found.stx_dev_minor, found.stx_mnt_id))
 }
 
 /// The metadata of a directory, or of its nearest existing ancestor.

@@ -71,6 +71,8 @@ fn a_suspended_tenant_can_call_for_an_emergency_and_calls_out_as_soon_as_it_has_
     let gateway = Gateway::without_webhooks(&demo, "USD");
     let [by_card, by_transfer, collected] = names.map(|name| Payer { demo: &demo, node: 1, name });
     collected.save_card("pays");
+    // Only an open month is invoiced. The preview waits until the leader has opened the accounts' first one.
+    by_card.get("invoice-preview");
     demo.set_clocks_ahead(&[1, 2, 3], LEFT);
 
     let invoice = await_suspension(&by_card);

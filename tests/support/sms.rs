@@ -59,7 +59,7 @@ impl Smsc {
         }
         let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
         let _process = ChildGuard::start(Path::new("node"), &arguments, Stdio::null(), Stdio::inherit());
-        eventually(PATIENCE, "the SMSC listens", || TcpStream::connect((demo.host(), 2776)).ok());
+        eventually(PATIENCE, "the SMSC listens", || TcpStream::connect((host.as_str(), 2776)).ok());
         Smsc { gateway, control: format!("http://{host}:2776/"), _process }
     }
 

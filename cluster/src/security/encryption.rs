@@ -143,10 +143,17 @@ impl Encryption {
     }
 
     fn place_outside(&self) -> String {
+        let elsewhere = "a new file in a persistent folder (`node.storage_key`)";
         match &self.location {
-            KeyLocation::Preferred(file) => file.display().to_string(),
-            KeyLocation::Unspecified | KeyLocation::Required(_) => {
-                "another folder (`node.storage_key`)".into()
+            // An existing file may be another node's key.
+            KeyLocation::Preferred(file) if !file.exists() => {
+                format!(
+                    "{} if that folder outlasts a reboot or container, or else to {elsewhere}",
+                    file.display()
+                )
+            }
+            KeyLocation::Preferred(_) | KeyLocation::Unspecified | KeyLocation::Required(_) => {
+                elsewhere.into()
             }
         }
     }

@@ -59,7 +59,7 @@ class Call(pj.Call):  # type: ignore[misc]
         self.player.createPlayer("tone.wav")
         line.calls.append(self)
 
-    def onCallMediaState(self, _: Any) -> None:  # noqa: N802 - pjsua2's name
+    def onCallMediaState(self, _: Any) -> None:
         self.player.startTransmit(self.getAudioMedia(-1))
 
 
@@ -81,7 +81,7 @@ class Line(pj.Account):  # type: ignore[misc]
             config.regConfig.contactParams = f';+sip.instance="{instance}"'
         self.create(config)
 
-    def onIncomingCall(self, incoming: Any) -> None:  # noqa: N802 - pjsua2's name
+    def onIncomingCall(self, incoming: Any) -> None:
         print("call: answering call", flush=True)
         answer = pj.CallOpParam(True)
         answer.statusCode = 200
