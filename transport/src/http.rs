@@ -330,7 +330,9 @@ mod tests {
                 let (status, to) = path.trim_start_matches('/').split_once('/').unwrap_or(("200", ""));
                 let head =
                     format!("HTTP/1.1 {status} So\r\nLocation: {to}\r\nContent-Length: {}", method.len() + 2);
-                write!(stream, "{head}\r\nConnection: close\r\n\r\n\"{method}\"").unwrap();
+                // One write, because a client may close the connection as soon as it has the head of a redirect.
+                let response = format!("{head}\r\nConnection: close\r\n\r\n\"{method}\"");
+                stream.write_all(response.as_bytes()).unwrap();
                 let _ = stream.read(&mut [0; 4096]);
             }
         });
