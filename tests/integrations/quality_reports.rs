@@ -164,7 +164,7 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
     assert_eq!((affected.len(), &affected[0]["extension"]), (1, &ben.account.number.clone().into()));
     demo.apply(&json!({"denied_phones": [{"name": "old", "model": "T46S", "firmware_max": "66.85", "reason": "Echo"}]}));
     demo.await_applied();
-    let refusal = ben.register();
+    let refusal = ben.register_as(&ben.contact(), 300);
     assert_eq!(refusal.start, "SIP/2.0 403 Phone Model or Firmware Not Allowed");
     assert!(refusal.get("Warning").unwrap().ends_with(" \"Echo\""));
     let mut refused = ben.call(&ann.account.number);

@@ -56,7 +56,9 @@ pub fn serve(
                 body.len()
             );
             let location = if status / 100 == 3 { format!("Location: {body}\r\n") } else { String::new() };
-            write!(stream, "{head}{location}Connection: close\r\n\r\n{body}").expect("the response is sent");
+            // One write, because a client may close the connection as soon as it has the head.
+            let response = format!("{head}{location}Connection: close\r\n\r\n{body}");
+            stream.write_all(response.as_bytes()).expect("the response is sent");
             if sender.send(request).is_err() {
                 return;
             }

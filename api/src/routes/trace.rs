@@ -31,7 +31,7 @@ pub(crate) struct TraceQuery {
 ///
 /// Returns the recent SIP messages of a call, number or host, from all nodes and for all legs of the matching calls. At
 /// least one filter is required. Messages are kept only in memory, for a few minutes on a busy node. Credentials are
-/// masked. The trace starts anew with each erasure of a person's data.
+/// masked. Each erasure of a person's data clears the trace.
 #[utoipa::path(get, path = "/v1/sip/trace", tag = "calls", params(TraceQuery),
     responses((status = 200, body = List<SipMessageView>)))]
 pub(crate) async fn trace(
