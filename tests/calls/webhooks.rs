@@ -4,11 +4,11 @@
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
+use crate::support::disk_search::files_with;
 use crate::support::web::{self, ReceivedRequest};
 use crate::support::{SOON, eventually, ivr, tone};
 use serde_json::{Value, json};
 use std::net::SocketAddr;
-use std::path::Path;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
@@ -62,22 +62,6 @@ fn query_result(caller: &Baresip, prompt: &str) {
     });
 }
 
-/// The files under this folder that contain the text.
-fn files_with(text: &str, folder: &Path) -> Vec<String> {
-    let mut found = Vec::new();
-    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
-        let path = entry.path();
-        if path.is_dir() {
-            found.extend(files_with(text, &path));
-        } else if std::fs::read(&path)
-            .is_ok_and(|bytes| bytes.windows(text.len()).any(|part| part == text.as_bytes()))
-        {
-            found.push(path.display().to_string());
-        }
-    }
-    found
-}
-
 #[test]
 fn a_webhook_result_is_read_out_and_the_pin_is_never_logged() {
     let demo = Demo::start();
@@ -102,9 +86,9 @@ fn a_webhook_result_is_read_out_and_the_pin_is_never_logged() {
     assert_eq!(webhook["values"], json!({"number": NUMBER, "pin": PIN}));
     caller.hang_up();
     demo.await_no_calls(&a);
-    assert_eq!(files_with(PIN, &demo.dir), Vec::<String>::new());
+    assert_eq!(files_with(&demo.dir, &[PIN]), Vec::<String>::new());
     assert!(
-        !files_with("a flow's server does not answer", &demo.dir).is_empty(),
+        !files_with(&demo.dir, &["a flow's server does not answer"]).is_empty(),
         "the search covers the log files"
     );
 }

@@ -40,9 +40,7 @@ fn run(demo: &Demo, node: u8, arguments: &[&str]) -> String {
 
 /// The files below a node's folder that contain one of the texts.
 fn files_with(demo: &Demo, folder: &str, texts: &[&str]) -> String {
-    let patterns = texts.iter().flat_map(|text| ["-e", text]);
-    let found = Command::new("grep").arg("-rlsF").args(patterns).arg(demo.dir.join(folder)).output().unwrap();
-    String::from_utf8_lossy(&found.stdout).into_owned()
+    crate::support::disk_search::files_with(&demo.dir.join(folder), texts).join("\n")
 }
 
 fn stop(demo: &Demo, node: u8) {

@@ -2,12 +2,11 @@
 //! real models.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
-use std::process::Command;
-
 use serde_json::json;
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
+use crate::support::disk_search::files_with;
 use crate::support::mails::MailServer;
 use crate::support::speech::{SpeechServer, await_mail_text, await_transcript, hang_up_after};
 use crate::support::{SOON, eventually, web};
@@ -57,9 +56,7 @@ fn a_flow_speaks_without_storing_variables_and_the_voicemail_arrives_as_text() {
     let objects = demo.items(2, "/v1/tenants/acme/objects");
     let texts: Vec<_> = objects.iter().map(|object| &object["text"]).filter(|text| *text != "").collect();
     assert_eq!(texts, ["Good morning."]);
-    let is_on_disk = |text: &str| {
-        Command::new("grep").args(["-rqF", text]).arg(&demo.dir).status().expect("grep").success()
-    };
-    assert!(is_on_disk("Good morning."), "the search covers the Raft log");
-    assert!(!is_on_disk(CODE));
+    let holders = files_with(&demo.dir, &["Good morning."]);
+    assert!(holders.iter().any(|file| file.contains("/raft/")), "the search covers the Raft log");
+    assert_eq!(files_with(&demo.dir, &[CODE]), Vec::<String>::new());
 }

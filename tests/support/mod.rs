@@ -10,6 +10,7 @@ pub mod calendars;
 pub mod carrier;
 pub mod chat;
 pub mod demo;
+pub mod disk_search;
 pub mod ivr;
 pub mod linphone;
 pub mod lossy_link;
