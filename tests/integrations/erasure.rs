@@ -175,7 +175,10 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
     demo.restart(3);
     eventually(LONG, "the completion", || latest(1).filter(|one| one["completed"].is_string()));
     for node in 1..=3 {
-        assert_eq!(files_with(&demo, &format!("n{node}/data"), &TRACES), "");
+        // A snapshot has the open erasure, and with it the number, until the purge that follows the completion.
+        let holders = || files_with(&demo, &format!("n{node}/data"), &TRACES);
+        assert!(holders().lines().all(|file| file.contains("/snapshots/")), "{}", holders());
+        eventually(LONG, "the last purge", || holders().is_empty().then_some(()));
         assert_eq!(stored_files(&demo, node), 0);
         assert_eq!(files_with(&demo, &format!("n{node}/data/cdrs"), &["4930123456"]).lines().count(), 3);
     }
