@@ -14,6 +14,7 @@ def lists(api: Api) -> None:
     streams = {"get_events", "get_tenants_tenant_events", "get_tenants_tenant_chat_events", "get_sip"}
     need_input = {"get_session", "get_sip_trace", "get_search", "get_tenants_tenant_explain"}
     need_input |= {"get_tenants_tenant_number_requirements", "get_signup_quote"}
+    need_input |= {"get_tenants_tenant_personal_data", "get_tenants_tenant_personal_data_export"}
     for name, operation in api.operations.items():
         path = operation["path"]
         if name.startswith("get_") and name not in streams | need_input and "{" not in path.replace("{tenant}", ""):
@@ -24,8 +25,8 @@ def reports(api: Api) -> None:
     assert api.items("get_search", q="acme")
     assert api.call("get_tenants", q="acme", sort="-name")["total"] == 1
     assert api.items("get_reports_traffic", timezone="Europe/London")
-    api.call("get_reports_quality", by="carrier")
-    api.call("get_tenants_tenant_reports_quality", TENANT, by="site")
+    api.call("get_reports_quality", by=api.module("get_reports_quality").GetReportsQualityBy("carrier"))
+    api.call("get_tenants_tenant_reports_quality", TENANT)
     api.call("get_registered_phones", model="Yealink *", firmware_max="66.85")
     call = api.items("get_tenants_tenant_cdrs", TENANT)[0]["call"]
     assert api.items("get_tenants_tenant_calls_id_quality_reports", TENANT, call) == []
@@ -57,7 +58,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("rate_decks_key", ("carrier-a",), example("RateDeck", "name markup")),
         ("rate_decks_key", ("retail-gbp",), example("RateDeck", "name rates")),
         ("trunks_key", ("carrier-a",), example("Trunk", "name srtp teams", auth=example("Login"))),
-        ("cdr_feeds_key", ("billing",), example("CdrFeed", "name")),
+        ("cdr_feeds_key", ("billing",), example("CdrFeed", "name table ca")),
         ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
         ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
         ("issuers_key", ("tandem-ltd",), example("Issuer", "name", postal_address=ADDRESS)),
