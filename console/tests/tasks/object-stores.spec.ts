@@ -30,8 +30,8 @@ test("adds an object store with backups, shows its error, and deletes it", async
   const card = page.getByRole("region", { name });
   await expect(card.getByText("The bucket does not exist.").first()).toBeVisible();
   await card.getByRole("button", { name: "Test" }).click();
-  // The card can show the same text, under a title.
-  await expect(page.getByRole("alert").filter({ hasText: /^Cannot list the bucket: the bucket/ })).toBeVisible();
+  // The card can show the same text, but not as a status.
+  await expect(page.getByRole("status").filter({ hasText: /^Cannot list the bucket: the bucket/ })).toBeVisible();
   await card.getByRole("button", { name: "Edit" }).click();
   await fill("Backups to keep", "3");
   await page.getByRole("button", { name: "Save" }).click();
