@@ -44,7 +44,7 @@ impl Proof {
         })
     }
 
-    /// A blanked record cannot prove its link, so the digest covers the hashes on both sides of it.
+    /// A blanked record no longer matches its chain hash, so the digest covers the hashes on both sides of it.
     pub(super) fn add(&mut self, number: u64, stored: &StoredRecord) -> Result<(), ArchiveError> {
         let head = self.check(number, stored)?;
         if stored.is_blanked() {
