@@ -110,9 +110,12 @@ pub trait Record: Sized {
     }
 }
 
+/// The initial size of the output buffer. Most events and messages fit, so it rarely has to grow.
+const INITIAL_CAPACITY: usize = 256;
+
 /// Encodes a value.
 pub fn encode<T: Record>(value: &T) -> Vec<u8> {
-    let mut to = Writer::default();
+    let mut to = Writer::appending_to(Vec::with_capacity(INITIAL_CAPACITY));
     value.put(&mut to);
     to.into_bytes()
 }

@@ -72,9 +72,11 @@ impl Writer {
         let length = self.bytes.len().saturating_sub(at + 1);
         // One byte was reserved for the length. A longer varint shifts the body.
         let more = varint_len(length as u64) - 1;
-        let body = at + 1..self.bytes.len();
-        self.bytes.resize(self.bytes.len() + more, 0);
-        self.bytes.copy_within(body, at + 1 + more);
+        if more > 0 {
+            let body = at + 1..self.bytes.len();
+            self.bytes.resize(self.bytes.len() + more, 0);
+            self.bytes.copy_within(body, at + 1 + more);
+        }
         let (mut left, last) = (length, at + more);
         for slot in self.bytes.iter_mut().take(last).skip(at) {
             *slot = left as u8 | 0x80;

@@ -39,13 +39,15 @@ impl MessageWriter {
     }
 
     fn put(&mut self, value: &str) {
-        self.injected |= value.bytes().any(|b| matches!(b, b'\r' | b'\n' | 0));
+        self.injected |= memchr::memchr3(b'\r', b'\n', 0, value.as_bytes()).is_some();
         self.text.extend_from_slice(value.as_bytes());
     }
 
     fn header(&mut self, name: Header<'_>, value: &[&str]) {
-        self.injected |= !name.as_str().bytes().all(crate::message::is_token);
-        self.put(name.as_str());
+        if let Header::Other(name) = name {
+            self.injected |= !name.bytes().all(crate::message::is_token);
+        }
+        self.text.extend_from_slice(name.as_str().as_bytes());
         self.text.extend_from_slice(b": ");
         value.iter().for_each(|part| self.put(part));
         self.text.extend_from_slice(b"\r\n");

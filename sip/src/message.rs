@@ -6,6 +6,7 @@
 mod edit;
 mod malformed;
 mod multipart;
+mod parts;
 mod scan;
 
 use std::net::SocketAddr;
@@ -18,6 +19,7 @@ use crate::method::Method;
 use crate::name_addr::{NameAddr, seconds};
 use crate::params::Split;
 use crate::via::Via;
+use parts::{AddrParts, ViaParts};
 
 pub use malformed::refuse_malformed;
 pub use scan::ParseError;
@@ -40,10 +42,13 @@ pub struct Message {
 struct Inner {
     bytes: Bytes,
     start: Start,
-    lines: Vec<Line>,
+    lines: Box<[Line]>,
     body: usize,
     /// The first value of the first Via line.
     via: Span,
+    via_parts: ViaParts,
+    from_parts: AddrParts,
+    to_parts: AddrParts,
     cseq: CSeq,
 }
 
@@ -202,16 +207,16 @@ impl Message {
     }
 
     pub fn from(&self) -> NameAddr<'_> {
-        self.checked_addr(Header::From)
+        self.inner.from_parts.view(self.header(Header::From).unwrap_or(""))
     }
 
     pub fn to(&self) -> NameAddr<'_> {
-        self.checked_addr(Header::To)
+        self.inner.to_parts.view(self.header(Header::To).unwrap_or(""))
     }
 
     /// The top Via: the last hop before us.
     pub fn via_top(&self) -> Via<'_> {
-        Via::parse(self.via_top_text()).expect("checked by the scanner")
+        self.inner.via_parts.view(self.via_top_text())
     }
 
     /// The top Via as it was written.
@@ -265,22 +270,12 @@ impl Message {
         edit::replace_top_via(self, value)
     }
 
-    fn checked_addr(&self, name: Header<'_>) -> NameAddr<'_> {
-        self.header(name).and_then(|v| NameAddr::parse(v).ok()).expect("checked by the scanner")
-    }
-
     fn via_span(&self) -> std::ops::Range<usize> {
         self.inner.via.range()
     }
 
     fn text(&self, span: Span) -> &str {
-        self.inner.text(span)
-    }
-}
-
-impl Inner {
-    fn text(&self, span: Span) -> &str {
-        self.bytes.get(span.range()).and_then(|bytes| std::str::from_utf8(bytes).ok()).unwrap_or("")
+        span.text(&self.inner.bytes)
     }
 }
 
@@ -289,6 +284,10 @@ impl Span {
     fn new(start: usize, end: usize) -> Self {
         let small = |at: usize| u32::try_from(at).unwrap_or(u32::MAX);
         Self { start: small(start), end: small(end) }
+    }
+
+    fn text(self, bytes: &[u8]) -> &str {
+        bytes.get(self.range()).and_then(|bytes| std::str::from_utf8(bytes).ok()).unwrap_or("")
     }
 
     fn range(self) -> std::ops::Range<usize> {

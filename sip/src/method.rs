@@ -64,21 +64,29 @@ impl Method {
     /// The token as it appears on the wire.
     pub fn as_str(&self) -> &str {
         match self {
-            Self::Invite => "INVITE",
-            Self::Ack => "ACK",
-            Self::Bye => "BYE",
-            Self::Cancel => "CANCEL",
-            Self::Register => "REGISTER",
-            Self::Options => "OPTIONS",
-            Self::Prack => "PRACK",
-            Self::Update => "UPDATE",
-            Self::Info => "INFO",
-            Self::Refer => "REFER",
-            Self::Subscribe => "SUBSCRIBE",
-            Self::Notify => "NOTIFY",
-            Self::Message => "MESSAGE",
-            Self::Publish => "PUBLISH",
             Self::Other(token) => token,
+            known => known.known_token().unwrap_or_default(),
+        }
+    }
+
+    /// The token of any method but [`Method::Other`].
+    pub fn known_token(&self) -> Option<&'static str> {
+        match self {
+            Self::Invite => Some("INVITE"),
+            Self::Ack => Some("ACK"),
+            Self::Bye => Some("BYE"),
+            Self::Cancel => Some("CANCEL"),
+            Self::Register => Some("REGISTER"),
+            Self::Options => Some("OPTIONS"),
+            Self::Prack => Some("PRACK"),
+            Self::Update => Some("UPDATE"),
+            Self::Info => Some("INFO"),
+            Self::Refer => Some("REFER"),
+            Self::Subscribe => Some("SUBSCRIBE"),
+            Self::Notify => Some("NOTIFY"),
+            Self::Message => Some("MESSAGE"),
+            Self::Publish => Some("PUBLISH"),
+            Self::Other(_) => None,
         }
     }
 }

@@ -46,7 +46,7 @@ pub struct Sdp {
 }
 
 /// The `o=` line: the session's originator and version.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Origin {
     /// The user; `-` for none.
     pub username: String,
@@ -147,7 +147,7 @@ impl Sdp {
 impl fmt::Display for Sdp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Origin { username, session_id, version, address } = &self.origin;
-        write!(f, "v=0\r\no={username} {session_id} {version} {}\r\n", net(address))?;
+        write!(f, "v=0\r\no={username} {session_id} {version} IN {} {address}\r\n", family(address))?;
         write!(f, "s={}\r\n", if self.session_name.is_empty() { "-" } else { &self.session_name })?;
         write_connection(f, self.connection.as_ref())?;
         write_all(f, "b", &self.bandwidths)?;
@@ -159,7 +159,7 @@ impl fmt::Display for Sdp {
 
 fn write_connection(f: &mut fmt::Formatter<'_>, connection: Option<&Connection>) -> fmt::Result {
     match connection {
-        Some(connection) => write!(f, "c={}\r\n", net(&connection.address)),
+        Some(Connection { address }) => write!(f, "c=IN {} {address}\r\n", family(address)),
         None => Ok(()),
     }
 }
@@ -168,9 +168,8 @@ fn write_all<T: fmt::Display>(f: &mut fmt::Formatter<'_>, letter: &str, values: 
     values.iter().try_for_each(|value| write!(f, "{letter}={value}\r\n"))
 }
 
-fn net(address: &str) -> String {
-    let family = if address.contains(':') { "IP6" } else { "IP4" };
-    format!("IN {family} {address}")
+fn family(address: &str) -> &'static str {
+    if address.contains(':') { "IP6" } else { "IP4" }
 }
 
 #[cfg(test)]

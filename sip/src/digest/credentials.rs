@@ -7,6 +7,8 @@ use crate::params::{Split, unquote};
 
 /// The maximum length of the header value, in bytes.
 const VALUE_MAX: usize = 4096;
+/// Room for the parameters of a usual header.
+const USUAL_FIELDS: usize = 12;
 
 /// The parameters of an Authorization or Proxy-Authorization header.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,21 +104,25 @@ impl<'a> Credentials<'a> {
     }
 }
 
-/// `Digest name=value, name="value"`, still as text.
+/// `Digest name=value, name="value"`, split into names and unquoted values.
 pub(super) struct Fields<'a> {
-    text: &'a str,
+    pairs: Vec<(&'a str, &'a str)>,
 }
 
 impl<'a> Fields<'a> {
     pub(super) fn parse(value: &'a str) -> Option<Self> {
         let (scheme, text) = value.trim().split_once([' ', '\t'])?;
-        (scheme.eq_ignore_ascii_case("Digest") && value.len() <= VALUE_MAX).then_some(Self { text })
+        if !scheme.eq_ignore_ascii_case("Digest") || value.len() > VALUE_MAX {
+            return None;
+        }
+        let fields = Split::new(text, b',').filter_map(|field| field.split_once('='));
+        let mut pairs = Vec::with_capacity(USUAL_FIELDS);
+        pairs.extend(fields.map(|(name, value)| (name.trim(), unquote(value.trim()))));
+        Some(Self { pairs })
     }
 
     pub(super) fn optional(&self, name: &'static str) -> Result<Option<&'a str>, CredentialsError> {
-        let fields = Split::new(self.text, b',').filter_map(|field| field.split_once('='));
-        let mut values =
-            fields.filter(|(n, _)| n.trim().eq_ignore_ascii_case(name)).map(|(_, v)| unquote(v.trim()));
+        let mut values = self.pairs.iter().filter(|(n, _)| n.eq_ignore_ascii_case(name)).map(|(_, v)| *v);
         let value = values.next();
         if values.next().is_some() { Err(CredentialsError::Parameter(name)) } else { Ok(value) }
     }

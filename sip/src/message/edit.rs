@@ -7,15 +7,14 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-use super::{Message, ParseError, Span, Start};
+use super::parts::ViaParts;
+use super::{Inner, Message, ParseError, Span, Start};
 use crate::params::Split;
 use crate::via::{Rport, Via};
 
 pub(super) fn add_received(message: &Message, source: SocketAddr) -> Message {
-    match via_with_received(message.via_top_text(), &message.via_top(), source) {
-        Some(value) => splice_top_via(message, &value),
-        None => message.clone(),
-    }
+    let value = via_with_received(message.via_top_text(), &message.via_top(), source);
+    value.and_then(|value| splice_top_via(message, &value)).unwrap_or_else(|| message.clone())
 }
 
 /// A Via value with `received` and `rport`, `None` when it needs neither.
@@ -44,26 +43,27 @@ pub(super) fn replace_top_via(message: &Message, value: &str) -> Result<Message,
     if value.chars().any(char::is_control) || Split::new(value, b',').count() != 1 {
         return Err(ParseError::Invalid("Via"));
     }
-    Via::parse(value).map_err(|_| ParseError::Invalid("Via"))?;
-    Ok(splice_top_via(message, value))
+    splice_top_via(message, value).ok_or(ParseError::Invalid("Via"))
 }
 
 fn is_param(item: &str, name: &str) -> bool {
     item.split('=').next().is_some_and(|n| n.trim().eq_ignore_ascii_case(name))
 }
 
-/// Replaces the top Via with `value` and shifts all later spans, without parsing again.
-fn splice_top_via(message: &Message, value: &str) -> Message {
+/// Replaces the top Via with `value` and shifts all later spans, without scanning again. `None` if it is invalid.
+fn splice_top_via(message: &Message, value: &str) -> Option<Message> {
+    let via_parts = ViaParts::parse(value)?;
     let bytes = message.bytes();
     let Range { start, end } = message.via_span();
     let mut spliced = BytesMut::with_capacity(bytes.len().saturating_add(value.len()));
     spliced.extend_from_slice(bytes.get(..start).unwrap_or_default());
     spliced.extend_from_slice(value.as_bytes());
     spliced.extend_from_slice(bytes.get(end..).unwrap_or_default());
-    shift_spans(message, spliced.freeze(), end, start.saturating_add(value.len()))
+    let inner = shift_spans(message, spliced.freeze(), end, start.saturating_add(value.len()));
+    Some(Message { inner: Arc::new(Inner { via_parts, ..inner }) })
 }
 
-fn shift_spans(message: &Message, bytes: Bytes, from: usize, to: usize) -> Message {
+fn shift_spans(message: &Message, bytes: Bytes, from: usize, to: usize) -> Inner {
     let shift = |at: usize| if at >= from { at.saturating_sub(from).saturating_add(to) } else { at };
     let shift_span = |span: Span| {
         let range = span.range();
@@ -81,5 +81,5 @@ fn shift_spans(message: &Message, bytes: Bytes, from: usize, to: usize) -> Messa
         Start::Request { uri } => Start::Request { uri: shift_span(uri) },
         Start::Response { status, reason } => Start::Response { status, reason: shift_span(reason) },
     };
-    Message { inner: Arc::new(inner) }
+    inner
 }

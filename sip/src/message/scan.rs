@@ -5,12 +5,14 @@ use std::ops::Range;
 use bytes::Bytes;
 use memchr::memchr;
 
+use super::parts::{AddrParts, ViaParts};
 use super::{CSeq, HEADERS_MAX, Inner, LINE_MAX, Line, MESSAGE_MAX, Span, Start};
 use crate::header::Id;
 use crate::method::Method;
-use crate::name_addr::NameAddr;
 use crate::params::Split;
-use crate::via::Via;
+
+/// Room for the header lines of a usual message.
+const USUAL_LINES: usize = 24;
 
 /// Why bytes are not a valid SIP message. [`super::refuse_malformed`] puts the error text into its reason phrase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -58,16 +60,7 @@ pub(super) fn scan(bytes: Bytes) -> Result<Inner, ParseError> {
     let bytes = bytes.slice(first..);
     let head = Head::walk(&bytes)?;
     let bytes = normalise(&bytes, &head)?;
-    let start = start_line(&bytes, head.start_line.clone())?;
-    let inner = Inner {
-        bytes,
-        start: start.1,
-        lines: head.lines,
-        body: head.end,
-        via: Span::new(0, 0),
-        cseq: placeholder_cseq(),
-    };
-    finish(inner, start.0)
+    finish(bytes, &head)
 }
 
 /// The result of the first pass: the header lines, and the folds that require a copy.
@@ -81,8 +74,7 @@ pub(super) struct Head {
 impl Head {
     pub(super) fn walk(bytes: &[u8]) -> Result<Self, ParseError> {
         let (start_line, mut at) = line(bytes, 0)?;
-        let mut head =
-            Self { start_line, lines: Vec::with_capacity(count_lines(bytes)), folds: Vec::new(), end: 0 };
+        let mut head = Self { start_line, lines: Vec::with_capacity(USUAL_LINES), folds: Vec::new(), end: 0 };
         loop {
             let (range, next) = line(bytes, at)?;
             let text = bytes.get(range.clone()).unwrap_or_default();
@@ -128,16 +120,17 @@ impl Head {
     }
 }
 
-/// Counts the header lines, so that the index, which lives as long as the message, has no spare capacity.
-fn count_lines(bytes: &[u8]) -> usize {
-    let head = memchr::memmem::find(bytes, b"\r\n\r\n").and_then(|end| bytes.get(..end)).unwrap_or(bytes);
-    memchr::memchr_iter(b'\n', head).take(HEADERS_MAX).count()
-}
-
 /// The next line without its line ending, and the offset of the following line. A lone LF also ends a line.
 fn line(bytes: &[u8], at: usize) -> Result<(Range<usize>, usize), ParseError> {
     let rest = bytes.get(at..).unwrap_or_default();
     let window = rest.get(..LINE_MAX).unwrap_or(rest);
+    // The usual line has no CR or NUL before its CRLF, so one search both finds its end and checks it.
+    if let Some(length) = memchr::memchr3(b'\r', b'\n', 0, window)
+        && let Some([b'\r', b'\n', ..]) = window.get(length..)
+    {
+        let end = at.saturating_add(length);
+        return Ok((at..end, end.saturating_add(2)));
+    }
     let Some(length) = memchr(b'\n', window) else {
         return Err(if rest.len() > LINE_MAX { ParseError::LineTooLong } else { ParseError::Truncated });
     };
@@ -255,40 +248,43 @@ fn request_line(text: &str, at: usize) -> Result<(Method, Start), ParseError> {
     Ok((Method::parse(method), Start::Request { uri: Span::new(start, start.saturating_add(uri.len())) }))
 }
 
-/// Checks the headers that every message has, so that reading them later can't fail.
-fn finish(mut inner: Inner, method: Option<Method>) -> Result<Inner, ParseError> {
-    NameAddr::parse(single_header(&inner, Id::From, "From")?).map_err(|_| ParseError::Invalid("From"))?;
-    NameAddr::parse(single_header(&inner, Id::To, "To")?).map_err(|_| ParseError::Invalid("To"))?;
-    if single_header(&inner, Id::CallId, "Call-ID")?.is_empty() {
+/// Parses the start line and the headers that every message has, so that reading them later can't fail.
+fn finish(bytes: Bytes, head: &Head) -> Result<Inner, ParseError> {
+    let (method, start) = start_line(&bytes, head.start_line.clone())?;
+    let single = |id, name| single_header(head, id, name).map(|value| value.text(&bytes));
+    let from_parts = AddrParts::parse(single(Id::From, "From")?).ok_or(ParseError::Invalid("From"))?;
+    let to_parts = AddrParts::parse(single(Id::To, "To")?).ok_or(ParseError::Invalid("To"))?;
+    if single(Id::CallId, "Call-ID")?.is_empty() {
         return Err(ParseError::Invalid("Call-ID"));
     }
-    inner.via = top_via(&inner)?;
-    let cseq = parse_cseq(single_header(&inner, Id::CSeq, "CSeq")?).ok_or(ParseError::Invalid("CSeq"))?;
+    let (via, via_parts) = top_via(&bytes, head)?;
+    let cseq = parse_cseq(single(Id::CSeq, "CSeq")?).ok_or(ParseError::Invalid("CSeq"))?;
     if method.is_some_and(|method| method != cseq.method) {
         return Err(ParseError::Invalid("CSeq"));
     }
-    inner.cseq = cseq;
-    Ok(inner)
+    // The index lives as long as the message, so it is copied to its exact size.
+    let lines = head.lines.as_slice().into();
+    Ok(Inner { bytes, start, lines, body: head.end, via, via_parts, from_parts, to_parts, cseq })
 }
 
-fn top_via(inner: &Inner) -> Result<Span, ParseError> {
-    let line = inner.lines.iter().find(|line| line.id == Id::Via).ok_or(ParseError::Missing("Via"))?;
-    let text = inner.text(line.value);
+fn top_via(bytes: &[u8], head: &Head) -> Result<(Span, ViaParts), ParseError> {
+    let line = head.lines.iter().find(|line| line.id == Id::Via).ok_or(ParseError::Missing("Via"))?;
+    let text = line.value.text(bytes);
     let value = Split::new(text, b',').next().ok_or(ParseError::Invalid("Via"))?;
     // One trailing semicolon is a common slip, and is tolerated.
-    Via::parse(value).ok().filter(|_| !value.contains(";;")).ok_or(ParseError::Invalid("Via"))?;
+    let parts = ViaParts::parse(value).filter(|_| !value.contains(";;")).ok_or(ParseError::Invalid("Via"))?;
     let offset = value.as_ptr().addr().saturating_sub(text.as_ptr().addr());
     let start = line.value.range().start.saturating_add(offset);
-    Ok(Span::new(start, start.saturating_add(value.len())))
+    Ok((Span::new(start, start.saturating_add(value.len())), parts))
 }
 
-fn single_header<'m>(inner: &'m Inner, id: Id, name: &'static str) -> Result<&'m str, ParseError> {
-    let mut lines = inner.lines.iter().filter(|line| line.id == id);
+fn single_header(head: &Head, id: Id, name: &'static str) -> Result<Span, ParseError> {
+    let mut lines = head.lines.iter().filter(|line| line.id == id);
     let line = lines.next().ok_or(ParseError::Missing(name))?;
     if lines.next().is_some() {
         return Err(ParseError::Repeated(name));
     }
-    Ok(inner.text(line.value))
+    Ok(line.value)
 }
 
 /// RFC 3261 section 8.1.1.5: below 2^31, then the method.
@@ -300,10 +296,6 @@ fn parse_cseq(value: &str) -> Option<CSeq> {
     }
     let number: u32 = number.parse().ok().filter(|n| *n < 1 << 31)?;
     Some(CSeq { number, method: Method::parse(method) })
-}
-
-fn placeholder_cseq() -> CSeq {
-    CSeq { number: 0, method: Method::Ack }
 }
 
 /// RFC 3261 section 25.1 `token`.

@@ -148,7 +148,7 @@ impl Media {
         let mut kept = self.clone();
         kept.formats.retain(|format| is_wanted(format));
         let of_format = |a: &Attribute| matches!(a.name.as_str(), "rtpmap" | "fmtp" | "rtcp-fb");
-        let formats = kept.formats.clone();
+        let formats = &kept.formats;
         kept.attributes.retain(|a| {
             let named = a.value.as_deref().and_then(|value| value.split_whitespace().next());
             !of_format(a) || named.is_none_or(|named| named == "*" || formats.iter().any(|f| f == named))
@@ -202,7 +202,11 @@ impl Media {
 
     /// The codecs of the formats, in order of preference; static payload types need no rtpmap (RFC 3551).
     pub fn codecs(&self) -> Vec<Codec> {
-        self.formats.iter().filter_map(|format| self.codec(format.parse().ok()?)).collect()
+        self.iter_codecs().collect()
+    }
+
+    fn iter_codecs(&self) -> impl Iterator<Item = Codec> {
+        self.formats.iter().filter_map(|format| self.codec(format.parse().ok()?))
     }
 
     /// The meaning of one payload type in this line.
@@ -216,19 +220,18 @@ impl Media {
     /// This line's payload type for the other side's codec. An answer should keep the offer's numbers, but may give a
     /// dynamic one another (RFC 3264 section 6.1).
     pub fn payload_type_for(&self, codec: &Codec) -> Option<u8> {
-        let is_same = |own: &Codec| own.label().eq_ignore_ascii_case(&codec.label());
+        let is_same = |own: &Codec| own.has_label_of(codec);
         let has_number = self.formats.iter().any(|format| format.parse() == Ok(codec.payload_type));
         match has_number && self.codec(codec.payload_type).as_ref().is_none_or(is_same) {
             true => Some(codec.payload_type),
-            false => self.codecs().into_iter().find(is_same).map(|own| own.payload_type),
+            false => self.iter_codecs().find(is_same).map(|own| own.payload_type),
         }
     }
 
     /// Gives each dynamic payload type of this answer the number that its codec has in `offer`. The line stays as it is
     /// if two formats would get the same number.
     pub fn adopt_payload_types(&mut self, offer: &Media) {
-        let dynamic: Vec<Codec> =
-            self.codecs().into_iter().filter(|codec| codec.payload_type >= 96).collect();
+        let dynamic: Vec<Codec> = self.iter_codecs().filter(|codec| codec.payload_type >= 96).collect();
         let renumbered = |format: &str| {
             let codec = dynamic.iter().find(|codec| format.parse() == Ok(codec.payload_type));
             let number = codec.and_then(|codec| offer.payload_type_for(codec));
@@ -269,14 +272,13 @@ impl Media {
 
     /// The first primary codec, which is the one in use if this is an answer.
     pub fn primary_codec(&self) -> Option<Codec> {
-        self.codecs().into_iter().find(|codec| !codec.is_auxiliary())
+        self.iter_codecs().find(|codec| !codec.is_auxiliary())
     }
 
     /// The payload type of telephone-event at 8 kHz (RFC 4733), or else at any rate.
     pub fn telephone_event(&self) -> Option<u8> {
-        let mut events: Vec<Codec> = self.codecs().into_iter().filter(Codec::is_telephone_event).collect();
-        events.sort_by_key(|codec| codec.clock_rate != 8000);
-        events.first().map(|codec| codec.payload_type)
+        let events = self.iter_codecs().filter(Codec::is_telephone_event);
+        events.min_by_key(|codec| codec.clock_rate != 8000).map(|codec| codec.payload_type)
     }
 
     fn payload_attribute(&self, name: &str, payload_type: u8) -> Option<&str> {
@@ -290,6 +292,13 @@ impl Codec {
     /// An uppercase label such as `PCMA/8000`, which is the same for a codec in every SDP.
     pub fn label(&self) -> String {
         self.to_string().to_ascii_uppercase()
+    }
+
+    /// Whether the two have the same [`Codec::label`], without building it.
+    fn has_label_of(&self, other: &Codec) -> bool {
+        self.name.eq_ignore_ascii_case(&other.name)
+            && self.clock_rate == other.clock_rate
+            && self.channels.max(1) == other.channels.max(1)
     }
 
     /// True for telephone-event.

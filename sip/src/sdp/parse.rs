@@ -7,16 +7,14 @@ pub(super) fn parse(text: &str) -> Result<Sdp, SdpError> {
     if text.len() > SDP_MAX || text.lines().count() > LINES_MAX {
         return Err(SdpError::TooLong);
     }
-    let mut sdp = Sdp::new(0, 0, "");
-    sdp.connection = None;
-    sdp.times.clear();
+    let mut sdp = blank();
     let mut origin = None;
     let mut lines = text.lines().map(str::trim_end).filter(|line| !line.is_empty());
     if lines.next() != Some("v=0") {
         return Err(SdpError::Version);
     }
     for line in lines {
-        if line.bytes().any(|b| matches!(b, b'\r' | 0)) {
+        if memchr::memchr2(b'\r', 0, line.as_bytes()).is_some() {
             return Err(SdpError::Line);
         }
         let (letter, value) = line.split_once('=').filter(|(l, _)| l.len() == 1).ok_or(SdpError::Line)?;
@@ -30,8 +28,25 @@ pub(super) fn parse(text: &str) -> Result<Sdp, SdpError> {
     if sdp.times.is_empty() {
         sdp.times.push(super::UNBOUNDED.to_owned());
     }
+    if sdp.session_name.is_empty() {
+        // An empty session name is invalid (RFC 8866 section 5.3).
+        sdp.session_name.push('-');
+    }
     sdp.origin = origin.ok_or(SdpError::Origin)?;
     Ok(sdp)
+}
+
+/// An SDP with nothing in it, which costs no allocation.
+fn blank() -> Sdp {
+    Sdp {
+        origin: Origin::default(),
+        session_name: String::new(),
+        connection: None,
+        bandwidths: Vec::new(),
+        times: Vec::new(),
+        attributes: Vec::new(),
+        media: Vec::new(),
+    }
 }
 
 /// Adds a line to the last m-line, or to the session before the first one. Unknown types (`i=`, `k=`, ...) are dropped.
@@ -44,10 +59,7 @@ fn add_line(sdp: &mut Sdp, letter: &str, value: &str) -> Result<(), SdpError> {
         "c" => *connection = Some(parse_connection(value).ok_or(SdpError::Connection)?),
         "b" => bandwidths.push(value.to_owned()),
         "a" => attributes.push(parse_attribute(value)),
-        // An empty session name is invalid (RFC 8866 section 5.3), so it becomes `-`.
-        "s" if sdp.media.is_empty() => {
-            sdp.session_name = if value.is_empty() { "-" } else { value }.to_owned()
-        }
+        "s" if sdp.media.is_empty() => value.clone_into(&mut sdp.session_name),
         "t" if sdp.media.is_empty() => sdp.times.push(value.to_owned()),
         _ => {}
     }
