@@ -72,7 +72,11 @@ fn cancelled_legs(phones: &PhoneGroup) -> impl Iterator<Item = &str> {
     const LATE_MS: u64 = 2_000;
     let was_ringing = |message: &ReceivedMessage, call: &Call| {
         let is_over = call.answered_ms.or(call.ended_ms).is_some_and(|at_ms| at_ms + LATE_MS < message.at_ms);
-        message.parties == (call.from.clone(), call.to.clone()) && !is_over
+        // The carrier gets no caller ID, because the tenant has no DID.
+        let from = if phones.tenant == SHOP.name { "anonymous" } else { &call.from };
+        message.parties.0 == from
+            && message.parties.1.trim_start_matches('+') == call.to.trim_start_matches('+')
+            && !is_over
     };
     let cancels = phones
         .observed
@@ -124,6 +128,20 @@ mod tests {
         let mut history = fixture::history();
         with_cancel(&mut history, |_| {});
         assert_eq!(check(&history).violations, Vec::<String>::new());
+    }
+
+    #[test]
+    fn a_cancel_at_the_carrier_belongs_to_its_call_without_a_caller_id() {
+        let to_carrier = |to: &str| {
+            let mut history = fixture::history();
+            let parties = ("anonymous".into(), to.into());
+            with_cancel(&mut history, |cancel| cancel.parties = parties);
+            let cancel = history.phones[0].observed.received.remove(0);
+            let carrier = history.phones.iter_mut().find(|phones| phones.tenant == SHOP.name).unwrap();
+            carrier.observed.received.push(cancel);
+            check(&history).violations.len()
+        };
+        assert_eq!((to_carrier("+12125550100"), to_carrier("+12125550101")), (0, 1));
     }
 
     #[test]
