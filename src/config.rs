@@ -2,6 +2,7 @@
 
 mod file;
 mod location;
+mod role;
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};

@@ -338,6 +338,10 @@ const SIP: &[Metric] = &[
         "Received SIP datagrams that the transport layer dropped because its queue was full.",
     ),
     counter(
+        "tandem_calls_shed_total",
+        "New calls that overload control refused with 503, before authentication and without a CDR.",
+    ),
+    counter(
         "tandem_sip_overload_total",
         "SIP messages dropped under overload: received messages that found the transaction layer's queue \
          full, and outgoing requests for which no transaction could be created.",
@@ -585,6 +589,8 @@ const STORAGE: &[Metric] = &[
 const NODES: &[Metric] = &[
     gauge("tandem_ready", "1 while this node has a quorum and accepts new calls, otherwise 0."),
     gauge("tandem_quorum", "1 while this node is in contact with a quorum, otherwise 0."),
+    gauge("tandem_witness", "1 on a witness, which never accepts calls, otherwise 0."),
+    gauge("tandem_voters_down", "The voters among `tandem_members_down`."),
     gauge(
         "tandem_members_down",
         "Cluster members that have no lease. In a cluster that does not use leases yet, members that do not \

@@ -8,6 +8,7 @@ mod certificate;
 mod faults;
 mod fax_check;
 pub(crate) mod first_token;
+mod huge_pages;
 mod limits;
 mod logs;
 pub(crate) mod mailer;
@@ -41,6 +42,7 @@ const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Runs a node until a signal stops it. This process is the watchdog, or the worker if `guarded_by` is set.
 pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> anyhow::Result<()> {
+    huge_pages::forbid();
     let Some(watchdog_pid) = guarded_by else { return watchdog::run(config, log_json) };
     watchdog::bind_to_watchdog(watchdog_pid)?;
     let config = Config::load(config)?;
@@ -54,6 +56,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
         "starting"
     );
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
+    runtime.spawn(huge_pages::allow_when_grown());
     let done = runtime.block_on(serve(&config, FileBudget::of(files)));
     runtime.shutdown_timeout(Duration::from_secs(1));
     done
@@ -76,6 +79,9 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let cluster = Cluster::start(node_config(config)).await;
     let cluster = cluster.map_err(|error| refused(error.to_string(), start_hint(config, &error)))?;
     let pid_file = pid::PidFile::write(config);
+    if let Some(warning) = config.role_warning(cluster.role()) {
+        tracing::warn!("{warning}");
+    }
     tandem_integrations::buckets::MovedFileReader::install(&cluster);
     let service = service(config);
     let services = Services::start().await.context("cannot start the service supervisor")?;

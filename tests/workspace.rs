@@ -61,7 +61,14 @@ const EDGES: [(&str, &[&str]); 20] = [
     // Background jobs do not depend on SIP.
     (
         "tandem-jobs",
-        &["tandem-billing", "tandem-cluster", "tandem-integrations", "tandem-state", "tandem-transport"],
+        &[
+            "tandem-billing",
+            "tandem-cluster",
+            "tandem-encoding",
+            "tandem-integrations",
+            "tandem-state",
+            "tandem-transport",
+        ],
     ),
     // The WebRTC test phones use the media crate's encryption.
     ("tandem-phones", &["tandem-media"]),

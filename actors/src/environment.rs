@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tandem_state::config::Proxy;
 use tandem_state::{CallId, ClusterTime, FileHash, Flow, PhoneStatus, State};
-use tandem_switching::context::{DecisionContext, NodeContext};
+use tandem_switching::context::{DecisionContext, Load, NodeContext};
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::registrar::registration::BindingId;
 use tandem_switching::routing::rating::LoadedRates;
@@ -13,6 +13,7 @@ use tandem_switching::routing::trunks::Hop;
 use tandem_switching::{Call, Registration};
 
 use crate::node::{LocalNode, random};
+use crate::sip::backlog::Backlog;
 use crate::sip::dialogs::Dialogs;
 use crate::sip::flow::flow;
 use crate::sip::sockets::Sockets;
@@ -24,6 +25,7 @@ pub(crate) struct Environment {
     pub(crate) node: Arc<LocalNode>,
     pub(crate) sockets: Arc<Sockets>,
     pub(crate) dialogs: Arc<Dialogs>,
+    pub(crate) backlog: Backlog,
     pub(crate) hops: Arc<Hops>,
     pub(crate) rate_decks: Arc<RateDeckCache>,
     pub(crate) calls: Arc<dyn Machines<CallId, Call>>,
@@ -74,6 +76,10 @@ impl DecisionContext for Environment {
 
     fn calls(&self) -> usize {
         self.calls.len()
+    }
+
+    fn load(&self) -> Load {
+        self.backlog.load()
     }
 
     fn is_draining(&self) -> bool {

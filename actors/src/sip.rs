@@ -2,6 +2,7 @@
 
 pub(crate) mod admission;
 pub(crate) mod authenticated_hosts;
+pub(crate) mod backlog;
 pub(crate) mod caller_lookup;
 pub(crate) mod client;
 pub(crate) mod connections;

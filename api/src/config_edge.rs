@@ -25,7 +25,7 @@ impl ResourceEnv for HostEnv {
         &self,
         profile: &tandem_state::config::StirShaken,
     ) -> Result<Option<ClusterTime>, tandem_state::config::ValidationError> {
-        tandem_integrations::stir::check_certificates(profile)
+        tandem_integrations::stir::check_certificates(profile, self.now())
     }
 
     fn generate_secret(&self) -> String {

@@ -21,6 +21,8 @@ pub(crate) struct Liveness {
 pub(crate) struct Members {
     /// Members without a lease. Under a state machine version without leases: members that do not respond.
     pub(crate) down: BTreeSet<NodeId>,
+    /// The number of voters among them.
+    pub(crate) voters_down: usize,
 }
 
 impl Liveness {
@@ -31,8 +33,9 @@ impl Liveness {
             return Arc::clone(members);
         }
         let status = cluster.status().await;
-        let down = status.nodes.iter().filter(|node| node.state == MemberState::Down).map(|node| node.id);
-        let members = Arc::new(Members { down: down.collect() });
+        let down = status.nodes.iter().filter(|node| node.state == MemberState::Down);
+        let voters_down = down.clone().filter(|node| !node.non_voting).count();
+        let members = Arc::new(Members { down: down.map(|node| node.id).collect(), voters_down });
         *last = Some((Instant::now(), Arc::clone(&members)));
         members
     }

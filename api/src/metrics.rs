@@ -6,8 +6,8 @@ use axum::extract::{MatchedPath, Request};
 use axum::middleware::Next;
 use axum::response::Response;
 use metrics::{counter, gauge, histogram};
-use tandem_state::State;
 use tandem_state::commerce::{Standing, Work, WorkStatus};
+use tandem_state::{Role, State};
 
 use crate::api::Api;
 
@@ -25,6 +25,8 @@ pub(crate) async fn refresh(api: &Api) {
     let (quorum, members) = (api.cluster.has_quorum(), api.liveness.members(&api.cluster).await);
     gauge!("tandem_quorum").set(u32::from(quorum));
     gauge!("tandem_members_down").set(saturating_u32(members.down.len()));
+    gauge!("tandem_voters_down").set(saturating_u32(members.voters_down));
+    gauge!("tandem_witness").set(u32::from(api.cluster.role() == Role::Witness));
     gauge!("tandem_ready").set(u32::from(quorum && api.switch.readiness().is_ok()));
     gauge!("tandem_api_audits").set(saturating_u32(api.audit_queue.slots_in_use()));
     gauge!("tandem_api_streams").set(saturating_u32(api.streams.len()));

@@ -81,6 +81,7 @@ async fn a_call_id_finds_an_ended_call_for_its_tenant_and_its_parties_only() {
     let view = node.cluster.view();
     let refused = RefusedCall {
         verification: None,
+        trunk: String::new(),
         id,
         tenant: view.tenant_by_name("acme").unwrap().0,
         direction: CallDirection::Internal,

@@ -88,12 +88,18 @@ impl Shared {
         self.deaths.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Makes a new state visible.
-    pub(crate) fn publish(&self, state: &State, applied: u64, membership: &StoredMembership) {
+    /// Makes a new state visible. This node received its last entry at `received_us`.
+    pub(crate) fn publish(
+        &self,
+        state: &State,
+        applied: u64,
+        membership: &StoredMembership,
+        received_us: u64,
+    ) {
         if state.time != self.view.load().time {
             self.clock().observe(state.time, boot_us());
         }
-        self.leases.applied(state);
+        self.leases.applied(state, received_us / 1000);
         self.store_view(state);
         if self.membership.load().log_id() != membership.log_id() {
             self.membership.store(Arc::new(membership.clone()));

@@ -31,14 +31,23 @@ groups:
           summary: "{{ $labels.instance }} sees another cluster of its name: two survivors were forced apart, and both act"
           runbook: deploy/runbooks/quorum-lost.md
       - alert: TandemNotReady
-        expr: tandem_ready{job="tandem"} == 0 and on (instance) tandem_quorum{job="tandem"} == 1
+        expr: >-
+          tandem_ready{job="tandem"} == 0 and on (instance) tandem_quorum{job="tandem"} == 1
+          unless on (instance) tandem_witness{job="tandem"} == 1
         for: 1m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} sees a quorum but takes no calls"
           runbook: deploy/runbooks/node-lost.md
+      - alert: TandemNoNodeReady
+        expr: max(tandem_ready{job="tandem"}) == 0 and max(tandem_quorum{job="tandem"}) == 1
+        for: 15s
+        labels: {severity: page}
+        annotations:
+          summary: "the cluster has a quorum, but no node accepts calls: start or undrain a full node"
+          runbook: deploy/runbooks/node-lost.md
       - alert: TandemSurvivesNoLoss
-        expr: max(tandem_members_down{job="tandem"}) > 0
+        expr: max(tandem_members_down{job="tandem"} unless on (instance) tandem_voters_down{job="tandem"} == 0) > 0
         for: 2m
         labels: {severity: ticket}
         annotations:
@@ -87,13 +96,14 @@ groups:
           runbook: deploy/runbooks/node-lost.md
       - alert: TandemRefusesWork
         expr: >-
-          sum by (instance) (rate(tandem_sip_overload_total{job="tandem"}[5m])
-          + rate(tandem_proposals_refused_total{job="tandem"}[5m])) > 1
+          sum by (instance) (rate(tandem_calls_shed_total{job="tandem"}[5m])) > 1
+          or sum by (instance) (rate(tandem_sip_overload_total{job="tandem"}[5m])) > 1
+          or sum by (instance) (rate(tandem_proposals_refused_total{job="tandem"}[5m])) > 1
         for: 2m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} answers 503 because it is overloaded"
-          runbook: deploy/runbooks/node-lost.md
+          runbook: deploy/runbooks/overload.md
       - alert: TandemStirCertificateExpires
         expr: min(tandem_stir_certificate_remaining_seconds{job="tandem"}) < 14 * 86400
         labels: {severity: ticket}

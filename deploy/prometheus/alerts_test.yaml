@@ -29,6 +29,26 @@ tests:
       - eval_time: 4m
         alertname: TandemNoQuorum
         exp_alerts: []
+  - name: a healthy witness, a lost non-voting node, and then the last full node drains
+    interval: 30s
+    input_series:
+      - {series: 'tandem_quorum{job="tandem",instance="w1"}', values: '1x20'}
+      - {series: 'tandem_witness{job="tandem",instance="w1"}', values: '1x20'}
+      - {series: 'tandem_ready{job="tandem",instance="w1"}', values: '0x20'}
+      - {series: 'tandem_ready{job="tandem",instance="n1"}', values: '1x10 0x9'}
+      - {series: 'tandem_members_down{job="tandem",instance="w1"}', values: '1x20'}
+      - {series: 'tandem_voters_down{job="tandem",instance="w1"}', values: '0x20'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: TandemNotReady, exp_alerts: []}
+      - {eval_time: 4m, alertname: TandemSurvivesNoLoss, exp_alerts: []}
+      - {eval_time: 4m, alertname: TandemNoNodeReady, exp_alerts: []}
+      - eval_time: 7m
+        alertname: TandemNoNodeReady
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "the cluster has a quorum, but no node accepts calls: start or undrain a full node"
+              runbook: deploy/runbooks/node-lost.md
   - name: a balance that is not what its ledger says
     interval: 5s
     input_series:
@@ -107,7 +127,7 @@ tests:
       - {series: 'tandem_lease_renewals_missed_total{job="tandem",instance="n1"}', values: '0+10x30'}
       - {series: 'tandem_raft_term{job="tandem",instance="n1"}', values: '1+1x30'}
       - {series: 'tandem_sip_overload_total{job="tandem",instance="n1"}', values: '0+90x30'}
-      - {series: 'tandem_proposals_refused_total{job="tandem",instance="n1"}', values: '0x30'}
+      - {series: 'tandem_calls_shed_total{job="tandem",instance="n2"}', values: '0+90x30'}
       - {series: 'tandem_commit_seconds_bucket{job="tandem",instance="n1",le="0.5"}', values: '0+1x30'}
       - {series: 'tandem_commit_seconds_bucket{job="tandem",instance="n1",le="1"}', values: '0+100x30'}
       - {series: 'tandem_commit_seconds_bucket{job="tandem",instance="n1",le="+Inf"}', values: '0+100x30'}
@@ -188,7 +208,11 @@ tests:
           - exp_labels: {severity: ticket, instance: n1}
             exp_annotations:
               summary: "n1 answers 503 because it is overloaded"
-              runbook: deploy/runbooks/node-lost.md
+              runbook: deploy/runbooks/overload.md
+          - exp_labels: {severity: ticket, instance: n2}
+            exp_annotations:
+              summary: "n2 answers 503 because it is overloaded"
+              runbook: deploy/runbooks/overload.md
       - eval_time: 8m
         alertname: TandemActorsGivenUp
         exp_alerts:

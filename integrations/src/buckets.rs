@@ -153,7 +153,7 @@ impl Bucket {
     pub async fn backups(&self) -> Result<Vec<String>, BucketError> {
         let folder = self.path(BACKUPS);
         let (mut objects, mut names) = (self.s3.list(Some(&folder)).take(LISTED_MAX), Vec::new());
-        while let Some(object) = within(TIMEOUT, objects.try_next()).await? {
+        while let Some(object) = within(TIMEOUT, objects.try_next()).await.map_err(BucketError::of_listing)? {
             let name = object.location.filename().filter(|name| name.ends_with(BACKUP_SUFFIX));
             names.extend(
                 name.filter(|_| object.location.parent().as_ref() == Some(&folder)).map(str::to_owned),

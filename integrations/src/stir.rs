@@ -5,10 +5,12 @@ mod certificate;
 mod crl;
 mod der;
 mod fetch;
+mod profile;
 mod sign;
 mod verify;
 
-pub use sign::{Signer, check_certificates, date};
+pub use profile::{check_certificates, published_chain};
+pub use sign::{Signer, date};
 pub use verify::{Inbound, Verifier};
 
 #[cfg(test)]

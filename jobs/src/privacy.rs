@@ -1,7 +1,8 @@
 //! Carries out erasures and retention (decision 0068). Every node cleans its own disk. The leader also decides which
-//! records expire, and completes an erasure once all members have reported it.
+//! records expire, and completes an erasure once all members have reported it and no bucket has its files.
 
 mod erasure;
+mod leftovers;
 mod retention;
 
 use std::collections::BTreeMap;

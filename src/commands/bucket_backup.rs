@@ -65,9 +65,10 @@ async fn select(store: &ObjectStore, wanted: Option<&str>) -> anyhow::Result<Str
         .await
         .map_err(|error| refused(format!("cannot list the backups: {}", error.text), HINT))?;
     match (wanted, names.last()) {
-        (_, None) => {
-            Err(refused("the bucket has no backup under this prefix", "give s3://BUCKET/PREFIX of the store"))
-        }
+        (_, None) => Err(refused(
+            format!("the bucket has no backup under the prefix {:?}", store.prefix),
+            "give s3://BUCKET/PREFIX of the store, or s3://BUCKET/PREFIX/backups/NAME.tandem",
+        )),
         (None, Some(newest)) => Ok(newest.clone()),
         (Some(wanted), _) if names.iter().any(|name| name == wanted) => Ok(wanted.to_owned()),
         (Some(wanted), Some(newest)) => {

@@ -97,6 +97,9 @@ pub(super) async fn join(token: &str, config: &Path, format: Format) -> anyhow::
     let hint = "a join token works once and expires; create another with `tandem cluster invite`";
     let joined = joined.map_err(|error| refused(error.to_string(), hint))?;
     warn_if_copies_undetectable(&config, joined.detects_copies);
+    if let Some(warning) = config.role_warning(joined.role) {
+        progress(warning);
+    }
     let joined = Joined { cluster_id: joined.cluster_id.to_string(), node_id: joined.node_id.to_string() };
     show(format, &joined, |joined| {
         let next = format!("next: tandem node run --config {}", config.path.display());
@@ -122,7 +125,8 @@ pub(super) async fn invite(
     };
     let made: JoinTokenView = client.post("/v1/cluster/invite", &[], &body).await?;
     if format == Format::Table {
-        progress(&format!("join token for one {} node, valid for {} minutes:", made.role, made.valid_s / 60));
+        let kind = if non_voting { "non-voting" } else { made.role.as_str() };
+        progress(&format!("join token for one {kind} node, valid for {} minutes:", made.valid_s / 60));
     }
     show(format, &made, |made| made.token.clone() + "\n")
 }

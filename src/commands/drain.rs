@@ -34,6 +34,9 @@ pub(super) async fn drain(
             if !reason.trim().is_empty() && status.nodes.iter().any(has_no_reason) {
                 progress("the reason was not stored: a node of an older release could not read it");
             }
+            if status.nodes.iter().any(|node| node.name == drained.node && node.state == "down") {
+                progress(&format!("{} is down, and its next start ends the drain", drained.node));
+            }
             if !status.nodes.iter().any(takes_work) {
                 progress(
                     "no node takes calls and registrations now; to return one to service: `tandem node undrain NAME`",
@@ -42,7 +45,7 @@ pub(super) async fn drain(
             return show(format, &drained, |view| format!("{} has no calls and takes no work\n", view.node));
         }
         if reported.replace(left) != Some(left) {
-            progress(&format!("{left} calls are left"));
+            progress(&format!("calls left: {left}"));
         }
         if Instant::now() > deadline {
             let hint = "they are ringing, or no other node takes them; retry, stop the node, or undrain it";

@@ -17,6 +17,8 @@ use crate::failure::refused;
 use crate::output::{print, progress, show, table};
 
 const POLL: Duration = Duration::from_millis(500);
+/// With clean disks, an erasure completes within this many polls unless it waits for a bucket.
+const CLEAN_POLLS: u32 = 10;
 
 pub(super) fn run(command: PersonCommand) -> anyhow::Result<()> {
     match command {
@@ -48,11 +50,15 @@ async fn preview(client: Client, person: &PersonArgs) -> anyhow::Result<()> {
 async fn erase(client: Client, person: &PersonArgs, waits: bool) -> anyhow::Result<()> {
     let (data, path) = (personal_data(&client, person).await?, scoped(Some(&person.tenant), "erasures"));
     let mut erasure: ErasureView = client.post(&path, &[], &json!({"number": person.number})).await?;
-    let mut shown = String::new();
+    let (mut shown, mut clean_polls) = (String::new(), 0_u32);
     while waits && erasure.completed.is_none() {
         if shown != nodes(&erasure) {
             shown = nodes(&erasure);
             progress(&shown);
+        }
+        clean_polls += u32::from(erasure.nodes.iter().all(|node| node.cleaned.is_some()));
+        if clean_polls == CLEAN_POLLS {
+            progress("the disks are clean, but an object store may still have audio: see `tandem doctor`");
         }
         tokio::time::sleep(POLL).await;
         let all: List<ErasureView> = client.list(&path, &[], usize::MAX).await?;

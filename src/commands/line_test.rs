@@ -70,7 +70,7 @@ fn check_limits(args: &LineTestArgs, link: &LineLinkView) -> anyhow::Result<()> 
     let calls_max = args.max_calls.unwrap_or(link.calls);
     if calls_max > link.calls || args.calls > calls_max {
         let hint = "lower --calls or --max-calls, or ask for a link with more calls";
-        return Err(usage(format!("this test allows at most {} calls", calls_max.min(link.calls)), hint));
+        return Err(usage(format!("the call limit of this test is {}", calls_max.min(link.calls)), hint));
     }
     let left = link.expires_at.parse::<jiff::Timestamp>()?.duration_since(jiff::Timestamp::now());
     if left.is_negative() || left.unsigned_abs() < args.duration {

@@ -15,6 +15,10 @@ pub(super) async fn list(
     tenant: Option<String>,
     format: Format,
 ) -> anyhow::Result<()> {
+    if ["mails", "watches", "texts", "rate_tables", "system_prompts"].contains(&list.as_str()) {
+        let hint = "see `tandem tasks` for failed mails, and `tandem rates` for rate decks";
+        return Err(usage(format!("{list} are internal, and the API does not list them"), hint));
+    }
     let known = LISTS.iter().find(|(name, ..)| *name == list);
     let (key, is_beside, is_inside) =
         known.map_or(("", false, false), |(_, key, is_beside, is_inside)| (*key, *is_beside, *is_inside));
@@ -61,7 +65,11 @@ fn is_unmeasured(trunk: &Value, field: &str) -> bool {
 pub(super) fn format_value(value: Option<&Value>) -> String {
     match value {
         None | Some(Value::Null) => String::new(),
-        Some(Value::String(text)) => text.clone(),
+        Some(Value::String(text)) => match text.matches("-----BEGIN CERTIFICATE-----").count() {
+            0 => text.clone(),
+            1 => "1 certificate".to_owned(),
+            count => format!("{count} certificates"),
+        },
         Some(Value::Array(items)) => {
             items.iter().map(|item| format_value(Some(item))).collect::<Vec<String>>().join(", ")
         }
@@ -78,6 +86,12 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_table_counts_certificates_instead_of_printing_them() {
+        let pem = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n";
+        assert_eq!(format_value(Some(&json!(pem.repeat(2)))), "2 certificates");
+    }
 
     #[test]
     fn a_trunk_shows_only_the_statistics_that_were_measured() {

@@ -20,6 +20,7 @@ runbooks! {
     "erasure-stalled",
     "maintenance",
     "node-lost",
+    "overload",
     "phones-refused",
     "power-cut",
     "quorum-lost",

@@ -25,9 +25,13 @@ pub(super) async fn trace(client: Client, args: &TraceArgs) -> anyhow::Result<()
         progress(&format!("{}: {} messages", path.display(), found.items.len()));
         return Ok(());
     }
-    show(args.remote.format(), &found, |found| match found.items.is_empty() {
-        true => "no matching messages: each node keeps only its last 8 MB\n".to_owned(),
+    show(args.remote.format(), &found, |found| {
+        match found.items.is_empty() {
+        true => "no matching messages: each node keeps only its last 8 MB, and --call does not find a call that was \
+                 refused at once (use --number)\n"
+            .to_owned(),
         false => ladder(&found.items, args.full),
+    }
     })
 }
 

@@ -1,6 +1,8 @@
 //! Logging to standard error, filtered by RUST_LOG. Control characters are escaped, so that input from a phone cannot
 //! forge a line. Node IDs are replaced with node names.
 
+mod changes;
+
 use std::fmt;
 use std::io::IsTerminal;
 use std::sync::{PoisonError, RwLock};
@@ -41,8 +43,9 @@ static NAMES: RwLock<Vec<(String, String)>> = RwLock::new(Vec::new());
 /// The interval for refreshing the names.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Keeps the table of node names up to date.
+/// Keeps the table of node names up to date, and logs the cluster's [`changes`].
 pub(super) async fn name_nodes(cluster: Cluster) {
+    let mut before = changes::Sample::default();
     loop {
         let view = cluster.view();
         let names =
@@ -50,6 +53,9 @@ pub(super) async fn name_nodes(cluster: Cluster) {
         if *NAMES.read().unwrap_or_else(PoisonError::into_inner) != names {
             *NAMES.write().unwrap_or_else(PoisonError::into_inner) = names;
         }
+        let sample = changes::Sample::of(&cluster);
+        sample.log_changes_since(&before);
+        before = sample;
         tokio::time::sleep(REFRESH_INTERVAL).await;
     }
 }

@@ -261,8 +261,8 @@ const REGISTRATIONS: &[Event] = &[
     ),
     (
         "registration.refused",
-        "A phone failed authentication, for the first time or after at least 10 minutes without a failure. \
-         `cause` is `unknown_domain`, `unknown_extension` or `wrong_password`.",
+        "A phone failed authentication or is on the deny list, for the first time or after at least 10 minutes \
+         without a failure. `cause` is `unknown_domain`, `unknown_extension`, `wrong_password` or `phone_denied`.",
         &["user", "address", "cause"],
     ),
     ("ban.added", "Tandem banned a host after too many failed logins.", &["address"]),

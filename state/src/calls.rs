@@ -19,12 +19,14 @@ pub(crate) mod salvage;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;
 
+use std::sync::Arc;
+
 use imbl::OrdMap;
 
 use crate::bounds::EXTENSION_CALLS;
 use crate::config::Pbx;
 use crate::ids::{CallId, LegId, TenantId};
-use crate::tables::State;
+use crate::tables::{SharedRows, State};
 
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
 pub use call::{
@@ -41,18 +43,18 @@ pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use monitor::MonitorSession;
 
-/// The replicated call tables.
+/// The replicated call tables. Rows and text keys are shared, because every call copies tree nodes of each table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CallTables {
-    pub active: OrdMap<CallId, Call>,
+    pub active: SharedRows<CallId, Call>,
     /// The legs of the active calls.
-    pub legs: OrdMap<LegId, LegRecord>,
+    pub legs: SharedRows<LegId, LegRecord>,
     /// Derived: callers' legs by the Call-ID of their INVITEs.
-    pub by_sip_call_id: OrdMap<(String, LegId), ()>,
+    pub by_sip_call_id: OrdMap<(Arc<str>, LegId), ()>,
     /// Derived: the number of active calls that each extension has placed.
-    pub per_extension: OrdMap<(TenantId, String), u32>,
+    pub per_extension: OrdMap<(TenantId, Arc<str>), u32>,
     /// Derived: the number of legs of each number. Of the carrier legs, only an extension's mobile counts.
-    pub legs_per_number: OrdMap<(TenantId, String), u32>,
+    pub legs_per_number: OrdMap<(TenantId, Arc<str>), u32>,
     /// Derived: pairs of a monitored call and a supervisor's call that monitors it.
     pub monitors: OrdMap<(CallId, CallId), ()>,
 }
@@ -60,7 +62,7 @@ pub struct CallTables {
 impl State {
     /// The number of active calls that an extension has placed, and its limit.
     pub fn calls_placed(&self, tenant: TenantId, number: &str) -> (u32, u32) {
-        let placed = self.calls.per_extension.get(&(tenant, number.to_owned())).copied().unwrap_or(0);
+        let placed = self.calls.per_extension.get(&(tenant, Arc::from(number))).copied().unwrap_or(0);
         let limit = self
             .extension(tenant, number)
             .and_then(|extension| extension.calls.or(extension.pbx.as_deref().map(Pbx::calls_max)));
@@ -81,8 +83,8 @@ impl State {
 
     /// The calls that began with an INVITE with this Call-ID. There is rarely more than one.
     pub fn calls_by_sip_call_id(&self, call_id: &str) -> impl Iterator<Item = &Call> {
-        let from = (call_id.to_owned(), LegId(0));
-        let legs = self.calls.by_sip_call_id.range(from..).take_while(move |((id, _), ())| id == call_id);
+        let from = (Arc::<str>::from(call_id), LegId(0));
+        let legs = self.calls.by_sip_call_id.range(from..).take_while(move |((id, _), ())| **id == *call_id);
         legs.filter_map(|((_, leg), ())| self.call_of(*leg))
     }
 }

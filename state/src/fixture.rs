@@ -242,6 +242,7 @@ pub(crate) fn end_call(id: u128, change: CallChange) -> Command {
 pub(crate) fn refuse_call(id: u128, cause: Cause) -> Command {
     let refused = RefusedCall {
         verification: None,
+        trunk: String::new(),
         id: CallId(id),
         tenant: TenantId(1),
         direction: CallDirection::Internal,

@@ -150,7 +150,7 @@ impl State {
 
     /// 4: a binding is stored under its own key, its extension and node exist, and it is not from the future.
     fn bindings_have_an_extension_and_are_not_from_the_future(&self) -> Checked {
-        for (row, binding) in &self.registrations.bindings {
+        for (row, binding) in self.registrations.bindings.iter() {
             let spec = &binding.spec;
             let own = (spec.tenant, &spec.number, &spec.key) == (row.0, &row.1, &row.2);
             let known =
@@ -164,7 +164,7 @@ impl State {
     /// 5: a call's legs are in the leg table and refer back to the call, and every leg has a call.
     fn calls_and_legs_refer_to_each_other(&self) -> Checked {
         let mut legs = 0;
-        for (id, call) in &self.calls.active {
+        for (id, call) in self.calls.active.iter() {
             let mine = |leg: &LegId| {
                 self.calls.legs.get(leg).is_some_and(|record| record.call == *id && record.id == *leg)
             };
@@ -187,7 +187,7 @@ impl State {
 
     /// 6: a call's owner and tenant exist.
     fn calls_have_an_owner_and_a_tenant(&self) -> Checked {
-        for (id, call) in &self.calls.active {
+        for (id, call) in self.calls.active.iter() {
             let known = self.nodes.records.contains_key(&call.owner) && self.tenant(call.tenant).is_some();
             ensure(6, known, || format!("call {id}"))?;
         }
@@ -196,7 +196,7 @@ impl State {
 
     /// 7: start, answer and end are in order, and none is in the future.
     fn times_of_calls_are_in_order(&self) -> Checked {
-        for (id, call) in &self.calls.active {
+        for (id, call) in self.calls.active.iter() {
             let answer = call.answer.unwrap_or(self.time);
             ensure(7, call.start <= answer && answer <= self.time, || format!("call {id}"))?;
             for (number, attempt) in &call.attempts {
@@ -231,7 +231,7 @@ impl State {
         })?;
         ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
         ensure(9, self.nodes.node_keys <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
-        for (id, call) in &self.calls.active {
+        for (id, call) in self.calls.active.iter() {
             let attempts =
                 call.attempts.values().all(|one| (1..=ATTEMPTS_MAX).contains(&one.number) || one.is_stream());
             ensure(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;

@@ -8,11 +8,12 @@ mod phones;
 pub(crate) mod subscription;
 
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use imbl::OrdMap;
 
 use crate::ids::{ClusterTime, NodeId, TenantId};
-use crate::tables::State;
+use crate::tables::{SharedRows, State};
 
 pub use binding::{Binding, BindingKey, Flow, NewBinding, PhoneStatus, Transport, UnbindReason};
 pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
@@ -21,7 +22,7 @@ pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureRep
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RegistrationTables {
     /// By tenant, extension and key.
-    pub bindings: OrdMap<BindingRow, Binding>,
+    pub bindings: SharedRows<BindingRow, Binding>,
     /// Derived: bindings by coarse expiry, for `Tick`.
     pub expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
     /// Derived: the number of bindings whose flow goes through each node.
@@ -90,7 +91,7 @@ impl State {
         self.registrations.expiries.remove(&expiry(row, binding.spec.expires));
         self.decrement_usage(row.0, |usage| &mut usage.registrations);
         self.decrement_bindings(self.holder_of(&binding.spec.flow));
-        Some(binding)
+        Some(Arc::unwrap_or_clone(binding))
     }
 
     pub(crate) fn increment_bindings(&mut self, node: NodeId) {

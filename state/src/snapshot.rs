@@ -13,7 +13,7 @@ use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 
 use crate::config::Resources;
 use crate::ids::*;
-use crate::tables::State;
+use crate::tables::{SharedRows, State};
 
 const MAGIC: &[u8; 8] = b"TANDEMST";
 const LAYOUT: u16 = 1;
@@ -67,7 +67,7 @@ macro_rules! tables {
 
         fn read_row(state: &mut State, table: u64, from: &mut Reader<'_>) -> Result<(), SnapshotError> {
             match table {
-                $($number => Ok(read_into(&mut state.$($table).+, from)?),)*
+                $($number => Ok(state.$($table).+.read_row(from)?),)*
                 other => read_resource(&mut state.config, other, from),
             }
         }
@@ -142,7 +142,7 @@ macro_rules! resources {
 
         fn read_resource(to: &mut Resources, table: u64, from: &mut Reader<'_>) -> Result<(), SnapshotError> {
             match table.saturating_sub(RESOURCES) {
-                $($number => Ok(read_into(&mut to.$list, from)?),)*
+                $($number => Ok(to.$list.read_row(from)?),)*
                 _ => Err(SnapshotError::UnknownTable(table)),
             }
         }
@@ -266,16 +266,26 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
     Ok(state)
 }
 
-fn read_into<K: Record + Ord + Clone, V: Record + Clone>(
-    table: &mut OrdMap<K, V>,
-    from: &mut Reader<'_>,
-) -> Result<(), DecodeError> {
-    let (key, value) = (K::take(from)?, V::take(from)?);
-    if table.get_max().is_some_and(|(last, _)| *last >= key) {
-        return Err(DecodeError::Malformed("rows are out of order"));
+/// A table that a snapshot fills in key order.
+trait Table {
+    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError>;
+}
+
+impl<K: Record + Ord + Clone, V: Record + Clone> Table for OrdMap<K, V> {
+    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
+        let (key, value) = (K::take(from)?, V::take(from)?);
+        if self.get_max().is_some_and(|(last, _)| *last >= key) {
+            return Err(DecodeError::Malformed("rows are out of order"));
+        }
+        self.insert(key, value);
+        Ok(())
     }
-    table.insert(key, value);
-    Ok(())
+}
+
+impl<K: Record + Ord + Clone, V: Record + Clone> Table for SharedRows<K, V> {
+    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
+        self.0.read_row(from)
+    }
 }
 
 /// A writer that hashes its input.

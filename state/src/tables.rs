@@ -2,6 +2,7 @@
 //! views.
 
 mod derived;
+mod shared_rows;
 
 use imbl::OrdMap;
 
@@ -21,6 +22,8 @@ use crate::recordings::RecordingTables;
 use crate::registrations::RegistrationTables;
 use crate::tenants::TenantTables;
 use crate::trunks::TrunkTables;
+
+pub use shared_rows::SharedRows;
 
 /// The state machine version of a new cluster.
 pub const FIRST_APPLY_VERSION: u16 = 1;

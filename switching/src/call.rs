@@ -8,6 +8,7 @@
 
 mod attempts;
 mod charging;
+mod copy_on_write;
 mod diagnosis;
 mod end;
 mod failover;
@@ -28,6 +29,7 @@ use tandem_state::{
     Party, TenantId,
 };
 
+use self::copy_on_write::CopyOnWrite;
 use self::failover::checkpoint::CheckpointState;
 use crate::machine::{Machine, Now};
 pub(crate) use diagnosis::faults_of_refused_invite;
@@ -153,7 +155,7 @@ pub struct Call {
     from: Party,
     to: Party,
     start: ClusterTime,
-    settings: Settings,
+    settings: CopyOnWrite<Settings>,
     phase: Phase,
     creation: Creation,
     /// The call's end is committed.
@@ -163,7 +165,7 @@ pub struct Call {
     max_forwards: u8,
     caller: Leg,
     callees: Vec<Leg>,
-    attempt: Attempt,
+    attempt: CopyOnWrite<Attempt>,
     /// The other attempts, made by a call flow.
     other_attempts: Vec<Attempt>,
     /// The attempt that bills the whole inbound call, if the called DID pays for it (decision 0046).

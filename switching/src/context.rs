@@ -39,6 +39,9 @@ pub trait DecisionContext {
     /// The number of calls on this node.
     fn calls(&self) -> usize;
 
+    /// How far the node is behind with its signalling.
+    fn load(&self) -> Load;
+
     fn is_draining(&self) -> bool;
 
     fn has_quorum(&self) -> bool;
@@ -62,6 +65,16 @@ pub trait DecisionContext {
 
     /// Whether a call to this address failed recently, so that it should be tried last.
     fn is_avoided(&self, address: SocketAddr) -> bool;
+}
+
+/// The amount of signalling work that waits in a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Load {
+    Normal,
+    /// More calls would delay the set-up of the others.
+    High,
+    /// The backlog grew further, although new calls were refused.
+    Extreme,
 }
 
 /// A node's local view of its own lease.

@@ -28,6 +28,7 @@ pub(crate) struct Node {
     pub(crate) lease: Lease,
     pub(crate) dialogs: BTreeSet<DialogId>,
     pub(crate) calls: usize,
+    pub(crate) load: crate::context::Load,
     pub(crate) is_draining: bool,
     pub(crate) has_quorum: bool,
     pub(crate) avoided: BTreeSet<SocketAddr>,
@@ -41,6 +42,7 @@ impl Default for Node {
             lease: Lease { epoch: Some(NodeEpoch(1)), is_valid: true },
             dialogs: BTreeSet::new(),
             calls: 0,
+            load: crate::context::Load::Normal,
             rate_decks: BTreeMap::new(),
             is_draining: false,
             has_quorum: true,
@@ -70,6 +72,10 @@ impl DecisionContext for Node {
 
     fn calls(&self) -> usize {
         self.calls
+    }
+
+    fn load(&self) -> crate::context::Load {
+        self.load
     }
 
     fn is_draining(&self) -> bool {
@@ -209,6 +215,7 @@ pub(crate) fn refused_call(id: u128) -> RefusedCall {
     let party = || Party { number: "101".into(), name: String::new() };
     RefusedCall {
         verification: None,
+        trunk: String::new(),
         id: CallId(id),
         tenant: TenantId(1),
         direction: CallDirection::Internal,

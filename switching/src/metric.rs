@@ -38,8 +38,5 @@ impl Count {
 
 /// The label value for a method. Unknown methods share one value, so that remote peers cannot create time series.
 pub(crate) fn name_of(method: &Method) -> Cow<'static, str> {
-    match method {
-        Method::Other(_) => "other".into(),
-        known => known.as_str().to_owned().into(),
-    }
+    method.known_token().unwrap_or("other").into()
 }

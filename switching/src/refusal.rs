@@ -61,6 +61,7 @@ pub fn weight(cause: Cause) -> u8 {
         | Cause::ClassNotAllowed
         | Cause::ExtensionBlocked
         | Cause::AccountSuspended
+        | Cause::PhoneDenied
         | Cause::BelowCost => 5,
         Cause::UnknownNumber => 4,
         Cause::Forbidden => 3,
@@ -101,6 +102,7 @@ pub fn q850(cause: Cause) -> u8 {
         | Cause::ClassNotAllowed
         | Cause::ExtensionBlocked
         | Cause::AccountSuspended
+        | Cause::PhoneDenied
         | Cause::BelowCost => 21,
         Cause::NoMedia | Cause::MaxDuration | Cause::SessionExpired => 102,
         Cause::NodeShutdown | Cause::NodeLost => 41,

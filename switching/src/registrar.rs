@@ -21,6 +21,7 @@ use crate::requests::authentication::{User, claimed_device, has_sha256_credentia
 pub use outbound::accepted_headers;
 use registration::BindingId;
 use second_site::Registration;
+pub(crate) use second_site::put_own_first;
 
 /// Limits for registrations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

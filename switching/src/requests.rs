@@ -10,6 +10,7 @@ mod deny;
 pub(crate) mod failed_logins;
 mod invite;
 mod message;
+mod overload;
 mod publish;
 mod register;
 pub mod register_pacing;
@@ -26,7 +27,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::uri::{Uri, UriError};
-use tandem_state::{AuthFailureReason, ClusterTime, Command, RefusedCall};
+use tandem_state::{AuthFailureReason, ClusterTime, Command, RefusedCall, TenantId};
 
 use crate::call::{self, Settings};
 use crate::context::NodeContext;
@@ -110,10 +111,16 @@ pub enum Output {
 
 /// Whether the request is an INVITE to an emergency number of the tenant that it claims.
 pub(crate) fn is_emergency_invite(ctx: &NodeContext<'_>, request: &Message) -> bool {
-    let dialled = || Some(Uri::parse(request.request_uri()).ok()?.number()?.into_owned());
-    let tenant = || claimed_account(ctx.view, request).map(|(tenant, _)| tenant);
-    let is_emergency = |(tenant, dialled): (_, String)| ctx.view.is_emergency(tenant, &dialled);
-    *request.method() == Method::Invite && tenant().zip(dialled()).is_some_and(is_emergency)
+    *request.method() == Method::Invite
+        && claimed_account(ctx.view, request).is_some_and(|(tenant, _)| dials_emergency(ctx, tenant, request))
+}
+
+/// Whether the request is an INVITE to an emergency number of this tenant.
+fn dials_emergency(ctx: &NodeContext<'_>, tenant: TenantId, request: &Message) -> bool {
+    let dialled = || Uri::parse(request.request_uri()).ok()?.number();
+    *request.method() == Method::Invite
+        && dialled()
+            .is_some_and(|dialled| ctx.view.is_emergency(tenant, crate::routing::without_hash(&dialled)))
 }
 
 /// A node's handler for out-of-dialog requests.
@@ -126,6 +133,7 @@ pub struct RequestHandler {
     used_nonces: UsedNonces,
     challenged: ChallengedClients,
     failed_logins: FailedLogins,
+    overload: overload::Overload,
     /// Paces the requests that need a Raft log entry.
     pub pacer: RegisterPacer,
     outputs: VecDeque<Output>,
@@ -140,6 +148,7 @@ impl RequestHandler {
             used_nonces: UsedNonces::since(now.0, USED_NONCES_MAX),
             challenged: ChallengedClients::default(),
             failed_logins: FailedLogins::default(),
+            overload: overload::Overload::default(),
             pacer: RegisterPacer::new(config.pacer_limits),
             config,
             outputs: VecDeque::new(),
@@ -215,7 +224,7 @@ impl RequestHandler {
         let has_credentials = request.message.header(Header::Authorization).is_some();
         // Emergency calls are exempt from throttling and bans, which another device on the same address may have
         // caused.
-        if !is_emergency_invite(ctx, &request.message)
+        if !account.is_some_and(|(tenant, _)| dials_emergency(ctx, tenant, &request.message))
             && self.failed_logins.is_dropped(ctx.view, now, source, has_credentials)
         {
             self.count(Count::of("tandem_auth_dropped_total"));
@@ -287,7 +296,7 @@ impl RequestHandler {
         };
         let offered = match ((gave_up || is_old) && !has_used_sha256()) || wants_md5(ctx.view, message) {
             true => vec![challenge(realm, &nonce, Algorithm::Md5, stale)],
-            false => challenges(realm, &nonce, stale).to_vec(),
+            false => Vec::from(challenges(realm, &nonce, stale)),
         };
         let unauthorized = Answer::of(401).stateless();
         offered.into_iter().fold(unauthorized, |answer, one| answer.with(Header::WwwAuthenticate, one))

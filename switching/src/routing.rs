@@ -146,7 +146,7 @@ fn rejection_cause(state: &State, tenant: TenantId, extension: &Extension, from:
     if extension.refuses(from) || extension.refuses.iter().any(is_written) {
         return Some(Cause::Declined);
     }
-    let talks = || state.calls.legs_per_number.contains_key(&(tenant, extension.number.clone()));
+    let talks = || state.calls.legs_per_number.contains_key(&(tenant, extension.number.as_str().into()));
     // A call that Tandem originates for the extension itself was requested, so it overrides DND.
     let is_dnd = from != extension.number && extension.is_dnd(state.time, from);
     (is_dnd || (extension.one_call && talks())).then_some(Cause::Busy)
@@ -201,8 +201,7 @@ pub fn route(
     if let Some((name, position)) = own {
         return served(Party { number: dialled.to_owned(), name: name.to_owned() }, position);
     }
-    let rules = state.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
-    let number = match e164(rules, dialled) {
+    let number = match dial_plan::public_number(state, tenant, dialled) {
         Some(number) => {
             Some(own_number(state, tenant, &number).ok_or_else(|| unknown(Cause::UnknownNumber))?)
         }

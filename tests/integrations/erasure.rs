@@ -61,14 +61,19 @@ fn stored_files(demo: &Demo, node: u8) -> usize {
     std::fs::read_dir(demo.dir.join(format!("n{node}/data/files"))).unwrap().count()
 }
 
-/// Leaves a message in the mailbox, and waits until every node has its file.
-fn leave_voicemail(demo: &Demo, from: &Account, mailbox: &Account) {
+fn dial_mailbox(demo: &Demo, from: &Account, mailbox: &Account) -> Baresip {
     let steps = json!({"start": {"voicemail": {"of": mailbox.number, "greeting": "beep"}}});
     demo.apply(&json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "box"}}],
         "flows": [{"name": "box", "start": "start", "steps": steps}]}]}));
     let caller = Baresip::start(from, demo.host(), demo.sip(1), 440.0);
     demo.await_registrations(1, from, 1);
     caller.command("dial", &format!("sip:600@{}", from.domain));
+    caller
+}
+
+/// Leaves a message in the mailbox, and waits until every node has its file.
+fn leave_voicemail(demo: &Demo, from: &Account, mailbox: &Account) {
+    let caller = dial_mailbox(demo, from, mailbox);
     hang_up_after(&caller, 7.0);
     eventually(SOON * 3, "the message", || demo.items(1, "/v1/tenants/acme/messages").pop());
     demo.await_no_calls(from);
@@ -192,6 +197,29 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
     replace_n3_with_n4(&demo);
     assert_eq!(files_with(&demo, "n4/data", &TRACES), "");
     assert_eq!(restored_cdrs(&demo), demo.json(4, &["cdrs", "--tenant", "acme"]));
+}
+
+#[test]
+fn a_node_that_went_down_during_a_voicemail_deletes_its_spooled_audio_and_its_panic_fixtures() {
+    let demo = start();
+    let (zelda, ben) = (demo.account(), demo.account());
+    let count = |folder: &str| std::fs::read_dir(demo.dir.join("n3/data").join(folder)).unwrap().count();
+    let caller = dial_mailbox(&demo, &zelda, &ben);
+    eventually(SOON * 3, "the spooled audio", || (count("recordings") == 1).then_some(()));
+    stop(&demo, 3);
+    hang_up_after(&caller, 7.0);
+    eventually(LONG, "the message", || demo.items(1, "/v1/tenants/acme/messages").pop());
+    demo.await_no_calls(&zelda);
+    std::fs::create_dir_all(demo.dir.join("n3/data/fixtures")).unwrap();
+    std::fs::write(demo.dir.join("n3/data/fixtures/call-1-0.txt"), NAME).unwrap();
+
+    run(&demo, 1, &["erase", "--tenant", "acme", "--number", &zelda.number, "--yes"]);
+    assert_eq!(count("recordings"), 1);
+    demo.restart(3);
+    eventually(LONG, "the completion", || {
+        demo.items(1, "/v1/tenants/acme/erasures").into_iter().find(|one| one["completed"].is_string())
+    });
+    assert_eq!(["recordings", "fixtures", "files"].map(count), [0; 3]);
 }
 
 #[test]

@@ -22,6 +22,7 @@ mod media_faults;
 mod metrics;
 mod object_stores;
 mod outlook;
+mod overload;
 mod postgres_feed;
 mod push;
 mod push_faults;

@@ -1,5 +1,6 @@
 //! Audio and backups in SeaweedFS, across an outage of the bucket and the loss of the leader.
 
+mod personal_data;
 mod seaweedfs;
 
 use std::path::Path;
@@ -112,6 +113,10 @@ fn a_moved_voicemail_is_played_mailed_and_transcribed_and_its_object_goes_with_i
         (
             json!({"secret_access_key": "wrong"}),
             json!("cannot list the bucket: the secret access key is wrong"),
+        ),
+        (
+            json!({"url": s3.url.replace("http:", "https:")}),
+            json!("cannot list the bucket: the server does not use TLS on this port"),
         ),
         (json!({"files": "keep"}), Value::Null),
     ] {

@@ -119,6 +119,10 @@ fn wrong_settings_show_as_the_last_error_and_the_cdrs_wait_for_the_right_ones() 
     server.query("CREATE SCHEMA calls; GRANT USAGE ON SCHEMA calls TO tandem");
     fails(&trusted, "permission denied for schema calls");
 
+    server.query("CREATE DATABASE latin ENCODING 'LATIN1' TEMPLATE template0");
+    let latin = format!("postgres://tandem@{}:{PORT}/latin", server.host);
+    fails(&json!({"url": latin, "secret": PASSWORD}), "does not use UTF-8");
+
     let other = TcpListener::bind((server.host, 0)).unwrap();
     let url = format!("postgres://tandem@{}", other.local_addr().unwrap());
     std::thread::spawn(move || {

@@ -169,7 +169,7 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
     assert!(refusal.get("Warning").unwrap().ends_with(" \"Echo\""));
     let mut refused = ben.call(&ann.account.number);
     ben.expect(&mut refused, 403);
-    assert_eq!(demo.cdr(&ben.account, &ann.account.number)["cause"], "forbidden");
+    assert_eq!(demo.cdr(&ben.account, &ann.account.number)["cause"], "phone_denied");
     assert_eq!(ben.register_as(&ben.contact(), 0).status(), Some(200));
     assert_eq!(ann.register().status(), Some(200));
     assert!(demo.get(1, "/metrics").unwrap().1.contains("tandem_phones_denied_total{"));

@@ -144,10 +144,9 @@ fn with_two_flows_calls_have_audio_within_three_seconds_and_phones_ring_once() {
     lose_east_under_two_flows(2, Duration::from_secs(3));
 }
 
-/// The lost node's lease may be counted from the election, so the limit is that of `witness-lose-east.yaml`.
 #[test]
-fn with_two_flows_the_loss_of_the_leaders_site_adds_an_election() {
-    lose_east_under_two_flows(1, Duration::from_secs(4));
+fn with_two_flows_the_loss_of_the_leaders_site_takes_no_longer() {
+    lose_east_under_two_flows(1, Duration::from_secs(3));
 }
 
 fn lose_east_under_two_flows(leader: u8, gap_max: Duration) {

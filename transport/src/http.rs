@@ -162,6 +162,10 @@ pub fn root_cause(error: &reqwest::Error) -> HttpClientError {
 /// Tenants read the text, so it omits the number of a system error.
 fn connection_error(cause: &dyn std::error::Error) -> HttpClientError {
     let text = cause.to_string();
+    // rustls reports this when a plain response arrives in place of the handshake.
+    if text.contains("InvalidContentType") {
+        return HttpClientError::Connection("the server does not use TLS on this port".to_owned());
+    }
     HttpClientError::Connection(text.split(" (os error ").next().unwrap_or_default().to_owned())
 }
 

@@ -235,7 +235,7 @@ impl CallPorts {
         let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
         tokio::spawn(async move {
             let faults = super::media_faults::codes(&command);
-            let outcome = calls.node.propose(command).await;
+            let outcome = calls.env.backlog.during(calls.node.propose(command)).await;
             if matches!(outcome, Some(Ok(_))) {
                 faults.into_iter().for_each(super::media_faults::count);
             }

@@ -172,7 +172,7 @@ async fn run_process(
     }
     // The station ID is the calling number when sending, and the called number when receiving.
     let own = if is_sending { &fax_call.from } else { &fax_call.to };
-    let mut program = Command::new(program_path());
+    let mut program = Command::new(program_path().unwrap_or_else(|| PROGRAM.into()));
     program.arg(if is_sending { "send" } else { "receive" }).arg(folder).arg(&own.number);
     program
         .stdin(Stdio::piped())
@@ -204,13 +204,17 @@ async fn run_process(
 
 /// Whether `tandem-fax` is next to this program or in `PATH`.
 pub fn has_fax_program() -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    program_path().is_absolute() || std::env::split_paths(&path).any(|folder| folder.join(PROGRAM).is_file())
+    program_path().is_some()
 }
 
-fn program_path() -> PathBuf {
-    let own = std::env::current_exe().ok().map(|own| own.with_file_name(PROGRAM));
-    own.filter(|path| path.exists()).unwrap_or_else(|| PROGRAM.into())
+fn program_path() -> Option<PathBuf> {
+    find_program(std::env::current_exe().ok(), &std::env::var_os("PATH").unwrap_or_default())
+}
+
+/// The process starts with an empty environment, so `Command` would not search this node's `PATH`.
+fn find_program(own: Option<PathBuf>, path: &std::ffi::OsStr) -> Option<PathBuf> {
+    let in_path = std::env::split_paths(path).map(|folder| folder.join(PROGRAM));
+    own.map(|own| own.with_file_name(PROGRAM)).into_iter().chain(in_path).find(|file| file.is_file())
 }
 
 /// Renders a document into page images in `folder`.
@@ -310,6 +314,17 @@ async fn store_received(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_program_that_is_only_in_the_path_is_started_by_its_full_name() {
+        let folder = std::env::temp_dir().join(format!("tandem-fax-path-{}", std::process::id()));
+        let find = || find_program(Some(folder.join("bin/tandem")), folder.as_os_str());
+        std::fs::create_dir_all(&folder).unwrap();
+        assert_eq!(find(), None);
+        std::fs::write(folder.join(PROGRAM), "").unwrap();
+        assert_eq!(find(), Some(folder.join(PROGRAM)));
+        std::fs::remove_dir_all(&folder).unwrap();
+    }
 
     #[test]
     fn one_tenant_cannot_use_all_fax_slots_of_a_node() {

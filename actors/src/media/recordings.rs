@@ -236,6 +236,9 @@ impl Recordings {
         if !is_over && !recording::has_call_ended(&view, &taken) {
             return;
         }
+        if view.is_erased_audio(tenant, &taken) {
+            return self.delete(name);
+        }
         if recording::is_outdated(&view, &taken) {
             lock(&self.files).remove(name);
             return tracing::error!(recording = name, "recording too old to commit; its file stays on disk");

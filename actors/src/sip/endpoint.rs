@@ -92,8 +92,8 @@ impl Actor for EndpointActor {
 impl EndpointState {
     fn execute(&mut self, command: EndpointCommand) {
         match command {
-            EndpointCommand::Message(input) => {
-                self.dispatch.client.endpoints.on_dequeued(self.index);
+            EndpointCommand::Message { input, is_authenticated } => {
+                self.dispatch.client.endpoints.on_dequeued(self.index, is_authenticated);
                 self.input(input);
             }
             EndpointCommand::Input(input) => self.input(input),

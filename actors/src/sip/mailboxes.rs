@@ -27,6 +27,8 @@ pub(crate) struct Endpoints {
 struct EndpointMailbox {
     actor: RwLock<Option<ActorRef<EndpointCommand>>>,
     queued: AtomicU64,
+    /// Those of `queued` that come from authenticated hosts.
+    authenticated: AtomicU64,
 }
 
 impl Endpoints {
@@ -46,14 +48,29 @@ impl Endpoints {
     pub(crate) fn register(&self, index: usize, actor: ActorRef<EndpointCommand>) {
         let Some(mailbox) = self.mailboxes.get(index) else { return };
         mailbox.queued.store(0, Ordering::Relaxed);
+        mailbox.authenticated.store(0, Ordering::Relaxed);
         *mailbox.actor.write().unwrap_or_else(PoisonError::into_inner) = Some(actor);
     }
 
     /// Records that an endpoint took a SIP message from its queue.
-    pub(crate) fn on_dequeued(&self, index: usize) {
+    pub(crate) fn on_dequeued(&self, index: usize, is_authenticated: bool) {
         if let Some(mailbox) = self.mailboxes.get(index) {
-            mailbox.queued.fetch_sub(1, Ordering::Relaxed);
+            // A restart resets the counts, and may do so between a message's count and its delivery.
+            let decrement = |count: &AtomicU64| {
+                let _ =
+                    count.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |count| count.checked_sub(1));
+            };
+            decrement(&mailbox.queued);
+            if is_authenticated {
+                decrement(&mailbox.authenticated);
+            }
         }
+    }
+
+    /// The mean number of queued messages from authenticated hosts, for each endpoint.
+    pub(crate) fn authenticated_backlog(&self) -> u64 {
+        let queued = self.mailboxes.iter().map(|mailbox| mailbox.authenticated.load(Ordering::Relaxed));
+        queued.sum::<u64>() / self.mailboxes.len() as u64
     }
 
     /// The number of queued SIP messages.
@@ -85,7 +102,8 @@ impl Endpoints {
             mailbox.queued.fetch_sub(1, Ordering::Relaxed);
             return metrics::counter!("tandem_sip_overload_total").increment(1);
         }
-        mailbox.cast(EndpointCommand::Message(input));
+        mailbox.authenticated.fetch_add(is_authenticated.into(), Ordering::Relaxed);
+        mailbox.cast(EndpointCommand::Message { input, is_authenticated });
     }
 
     /// A connection of this node closed. `on_drop` runs once every endpoint has seen that.
@@ -114,7 +132,7 @@ impl EndpointMailbox {
 /// A message to an endpoint actor.
 pub(crate) enum EndpointCommand {
     /// A received SIP message, which counts towards the queue limit.
-    Message(Input),
+    Message { input: Input, is_authenticated: bool },
     /// Any other input for the machine.
     Input(Input),
     /// A connection of this node closed.

@@ -12,6 +12,9 @@ use tokio::sync::{Mutex, mpsc};
 use crate::registrations::Registrations;
 use crate::sip::client::Client;
 
+/// The most messages that the loop passes on before it yields to other tasks.
+const BURST: usize = 1_024;
+
 /// Parses a message and queues it for its endpoint.
 pub(crate) fn incoming(client: &Client, flow: Flow, bytes: Bytes) {
     let is_authenticated = client.sockets.authenticated_hosts.contains(flow.remote.ip());
@@ -25,6 +28,19 @@ pub(crate) fn incoming(client: &Client, flow: Flow, bytes: Bytes) {
     client.endpoints.receive(input, is_authenticated);
 }
 
+/// The next message. Taking a waiting one does not use up the task's budget, so that a backlog moves on to the
+/// endpoints' queues, where overload control sees it.
+async fn next(sockets: &mut mpsc::Receiver<Incoming>, taken: &mut usize) -> Option<Incoming> {
+    *taken = (*taken + 1) % BURST;
+    if *taken == 0 {
+        tokio::task::yield_now().await;
+    }
+    match sockets.try_recv() {
+        Ok(arrived) => Some(arrived),
+        Err(_) => sockets.recv().await,
+    }
+}
+
 /// Passes received messages to the endpoints until the sockets close. The receiver survives a panic, so only the
 /// message that caused it is lost.
 pub(crate) async fn receive_loop(
@@ -32,8 +48,8 @@ pub(crate) async fn receive_loop(
     registrations: Arc<Registrations>,
     sockets: Arc<Mutex<mpsc::Receiver<Incoming>>>,
 ) {
-    let mut sockets = sockets.lock().await;
-    while let Some(arrived) = sockets.recv().await {
+    let (mut sockets, mut taken) = (sockets.lock().await, 0);
+    while let Some(arrived) = next(&mut sockets, &mut taken).await {
         match arrived {
             Incoming::Message { path, bytes } => {
                 let flow = client.sockets.flow(&path);

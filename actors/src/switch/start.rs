@@ -38,6 +38,7 @@ use crate::presence::subscriptions::{self, Subscriptions};
 use crate::registrations::Registrations;
 use crate::registrations::ports::RegistrationPorts;
 use crate::sip::admission::Admission;
+use crate::sip::backlog::Backlog;
 use crate::sip::client::Client;
 use crate::sip::dialogs::Dialogs;
 use crate::sip::endpoint::Dispatch;
@@ -205,7 +206,9 @@ fn assemble(
     let binding_registry: Arc<Registry<Arc<BindingId>, RegistrationPorts>> = Arc::default();
     let registries: Vec<Arc<dyn Children>> = vec![call_registry.clone(), binding_registry.clone()];
     let supervision = Arc::new(Supervision::new(node.clone(), registries, config.fixtures));
+    let (endpoints, product) = (Arc::new(Endpoints::new()), settings.product.clone());
     let env = Arc::new(Environment {
+        backlog: Backlog::new(endpoints.clone()),
         node: node.clone(),
         sockets: sockets.clone(),
         dialogs,
@@ -214,7 +217,6 @@ fn assemble(
         calls: call_registry.clone(),
         registrations: binding_registry.clone(),
     });
-    let (endpoints, product) = (Arc::new(Endpoints::new()), settings.product.clone());
     let client = Client {
         node: node.clone(),
         env: env.clone(),

@@ -7,7 +7,7 @@ use tandem_state::billing::money::Money;
 use tandem_state::commerce::{DunningAction, PortState};
 use tandem_state::config::{AccountSettings, Tenant, Trunk};
 use tandem_state::integrations::{Counterpart, CounterpartError};
-use tandem_state::{Account, DemotionReason, State, TenantId};
+use tandem_state::{Account, DemotionReason, Role, State, TenantId};
 
 use super::Shared;
 use super::tasks::destination;
@@ -66,7 +66,12 @@ fn of_cluster(view: &State, status: &Status) -> Vec<AlertView> {
         alert(AlertKind::NoQuorum, Critical, "cluster", message.to_owned())
     });
     let of_nodes = status.nodes.iter().flat_map(|node| [of_node(view, node), of_audio(node)]);
-    no_quorum.into_iter().chain(of_nodes.flatten()).collect()
+    let is_ready = |node: &NodeStatus| node.role == Role::Full && node.state == MemberState::Up;
+    let none_ready = (status.quorum && !status.nodes.iter().any(is_ready)).then(|| {
+        let message = "Every full node is down or draining, so no node accepts calls or registrations.";
+        alert(AlertKind::NoNodeReady, Critical, "cluster", message.to_owned())
+    });
+    no_quorum.into_iter().chain(none_ready).chain(of_nodes.flatten()).collect()
 }
 
 fn of_audio(node: &NodeStatus) -> Option<AlertView> {

@@ -2,6 +2,7 @@
 
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use tandem_integrations::stir::published_chain;
 use tandem_state::config::StirShaken;
 use tandem_state::{State, TenantId};
 
@@ -32,7 +33,7 @@ async fn certificate(api: Shared, Path(file): Path<String>) -> Result<Response, 
     // A new certificate gets a new name, so verifiers may keep this one.
     let headers =
         [(header::CONTENT_TYPE, "text/plain"), (header::CACHE_CONTROL, "public, max-age=86400, immutable")];
-    Ok((headers, profile.certificate.clone()).into_response())
+    Ok((headers, published_chain(profile)).into_response())
 }
 
 /// An alert for each signing profile whose certificate expires soon, or has expired.

@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 #[serde(rename_all = "snake_case")]
 pub enum AlertKind {
     NoQuorum,
+    NoNodeReady,
     NodeDown,
     NodeDisk,
     AudioAtRisk,

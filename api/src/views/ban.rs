@@ -19,7 +19,8 @@ pub struct AuthFailureView {
     pub user: String,
     /// Source address. The IP address and port that the request came from. Example: `"192.0.2.10:5060"`.
     pub from: String,
-    /// Reason. `unknown_domain`, `unknown_extension` or `wrong_password`. Example: `"wrong_password"`.
+    /// Reason. `unknown_domain`, `unknown_extension`, `wrong_password` or `phone_denied`.
+    /// Example: `"wrong_password"`.
     pub why: String,
     /// Remedy. How to fix the problem.
     /// Example: `"the password is wrong; set the extension's SIP password on the phone"`.
@@ -83,6 +84,9 @@ fn advice(why: AuthFailureReason) -> &'static str {
         }
         AuthFailureReason::UnknownExtension => {
             "the tenant has no such extension; check the phone's user name"
+        }
+        AuthFailureReason::PhoneDenied => {
+            "the provider does not allow this model or firmware; update the firmware, or replace the phone"
         }
         AuthFailureReason::WrongPassword => {
             "the password is wrong; set the extension's SIP password on the phone"

@@ -147,6 +147,11 @@ fn advice(fault: &MediaFault) -> &'static str {
             "The fault is on the path to the carrier, or beyond it. Compare other calls on this trunk, and report the \
              call to the carrier if they have it too."
         }
+        // Only RTCP that counts sent packets rules out mute.
+        NoRtp if fault.amount == 0 => {
+            "Check that the firewall at the phone's site lets UDP out to the server's RTP ports. If other calls of \
+             this phone have audio, it may only have been muted: without RTCP, the two look the same."
+        }
         NoRtp => "Check that the firewall at the phone's site lets UDP out to the server's RTP ports.",
         RtpStopped => {
             "Check whether the phone lost its network or power, or a firewall closed the UDP session."
@@ -214,6 +219,14 @@ mod tests {
             codec.description,
             "The callee sent 400 packets with payload type 18 (G729), but the SDP allows only PCMA."
         );
+    }
+
+    #[test]
+    fn the_advice_for_missing_rtp_names_mute_unless_rtcp_counted_packets() {
+        let names_mute = |counted| {
+            FaultView::of(&MediaFault::new(FaultFinding::NoRtp, counted, 16), false).advice.contains("muted")
+        };
+        assert_eq!([names_mute(0), names_mute(800)], [true, false]);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use tandem_state::config::Proxy;
 use tandem_state::nodes::lease::LeaseValidity;
 use tandem_state::{CallId, ClusterTime, FileHash, Flow, NodeEpoch, NodeId};
 use tandem_switching::Call;
-use tandem_switching::context::{DecisionContext, Lease, NodeContext};
+use tandem_switching::context::{DecisionContext, Lease, Load, NodeContext};
 use tandem_switching::endpoint::Endpoint;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::registrar::registration::BindingId;
@@ -54,6 +54,10 @@ impl DecisionContext for ProcessContext<'_> {
 
     fn calls(&self) -> usize {
         self.calls.len()
+    }
+
+    fn load(&self) -> Load {
+        Load::Normal
     }
 
     fn is_draining(&self) -> bool {

@@ -102,8 +102,9 @@ impl Leases {
         }
     }
 
-    /// Called after an entry is applied and before its view is published.
-    pub(crate) fn applied(&self, state: &State) {
+    /// Called after an entry is applied and before its view is published. The peers' leases count from the entry's
+    /// receipt, because the last renewal of a lost leader commits only after the election.
+    pub(crate) fn applied(&self, state: &State, received_ms: u64) {
         let mut machines = self.machines();
         let same = machines.seen.as_ref().is_some_and(|(version, nodes, leases)| {
             *version == state.apply_version
@@ -116,7 +117,7 @@ impl Leases {
         machines.seen = Some((state.apply_version, state.nodes.records.clone(), state.nodes.leases.clone()));
         let now_ms = boot_ms();
         machines.holder.applied(now_ms, AppliedLease::of(state, self.node, self.incarnation));
-        machines.watcher.applied(now_ms, state);
+        machines.watcher.applied(received_ms, state);
         self.publish(&mut machines);
         drop(machines);
         self.wake.notify_one();

@@ -14,13 +14,12 @@ use crate::cluster::{Committed, ProposeError};
 use crate::leadership::leader::{NotLeader, Submission};
 use crate::node::Node;
 use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
+use crate::proposals::pacing::{Pacing, Urgency};
 use crate::rpc::Method;
 use crate::version::{self, read_message};
 
 /// The maximum number of proposals in one group.
 const GROUP_MAX: usize = 512;
-/// How long background proposals wait for others to share a group with.
-const LINGER: Duration = Duration::from_millis(30);
 /// How long a request waits for a state machine version to become active.
 const VERSION_WAIT: Duration = Duration::from_secs(4);
 const VERSION_POLL: Duration = Duration::from_millis(20);
@@ -33,11 +32,11 @@ pub(crate) struct Proposer {
     queue: mpsc::UnboundedSender<Queued>,
 }
 
-/// A proposal's sequence number, and whether its latency matters to the caller.
+/// A proposal's sequence number, and how soon it must be sent.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Queued {
     seq: u64,
-    awaited: bool,
+    urgency: Urgency,
 }
 
 impl Proposer {
@@ -87,13 +86,13 @@ impl Node {
             return Err(ProposeError::Stopped);
         }
         let started = Instant::now();
-        let awaited = command.is_awaited();
+        let urgency = Urgency::of(&command);
         let Some((seq, result)) = self.shared.pending.add(principal, idempotency, command) else {
             metrics::counter!("tandem_proposals_refused_total").increment(1);
             return Err(ProposeError::Overloaded);
         };
         let _guard = PendingGuard(self, seq);
-        self.proposer.send(Queued { seq, awaited });
+        self.proposer.send(Queued { seq, urgency });
         let mut stop = self.stop.subscribe();
         tokio::select! {
             result = result => {
@@ -137,13 +136,15 @@ impl Node {
 /// Sends queued proposals to the leader until the node stops.
 pub(crate) async fn forward(node: Arc<Node>, mut queue: mpsc::UnboundedReceiver<Queued>) {
     let group_limit = GroupLimit::new();
+    let mut pacing = Pacing::new(Instant::now());
     loop {
-        let Some(mut group) = start_group(&mut queue).await else { return };
+        let Some(mut group) = start_group(&mut queue, &pacing).await else { return };
         let Some(permit) = await_permit(&group_limit, &mut group, &mut queue).await else { return };
         while group.len() < GROUP_MAX {
             let Ok(next) = queue.try_recv() else { break };
             group.push(next.seq);
         }
+        pacing.on_sent(Instant::now(), group.len());
         let node = Arc::clone(&node);
         tokio::spawn(async move {
             deliver(&node, &group).await;
@@ -152,23 +153,16 @@ pub(crate) async fn forward(node: Arc<Node>, mut queue: mpsc::UnboundedReceiver<
     }
 }
 
-/// Starts a group. Background proposals linger until an awaited one arrives, the group is large, or [`LINGER`] passes.
-async fn start_group(queue: &mut mpsc::UnboundedReceiver<Queued>) -> Option<Vec<u64>> {
+/// Starts a group, and adds proposals until one of them is due or the group is large.
+async fn start_group(queue: &mut mpsc::UnboundedReceiver<Queued>, pacing: &Pacing) -> Option<Vec<u64>> {
     let first = queue.recv().await?;
-    let mut group = vec![first.seq];
-    let mut awaited = first.awaited;
-    let lingered = tokio::time::sleep(LINGER);
-    tokio::pin!(lingered);
-    while !awaited && group.len() < LARGE {
-        tokio::select! {
-            biased;
-            next = queue.recv() => {
-                let next = next?;
-                group.push(next.seq);
-                awaited = next.awaited;
-            }
-            () = &mut lingered => break,
-        }
+    let (mut group, started) = (vec![first.seq], Instant::now());
+    let mut due = pacing.due(started, first.urgency);
+    while due > started && group.len() < LARGE {
+        let Ok(next) = tokio::time::timeout_at(due, queue.recv()).await else { break };
+        let next = next?;
+        group.push(next.seq);
+        due = due.min(pacing.due(started, next.urgency));
     }
     Some(group)
 }

@@ -13,6 +13,7 @@ use tandem_state::{Batch, Command, Refusal, State};
 
 use super::snapshot::{SnapshotFile, SnapshotFiles};
 use super::{LogId, Snapshot, SnapshotMeta, StoredMembership, Types};
+use crate::leadership::clock::boot_us;
 use crate::shared::Shared;
 use crate::storage::archive::ArchiveError;
 use crate::storage::archive::record::STREAMS;
@@ -66,11 +67,21 @@ impl Machine {
     }
 
     fn publish(&self) {
-        self.archive.follow(&self.state);
-        self.shared.publish(&self.state, self.applied.map_or(0, |id| id.index), &self.membership);
+        self.publish_entry(boot_us());
     }
 
-    fn apply_batch(&mut self, position: u64, batch: &Batch) -> io::Result<()> {
+    /// Publishes the state after an entry that this node received at `received_us`.
+    fn publish_entry(&self, received_us: u64) {
+        self.archive.follow(&self.state);
+        self.shared.publish(
+            &self.state,
+            self.applied.map_or(0, |id| id.index),
+            &self.membership,
+            received_us,
+        );
+    }
+
+    fn apply_batch(&mut self, position: u64, batch: &Batch, received_us: u64) -> io::Result<()> {
         let started = Instant::now();
         let applied = self.state.apply(position, batch);
         self.archive.append(&applied.archive).map_err(io::Error::other)?;
@@ -79,7 +90,7 @@ impl Machine {
         if batch.proposals.iter().any(|proposal| proposal.command == Command::Tick) {
             self.shared.retain_for_hash(position, &self.state);
         }
-        self.publish();
+        self.publish_entry(received_us);
         let own = (self.shared.node, self.shared.incarnation);
         self.shared.call_metrics.count(own, &self.state, batch, &applied);
         metrics::counter!("tandem_raft_applied_total").increment(batch.proposals.len() as u64);
@@ -161,8 +172,8 @@ impl RaftStateMachine<Types> for Machine {
                 EntryPayload::Normal(batch) => {
                     // Check first, because an older release may not even be able to decode the entry.
                     self.check_apply_version().map_err(io::Error::other)?;
-                    let batch = batch.batch().map_err(|error| unreadable(&entry.log_id, &error))?;
-                    self.apply_batch(entry.log_id.index, batch)?;
+                    let decoded = batch.batch().map_err(|error| unreadable(&entry.log_id, &error))?;
+                    self.apply_batch(entry.log_id.index, decoded, batch.received_us)?;
                 }
                 EntryPayload::Membership(membership) => {
                     self.membership = StoredMembership::new(Some(entry.log_id), membership);

@@ -14,20 +14,31 @@ use tandem_encoding::{DecodeError, Record, encode};
 use tandem_state::Batch;
 
 use super::{Entry, LogId, SnapshotMeta, StoredMembership, Vote};
+use crate::leadership::clock::boot_us;
 use crate::version;
 
 /// A log entry's payload. Clones share it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(crate) struct LogBatch {
     bytes: Bytes,
     read: Result<Arc<Batch>, DecodeError>,
+    /// When this node received or created the entry, or read it from disk, by [`boot_us`].
+    pub(crate) received_us: u64,
 }
+
+impl PartialEq for LogBatch {
+    fn eq(&self, other: &Self) -> bool {
+        self.bytes == other.bytes
+    }
+}
+
+impl Eq for LogBatch {}
 
 impl LogBatch {
     /// Decodes the bytes. If a later release wrote them, the error surfaces when the entry is applied.
     pub(crate) fn of_bytes(bytes: Bytes) -> LogBatch {
         let read = version::read_stored(&bytes).map(Arc::new);
-        LogBatch { bytes, read }
+        LogBatch { bytes, read, received_us: boot_us() }
     }
 
     /// The decoded batch. An error must stop the node, because skipping the entry would make the state diverge.
@@ -38,7 +49,7 @@ impl LogBatch {
 
 impl From<Batch> for LogBatch {
     fn from(batch: Batch) -> Self {
-        LogBatch { bytes: encode(&batch).into(), read: Ok(Arc::new(batch)) }
+        LogBatch { bytes: encode(&batch).into(), read: Ok(Arc::new(batch)), received_us: boot_us() }
     }
 }
 

@@ -147,6 +147,7 @@ fn outcome(cdr: &Cdr) -> &'static str {
         | Cause::ClassNotAllowed
         | Cause::ExtensionBlocked
         | Cause::BelowCost
+        | Cause::PhoneDenied
         | Cause::AccountSuspended => "rejected",
         _ => "failed",
     }

@@ -50,7 +50,11 @@ fn site(name: &str, keeps_quorum: bool, members: &[Member<'_>]) -> Finding {
     let check = format!("site {name}");
     let others: Vec<&Member<'_>> = members.iter().filter(|member| member.site != name).collect();
     let takes_calls = others.iter().any(|member| member.is_up && !member.is_witness);
+    let is_in_service = members.iter().any(|member| member.site == name && member.is_up);
     let what = match (keeps_quorum, takes_calls) {
+        (true, true) if !is_in_service => {
+            return Finding::ok(&check, "is out of service: the other sites keep the quorum and take calls");
+        }
         (true, true) => {
             return Finding::ok(&check, "may be lost: the other sites keep the quorum and take calls");
         }
@@ -101,6 +105,7 @@ mod tests {
             assert_eq!(site(name, true, &all).level, Level::Ok, "{name}");
         }
         all[2].is_up = false;
+        assert!(site("north", true, &all).what.starts_with("is out of service"));
         let east = site("east", false, &all);
         assert_eq!((east.check.as_str(), east.level), ("site east", Level::Warning));
         assert!(east.todo.starts_with("return w1 to service"), "{east:?}");

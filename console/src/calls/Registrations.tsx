@@ -79,7 +79,7 @@ function Refused({ tenant }: { tenant?: string }) {
       empty={{
         icon: ShieldCheck,
         title: "No failed registrations",
-        description: "A phone with a wrong password, extension or domain is listed here for a day.",
+        description: "A denied phone, or one with a wrong password, extension or domain, is listed here for a day.",
       }}
     />
   );

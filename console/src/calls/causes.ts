@@ -123,6 +123,12 @@ export const CAUSES: Record<string, Cause> = {
     "Pay the overdue invoices, or ask the provider to resume the account.",
     "account",
   ),
+  phone_denied: failure(
+    "Phone denied",
+    "The model or firmware of the caller's phone is on the provider's deny list.",
+    "Update the phone's firmware, or replace the phone.",
+    "registrations",
+  ),
   no_rate: failure(
     "No rate",
     "The customer's rate deck has no rate for this number.",

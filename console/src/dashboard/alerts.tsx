@@ -8,6 +8,7 @@ export type Alert = Schemas["AlertView"];
 
 const TITLES: Record<Alert["kind"], string> = {
   no_quorum: "No quorum",
+  no_node_ready: "No node accepts calls",
   node_down: "Node down",
   node_disk: "Disk problem",
   audio_at_risk: "Audio at risk",

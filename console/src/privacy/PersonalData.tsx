@@ -25,7 +25,7 @@ function Erasures({ tenant }: { tenant: string }) {
   return (
     <Section
       title="Latest erasures"
-      description="Erased data is hidden at once. An erasure is complete when every server has cleaned its disk."
+      description="Erased data is hidden at once. An erasure is complete when no server or object store has it."
     >
       <Loaded query={erasures}>
         {({ items }) => (

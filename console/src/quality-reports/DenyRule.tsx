@@ -27,7 +27,7 @@ function Matches({ rule: { model, firmware, firmware_min, firmware_max } }: { ru
   if (error)
     return (
       <Text size="sm" c="dimmed">
-        {errorText(error)}
+        {errorText(error).replace("Firmware_min", "Lowest version").replace("Firmware_max", "Highest version")}
       </Text>
     );
   if (!data) return <Loading />;

@@ -5,9 +5,10 @@ import { Ban, History } from "lucide-react";
 import { Link } from "wouter";
 import { useMay } from "../api";
 import { type Cdr, CustomerLink, Party, StartTime } from "../calls/display";
+import { faultLabel, faultTone } from "../calls/faults";
 import { scopedPath, useScope } from "../calls/scope";
 import { PeriodPicker, usePeriod } from "../dashboard/period";
-import { type Column, DataTable, Page, formatDuration, formatPercent, useUrlState } from "../kit";
+import { type Column, DataTable, Page, StatusBadge, formatDuration, formatPercent, useUrlState } from "../kit";
 import { type Grouping, formatScore, nameOf, periodParameters } from "./groups";
 
 const AUDIO = [
@@ -16,6 +17,18 @@ const AUDIO = [
   { value: "fault", label: "Calls with a fault" },
 ];
 
+function FaultBadges({ faults }: { faults: NonNullable<Cdr["faults"]> }) {
+  return (
+    <Group gap={4}>
+      {faults.map((fault) => (
+        <StatusBadge key={`${fault.leg} ${fault.code}`} tone={faultTone(fault.code)}>
+          {faultLabel(fault)}
+        </StatusBadge>
+      ))}
+    </Group>
+  );
+}
+
 function columnsOf(isProviderWide: boolean): (Column<Cdr> | false)[] {
   return [
     { header: "Time", cell: (cdr) => <StartTime at={cdr.start} /> },
@@ -23,6 +36,7 @@ function columnsOf(isProviderWide: boolean): (Column<Cdr> | false)[] {
     { header: "From", cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
     { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
     { header: "Talk time", align: "right", secondary: true, cell: (cdr) => formatDuration(cdr.billed_s) },
+    { header: "Media fault", cell: ({ faults }) => (faults?.length ? <FaultBadges faults={faults} /> : undefined) },
     {
       header: "MOS",
       align: "right",

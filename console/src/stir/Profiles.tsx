@@ -42,10 +42,11 @@ function Verification({ profile }: { profile: Profile }) {
 }
 
 function Certificate({ profile: { certificate_expires_at: expires, x5u } }: { profile: Profile }) {
+  const now = useNow();
   if (!expires) return NO_VALUE;
   return (
     <>
-      Valid until {formatDate(String(expires))}
+      {Date.parse(String(expires)) > now ? "Valid until" : "Expired on"} {formatDate(String(expires))}
       <Note>{String(x5u)}</Note>
     </>
   );

@@ -12,12 +12,16 @@ test("leads from a firmware's quality to its calls and to a deny rule", async ({
     .click();
   await expect(page.getByRole("heading", { name: "Calls of Yealink T46S 66.84.0.125" })).toBeVisible();
   await choose(page, "Show", "All calls");
+  await expect(page.getByRole("columnheader", { name: "Media fault" })).toBeVisible();
   await page.getByRole("table", { name: "Calls" }).getByRole("link").first().click();
   await expect(page.getByRole("table", { name: "Phones" })).toContainText("66.84.0.125");
 
   await page.goBack();
   await page.getByRole("link", { name: "Add to deny list" }).click();
   await expect(page.getByText("No registered phone matches this rule.")).toBeVisible();
+  await page.getByRole("textbox", { name: "Highest version" }).fill("newest");
+  await expect(page.getByRole("region", { name: "Affected phones" })).toContainText("Highest version must be");
+  await page.getByRole("textbox", { name: "Highest version" }).clear();
   const name = unique("rule");
   await page.getByRole("textbox", { name: "Name" }).fill(name);
   await page.getByRole("textbox", { name: "Reason" }).fill("One-way audio after hold");

@@ -34,6 +34,17 @@ impl BucketError {
         BucketError::of_one_object(format!("the object {key} does not match its hash"))
     }
 
+    /// A listing names no object. With the bucket in the URL too, the server reads the second name as an object's.
+    pub(super) fn of_listing(self) -> BucketError {
+        if self.text == MISSING {
+            BucketError::from(
+                "the server does not find it: leave the bucket's name out of the URL".to_owned(),
+            )
+        } else {
+            self
+        }
+    }
+
     /// Names the object that is missing.
     pub(super) fn about(self, key: &str) -> BucketError {
         if self.text == MISSING {

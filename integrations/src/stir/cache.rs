@@ -22,6 +22,8 @@ struct Entry<T> {
     /// The last successful download, and the end of its use.
     good: Option<(Arc<T>, Instant)>,
     refresh_at: Instant,
+    /// The last fetch that ended has failed.
+    has_failed: bool,
     /// Closes when the running fetch ends.
     running: Option<watch::Receiver<()>>,
 }
@@ -61,7 +63,7 @@ impl<T: Send + Sync + 'static> Cache<T> {
             evict(&mut entries);
         }
         let (done, running) = watch::channel(());
-        let empty = Entry { good: None, refresh_at: now, running: None };
+        let empty = Entry { good: None, refresh_at: now, has_failed: false, running: None };
         entries.entry(url.to_owned()).or_insert(empty).running = Some(running);
         let (entries, url, fetch) = (Arc::clone(&self.entries), url.to_owned(), fetch());
         tokio::spawn(async move {
@@ -87,11 +89,21 @@ impl<T: Send + Sync + 'static> Cache<T> {
         let _ = running.changed().await;
         lock(&self.entries).get(url)?.value()
     }
+
+    /// Like [`Cache::get`], but does not wait for the retry of a failed fetch.
+    pub(super) async fn get_without_retry(&self, url: &str) -> Option<Arc<T>> {
+        let after_failure = lock(&self.entries).get(url).filter(|entry| entry.has_failed).map(Entry::value);
+        match after_failure {
+            Some(value) => value,
+            None => self.get(url).await,
+        }
+    }
 }
 
 fn finish<T>(entry: &mut Entry<T>, value: Option<T>) {
     let now = Instant::now();
     entry.refresh_at = now + if value.is_some() { FRESH } else { RETRY };
+    entry.has_failed = value.is_none();
     entry.good = value.map(|value| (Arc::new(value), now + KEPT)).or(entry.good.take());
     entry.running = None;
 }

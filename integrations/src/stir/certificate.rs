@@ -52,7 +52,7 @@ pub(super) fn trusted_path(
     let now = UnixTime::since_unix_epoch(Duration::from_secs(now_s));
     let path = signer
         .verify_for_usage(webpki::ALL_VERIFICATION_ALGS, &anchors, intermediates, now, AnyUsage, None, None)
-        .map_err(|error| error.to_string())?;
+        .map_err(|error| describe(&error))?;
     let root = roots
         .iter()
         .zip(&anchors)
@@ -62,6 +62,15 @@ pub(super) fn trusted_path(
     let root = root.filter(|root| parse(root).is_some_and(|root| expiry_s(&root) >= now_s));
     let between = path.intermediate_certificates().map(|one| one.der().to_vec());
     Ok([first.to_vec()].into_iter().chain(between).chain([root.ok_or("the root has expired")?]).collect())
+}
+
+fn describe(error: &webpki::Error) -> String {
+    match error {
+        webpki::Error::CertExpired { .. } => "it or its CA has expired".to_owned(),
+        webpki::Error::CertNotValidYet { .. } => "it or its CA is not valid yet".to_owned(),
+        webpki::Error::UnknownIssuer => "its chain does not lead to one of `trusted_roots`".to_owned(),
+        other => other.to_string(),
+    }
 }
 
 pub(super) fn expiry_s(certificate: &X509Certificate<'_>) -> u64 {

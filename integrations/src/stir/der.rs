@@ -13,6 +13,12 @@ pub(super) fn pem_blocks(text: &str, label: &str) -> Option<Vec<Vec<u8>>> {
     text.split(&begin).skip(1).map(decode).collect()
 }
 
+/// One PEM block with lines of 64 characters, which hold 48 bytes each.
+pub(super) fn pem_block(der: &[u8], label: &str) -> String {
+    let lines: Vec<String> = der.chunks(48).map(|line| STANDARD.encode(line)).collect();
+    format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", lines.join("\n"))
+}
+
 /// The tag and content of each element, up to the first that is damaged or longer than 65,535 bytes.
 pub(super) fn elements(mut rest: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
     std::iter::from_fn(move || {

@@ -1,4 +1,4 @@
-//! Signs PASSporTs with a profile's key, and validates the profile's certificates when it is configured.
+//! Signs PASSporTs with a profile's key.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -6,11 +6,11 @@ use ring::digest::{SHA256, digest};
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _};
 use serde_json::{Value, json};
-use tandem_state::config::{StirShaken, ValidationError};
+use tandem_state::CallId;
+use tandem_state::config::StirShaken;
 use tandem_state::integrations::stir::Attestation;
-use tandem_state::{CallId, ClusterTime};
 
-use super::certificate::{self, Certificates, parse};
+use super::certificate::{self, parse};
 use super::der::{content, elements, pem_blocks};
 
 /// A profile's key, with the URL of its certificate. Its methods take numbers without `+`, and return the value of an
@@ -73,7 +73,7 @@ pub fn date(seconds: u64) -> String {
 }
 
 /// Reads a P-256 key in PKCS #8 or SEC 1, if it has this public key.
-fn key_pair(pem: &str, public_key: &[u8]) -> Option<EcdsaKeyPair> {
+pub(super) fn key_pair(pem: &str, public_key: &[u8]) -> Option<EcdsaKeyPair> {
     let (algorithm, random) = (&ECDSA_P256_SHA256_FIXED_SIGNING, SystemRandom::new());
     if let Some(der) = pem_blocks(pem, "EC PRIVATE KEY")?.first() {
         let (_, scalar) = elements(content(der)).nth(1)?;
@@ -81,42 +81,4 @@ fn key_pair(pem: &str, public_key: &[u8]) -> Option<EcdsaKeyPair> {
     }
     let key = EcdsaKeyPair::from_pkcs8(algorithm, pem_blocks(pem, "PRIVATE KEY")?.first()?, &random).ok()?;
     (key.public_key().as_ref() == public_key).then_some(key)
-}
-
-fn invalid(field: &'static str, why: &str) -> ValidationError {
-    ValidationError { field, why: why.to_owned() }
-}
-
-/// The certificates of a field that may be empty.
-fn read_field(field: &'static str, pem: &str) -> Result<Certificates, ValidationError> {
-    // The API shows these fields, and the nodes publish the certificate.
-    if pem.contains("PRIVATE KEY") {
-        return Err(invalid(field, "contains a private key; give only certificates here"));
-    }
-    let read = if pem.is_empty() { Some(Vec::new()) } else { certificate::read_pem(pem) };
-    read.ok_or_else(|| {
-        invalid(field, "must be certificates in PEM, which start with -----BEGIN CERTIFICATE-----")
-    })
-}
-
-/// Validates a profile's certificates and key. Returns the first expiry in its own chain.
-pub fn check_certificates(profile: &StirShaken) -> Result<Option<ClusterTime>, ValidationError> {
-    read_field("trusted_roots", &profile.trusted_roots)?;
-    read_field("crl_signers", &profile.crl_signers)?;
-    let chain = read_field("certificate", &profile.certificate)?;
-    let chain: Vec<_> = chain.iter().filter_map(|der| parse(der)).collect();
-    let Some(own) = chain.first() else { return Ok(None) };
-    if certificate::tn_auth_list(own).is_none() {
-        let why = "has no TNAuthList extension; the first certificate must be the one from the STI-CA";
-        return Err(invalid("certificate", why));
-    }
-    if key_pair(&profile.private_key.0, certificate::public_key(own)).is_none() {
-        let why = "does not belong to the certificate; give its P-256 key in PEM, without a passphrase";
-        return Err(invalid("private_key", why));
-    }
-    Ok(chain
-        .iter()
-        .map(certificate::expiry_s)
-        .min()
-        .map(|seconds| ClusterTime(seconds.saturating_mul(1_000))))
 }

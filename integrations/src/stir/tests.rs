@@ -2,20 +2,22 @@
 
 mod cache;
 mod pki;
+mod profile;
 
 use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use tandem_state::CallId;
 use tandem_state::config::StirShaken;
 use tandem_state::integrations::stir::VerificationResult::*;
 use tandem_state::integrations::stir::{Attestation, Chain, Verification, VerificationResult};
+use tandem_state::{CallId, ClusterTime};
 
 use self::pki::{CRL_URL, Ca, Repository, der, provider_code, signer_params};
 use super::{Inbound, Signer, Verifier, check_certificates, date};
 
 const NOW_S: u64 = 1_800_000_000;
+const NOW: ClusterTime = ClusterTime(NOW_S * 1_000);
 const CALLER: &str = "12025550100";
 const CALLED: &str = "12025550199";
 const FORMER: &str = "12025550150";
@@ -210,7 +212,7 @@ fn a_profile_needs_an_sti_certificate_and_its_own_key() {
     let mut params = signer_params(1, Some(provider_code()));
     params.not_after = rcgen::date_time_ymd(2028, 1, 1);
     let (good, other) = (ca.issue(URL, &params), ca.issue(URL, &params));
-    assert_eq!(check_certificates(&good).unwrap().unwrap().rfc3339(), "2028-01-01T00:00:00.000Z");
+    assert_eq!(check_certificates(&good, NOW).unwrap().unwrap().rfc3339(), "2028-01-01T00:00:00.000Z");
     let with_key = good.certificate.clone() + &good.private_key.0;
     for (profile, field) in [
         (StirShaken { private_key: other.private_key, ..good.clone() }, "private_key"),
@@ -219,6 +221,6 @@ fn a_profile_needs_an_sti_certificate_and_its_own_key() {
         (StirShaken { crl_signers: ca.pem.replace("MII", "AAA"), ..good.clone() }, "crl_signers"),
         (ca.issue(URL, &signer_params(1, None)), "certificate"),
     ] {
-        assert_eq!(check_certificates(&profile).unwrap_err().field, field);
+        assert_eq!(check_certificates(&profile, NOW).unwrap_err().field, field);
     }
 }

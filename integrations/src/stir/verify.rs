@@ -136,7 +136,8 @@ impl Verifier {
             let Some(url) = parse(subject).as_ref().and_then(crl::url_of) else { continue };
             let (source, document) = (Arc::clone(&self.source), (Document::Crl, url.as_str()));
             self.crls.refresh(&url, || fetch::fetch(source, &profile.name, document, Crl::read));
-            let Some(list) = self.crls.get(&url).await else {
+            // One list serves a whole country, so waiting for each retry would make all calls late.
+            let Some(list) = self.crls.get_without_retry(&url).await else {
                 has_all = false;
                 continue;
             };

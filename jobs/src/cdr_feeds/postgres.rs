@@ -68,6 +68,7 @@ impl Database {
     pub(super) async fn open(outside: &Outside, feed: &CdrFeed) -> Result<Database, String> {
         within_timeout(async {
             let database = Database::connect(outside, feed).await?;
+            database.check_encoding().await?;
             database.ensure_table(&quoted(&feed.table)).await.map_err(describe)?;
             Ok(database)
         })
@@ -88,6 +89,15 @@ impl Database {
         // The client's next request fails if the connection has ended.
         let socket = SocketTask(tokio::spawn(async move { drop(connection.await) }));
         Ok(Database { client, insert: insert_statement(&quoted(&feed.table)), _socket: socket })
+    }
+
+    /// In another encoding, the first caller's name that it cannot store would stop the feed. `SQL_ASCII` stores any.
+    async fn check_encoding(&self) -> Result<(), String> {
+        let query = "SELECT 1 WHERE current_setting('server_encoding') IN ('UTF8', 'SQL_ASCII')";
+        if self.client.query_typed(query, &[]).await.map_err(describe)?.is_empty() {
+            return Err("the database does not use UTF-8: create one with ENCODING 'UTF8'".to_owned());
+        }
+        Ok(())
     }
 
     /// `CREATE TABLE IF NOT EXISTS` alone would need the right to create tables even if the table exists.

@@ -8,7 +8,7 @@ use tandem_state::State;
 use tandem_state::archive::Stream;
 use tandem_state::privacy::{Digest, PrivacyAction};
 
-use super::{Privacy, Task, blocking};
+use super::{Privacy, Task, blocking, leftovers};
 use crate::cdr_files::cleanup;
 
 impl Privacy {
@@ -24,7 +24,9 @@ impl Privacy {
         tasks.extend((!self.has_reported(view)).then_some(Task::Erase));
         if oldest.is_some() && self.cluster.is_leader() {
             let members = self.cluster.member_ids();
-            let mut open = view.privacy.open_erasures();
+            // A completion includes all earlier erasures.
+            let first_waiting = leftovers::awaited_store(view).map_or(u64::MAX, |(id, _)| id);
+            let mut open = view.privacy.open_erasures().filter(|(id, _)| *id < first_waiting);
             let reported =
                 open.find(|(_, erasure)| members.iter().all(|node| erasure.reported_at(*node).is_some()));
             tasks.extend(reported.map(|(id, _)| Task::Complete(id)));
@@ -69,13 +71,18 @@ impl Privacy {
         Ok(())
     }
 
-    /// The members that are down and keep an erasure open, and the streams whose digests differ from the first report.
+    /// The members and stores that keep an erasure open, and the streams whose digests differ from the first report.
     pub(super) fn erasure_faults(&self) -> Vec<String> {
         let (view, mut faults) = (self.cluster.view(), Vec::new());
         if let Some((id, last)) = view.privacy.open_erasures().next() {
             let down = view.nodes.records.values().filter(|node| view.is_down(node.id));
             let late = down.filter(|node| last.reported_at(node.id).is_none());
             faults.extend(late.map(|node| format!("erasure {id} waits for {}, which is down", node.name)));
+        }
+        if self.has_reported(&view)
+            && let Some((id, store)) = leftovers::awaited_store(&view)
+        {
+            faults.push(format!("erasure {id} waits for the object store {store}"));
         }
         if let Some((id, digests)) = &self.memory().cleaned
             && *id == view.privacy.last_erasure()
@@ -93,6 +100,7 @@ impl Privacy {
 
 fn clean_disk(cluster: &Cluster, data: &Path, view: &State) -> io::Result<Vec<(Stream, Digest)>> {
     let files = || view.privacy.open_erasures().flat_map(|(_, erasure)| &erasure.files).copied().collect();
+    leftovers::delete(data, view)?;
     cluster.delete_unreferenced_files(files())?;
     cleanup::erase(data, &cluster.archive(), view)?;
     let digests = cluster.archive().remove_erased(view).map_err(io::Error::other)?;

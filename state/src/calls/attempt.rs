@@ -143,6 +143,9 @@ pub enum Cause {
     /// The account is restricted or suspended, for non-payment or by staff.
     #[n(27, since = 3)]
     AccountSuspended,
+    /// The caller's phone model or firmware is on the provider's deny list.
+    #[n(28, since = 4)]
+    PhoneDenied,
 }
 
 /// The media quality of an attempt, for the worse of the two directions.
@@ -225,6 +228,9 @@ pub struct RefusedCall {
     /// The STIR/SHAKEN result of an inbound call.
     #[n(66, since = 4)]
     pub verification: Option<Verification>,
+    /// The trunk of an inbound call that STIR/SHAKEN rejected.
+    #[n(67, since = 4)]
+    pub trunk: String,
 }
 
 /// A call detail record (CDR) as it is archived: one attempt from one party to one destination.

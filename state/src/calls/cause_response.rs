@@ -51,6 +51,7 @@ pub fn response_for(cause: Cause) -> CauseResponse {
         Cause::ExtensionBlocked => answer(403, "Forbidden", "extension_blocked"),
         Cause::BelowCost => answer(503, "Service Unavailable", "below_cost"),
         Cause::AccountSuspended => answer(403, "Forbidden", "account_suspended"),
+        Cause::PhoneDenied => answer(403, "Forbidden", "phone_denied"),
     }
 }
 

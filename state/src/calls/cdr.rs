@@ -238,7 +238,7 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         currency,
         cause: refused.cause,
         faults: super::media_fault::bounded(&refused.faults),
-        trunk: String::new(),
+        trunk: refused.trunk.clone(),
         node: step.origin.node,
         epoch: CallEpoch(1),
         quality: None,

@@ -23,13 +23,23 @@ fn with_calling_code(rules: Option<&DialRules>, dialled: &str) -> Option<String>
     if let Some(rest) = prefixed(&rules.international) {
         return Some(format!("+{rest}"));
     }
-    // Where a country has no national prefix (Denmark, ten-digit dialling in North America), anything longer than an
-    // extension is a national number.
+    if let Some(national) = north_american(rules, dialled) {
+        return Some(format!("+1{national}"));
+    }
+    // Where a country has no national prefix, such as Denmark, anything longer than an extension is a national number.
     let bare = || {
         let is_long = dialled.len() >= UNPREFIXED_DIGITS_MIN && dialled.bytes().all(|b| b.is_ascii_digit());
         (rules.national.is_empty() && !rules.country.is_empty() && is_long).then_some(dialled)
     };
     prefixed(&rules.national).or_else(bare).map(|rest| format!("+{}{rest}", rules.country))
+}
+
+/// North Americans dial ten digits with or without the prefix 1. No area code starts with 0 or 1.
+fn north_american<'a>(rules: &DialRules, dialled: &'a str) -> Option<&'a str> {
+    let national = dialled.strip_prefix('1').unwrap_or(dialled);
+    let applies = rules.country == "1" && matches!(rules.national.as_str(), "" | "1");
+    let is_number = national.len() == 10 && national.bytes().all(|b| b.is_ascii_digit());
+    (applies && is_number && !national.starts_with(['0', '1'])).then_some(national)
 }
 
 #[cfg(test)]
@@ -61,5 +71,23 @@ mod tests {
         let danish = DialRules { country: "45".into(), national: String::new(), ..british() };
         assert_eq!(e164(Some(&danish), "33123456").as_deref(), Some("+4533123456"));
         assert_eq!(e164(Some(&danish), "1001"), None);
+    }
+
+    #[test]
+    fn north_americans_dial_ten_digits_with_or_without_a_one() {
+        let rules = |national: &str| DialRules {
+            country: "1".into(),
+            international: "011".into(),
+            national: national.into(),
+            ..british()
+        };
+        for (national, dialled) in
+            [("1", "4155550123"), ("1", "14155550123"), ("", "4155550123"), ("", "14155550123")]
+        {
+            assert_eq!(e164(Some(&rules(national)), dialled).as_deref(), Some("+14155550123"), "{dialled}");
+        }
+        for (national, dialled) in [("1", "5550123"), ("1", "0155550123"), ("91", "4155550123")] {
+            assert_eq!(e164(Some(&rules(national)), dialled), None, "{dialled}");
+        }
     }
 }

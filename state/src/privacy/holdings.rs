@@ -5,7 +5,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::calls::{Call, Party};
 use crate::config::{
     ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall,
-    ScheduledTarget, User, VoicemailMessage,
+    ScheduledTarget, StoredAudio, User, VoicemailMessage,
 };
 use crate::ids::{FileHash, TenantId};
 use crate::integrations::speech::{AudioKey, AudioKind};
@@ -39,6 +39,14 @@ impl Person {
             ConversationKey::Sms { remote, .. } => self.is_in(remote),
             ConversationKey::Group(_) => false,
         }
+    }
+
+    fn has_message(&self, message: &VoicemailMessage) -> bool {
+        self.is_in(&message.extension) || self.is_in(&message.from)
+    }
+
+    fn is_recorded_in(&self, recording: &Recording) -> bool {
+        recording.parties.iter().any(|party| self.is_party(party))
     }
 
     fn is_scheduled_in(&self, call: &ScheduledCall) -> bool {
@@ -91,15 +99,23 @@ impl State {
             extension: self.extension(tenant, person.number()),
             users: self.users_of(person).collect(),
             contacts: self.contacts_of(person).collect(),
-            messages: messages
-                .filter(|one| person.is_in(&one.extension) || person.is_in(&one.from))
-                .collect(),
-            recordings: recordings
-                .filter(|one| one.parties.iter().any(|party| person.is_party(party)))
-                .collect(),
+            messages: messages.filter(|one| person.has_message(one)).collect(),
+            recordings: recordings.filter(|one| person.is_recorded_in(one)).collect(),
             scheduled_calls: scheduled_calls.filter(|one| person.is_scheduled_in(one)).collect(),
             texts: texts.filter(|one| person.is_in(&one.from) || person.is_in(&one.to)).collect(),
         }
+    }
+
+    /// Whether an open erasure covers audio that is still in a node's spool. Audio of an active call is later data.
+    pub fn is_erased_audio(&self, tenant: TenantId, audio: &StoredAudio) -> bool {
+        let (call, start) = audio.call_and_start();
+        let later = self.privacy.open_erasures().filter(|(_, one)| one.tenant == tenant && start <= one.at);
+        let mut people = later.filter_map(|(_, one)| one.person.as_ref());
+        !self.calls.active.contains_key(&call)
+            && people.any(|person| match audio {
+                StoredAudio::Message(message) => person.has_message(message),
+                StoredAudio::Call(recording) => person.is_recorded_in(recording),
+            })
     }
 
     pub(super) fn users_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a User> {

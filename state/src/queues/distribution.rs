@@ -399,7 +399,7 @@ impl State {
         if self.queues.offers.contains_key(&row) {
             return (AgentState::Offered, since(|agent| agent.last_offered));
         }
-        if self.calls.legs_per_number.contains_key(&row) {
+        if self.calls.legs_per_number.contains_key(&(tenant, number.into())) {
             return (AgentState::Talking, since(|agent| agent.last_offered));
         }
         if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {

@@ -46,7 +46,7 @@ impl State {
         }
         let (since, count) = former.map_or((now, 0), |former| (former.since, former.report.count));
         let is_new = former.is_none();
-        if phone.why != AuthFailureReason::UnknownDomain {
+        if matches!(phone.why, AuthFailureReason::UnknownExtension | AuthFailureReason::WrongPassword) {
             self.count_failed_logins(step, phone.from, phone.count);
         }
         if is_new && self.registrations.failures.len() >= AUTH_FAILURES_MAX {
@@ -177,6 +177,15 @@ mod tests {
         assert!(state.registrations.failing_hosts.is_empty(), "an unknown domain is not a failed login");
         run_at(&mut state, 5_000 + AUTH_FAILURE_KEPT_MS, propose(1, 900, Command::Tick));
         assert!(state.registrations.failures.is_empty());
+    }
+
+    #[test]
+    fn a_denied_phone_is_listed_but_never_gets_its_site_banned() {
+        let mut state = ready();
+        let denied = phone(7, "101@acme.example", AuthFailureReason::PhoneDenied, FAILED_LOGINS_MAX);
+        assert_eq!(refuse(&mut state, 2_000, vec![denied]), ["registration.refused"]);
+        assert_eq!(state.registrations.failures.len(), 1);
+        assert!(!state.is_banned([192, 0, 2, 7].into(), state.time));
     }
 
     #[test]

@@ -27,8 +27,8 @@ impl State {
         self.check_extension_exists(requested.tenant, &requested.number)?;
 
         let row = (requested.tenant, requested.number.clone(), requested.key.clone());
-        let former = self.registrations.bindings.get(&row).cloned();
-        self.check_binding_order(former.as_ref(), requested, replaces)?;
+        let former = self.registrations.bindings.get_shared(&row);
+        self.check_binding_order(former.as_deref(), requested, replaces)?;
         if former.is_none() {
             self.check_binding_limits(step, requested)?;
         }

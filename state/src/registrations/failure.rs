@@ -10,7 +10,7 @@ use crate::ids::{ClusterTime, NodeId, TenantId};
 /// The key of a failed authentication: the source address and the claimed user, such as `101@acme.example`.
 pub type AuthFailureKey = (IpAddr, String);
 
-/// The reason why a phone failed authentication, and so can neither register nor call.
+/// The reason why a phone can neither register nor call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AuthFailureReason {
@@ -22,6 +22,9 @@ pub enum AuthFailureReason {
     UnknownExtension,
     #[n(3)]
     WrongPassword,
+    /// The credentials are right, but the model or firmware is on the deny list.
+    #[n(4, since = 4)]
+    PhoneDenied,
 }
 
 /// A node's report of one phone's failed authentications.

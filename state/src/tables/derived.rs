@@ -1,6 +1,8 @@
 //! Maintains the derived tables (indexes and counters). Calls and legs change only through these functions, which keep
 //! the derived rows in step. All derived tables are rebuilt after a snapshot is loaded.
 
+use std::sync::Arc;
+
 use imbl::OrdMap;
 
 use crate::calls::{Call, CallDirection, LegDirection, LegRecord};
@@ -37,28 +39,28 @@ crate::for_each_resource!(all_resources);
 
 impl State {
     pub(crate) fn put_call(&mut self, call: Call) {
-        let former = self.calls.active.get(&call.id).cloned();
-        let is_same =
-            former.as_ref().is_some_and(|former| calling_extensions(former).eq(calling_extensions(&call)));
-        if !former.as_ref().is_some_and(|former| former.outbound_trunks().eq(call.outbound_trunks())) {
-            former.iter().flat_map(Call::outbound_trunks).for_each(|trunk| self.release_channel(trunk));
+        let former = self.calls.active.get_shared(&call.id);
+        let former = former.as_deref();
+        let is_same = former.is_some_and(|former| calling_extensions(former).eq(calling_extensions(&call)));
+        if !former.is_some_and(|former| former.outbound_trunks().eq(call.outbound_trunks())) {
+            former.into_iter().flat_map(Call::outbound_trunks).for_each(|trunk| self.release_channel(trunk));
             call.outbound_trunks().for_each(|trunk| self.occupy_channel(trunk));
         }
         if former.is_none() {
             self.increment_usage(call.tenant, |usage| &mut usage.calls);
         }
-        former.iter().for_each(|former| self.update_reservations(former, -1));
+        former.into_iter().for_each(|former| self.update_reservations(former, -1));
         self.update_reservations(&call, 1);
-        former.iter().for_each(|former| self.unindex_queued(former));
+        former.into_iter().for_each(|former| self.unindex_queued(former));
         self.index_queued(&call);
-        former.iter().for_each(|former| self.unindex_call(former));
+        former.into_iter().for_each(|former| self.unindex_call(former));
         self.conferences
             .participants
             .extend(State::participant_key(&call).map(|participant| (participant, ())));
         self.recordings.active.extend(State::recording_key(&call).map(|row| (row, ())));
         self.calls.monitors.extend(State::monitor_key(&call).map(|row| (row, ())));
         if !is_same {
-            former.iter().for_each(|former| self.uncount_placed_call(former));
+            former.into_iter().for_each(|former| self.uncount_placed_call(former));
             self.count_placed_call(&call);
         }
         self.calls.active.insert(call.id, call);
@@ -66,13 +68,13 @@ impl State {
 
     fn count_placed_call(&mut self, call: &Call) {
         for extension in calling_extensions(call) {
-            *self.calls.per_extension.entry((call.tenant, extension.to_owned())).or_default() += 1;
+            *self.calls.per_extension.entry((call.tenant, Arc::from(extension))).or_default() += 1;
         }
     }
 
     fn uncount_placed_call(&mut self, call: &Call) {
         for extension in calling_extensions(call) {
-            let row = (call.tenant, extension.to_owned());
+            let row = (call.tenant, Arc::from(extension));
             let Some(placed) = self.calls.per_extension.get_mut(&row) else { continue };
             *placed = placed.saturating_sub(1);
             if *placed == 0 {
@@ -99,13 +101,14 @@ impl State {
 
     fn count_leg(&mut self, tenant: TenantId, leg: &LegRecord) {
         if leg.is_own_party() {
-            let legs = self.calls.legs_per_number.entry((tenant, leg.party.number.clone())).or_default();
+            let row = (tenant, Arc::from(leg.party.number.as_str()));
+            let legs = self.calls.legs_per_number.entry(row).or_default();
             *legs = legs.saturating_add(1);
         }
     }
 
     fn uncount_leg(&mut self, tenant: TenantId, leg: &LegRecord) {
-        let row = (tenant, leg.party.number.clone());
+        let row = (tenant, Arc::from(leg.party.number.as_str()));
         let Some(legs) = self.calls.legs_per_number.get_mut(&row).filter(|_| leg.is_own_party()) else {
             return;
         };
@@ -155,7 +158,7 @@ impl State {
         self.unindex_call(&call);
         self.decrement_usage(call.tenant, |usage| &mut usage.calls);
         self.uncount_placed_call(&call);
-        Some(call)
+        Some(Arc::unwrap_or_clone(call))
     }
 
     pub(crate) fn rebuild_derived(&mut self) {
@@ -227,6 +230,6 @@ fn calling_extensions(call: &Call) -> impl Iterator<Item = &str> {
 }
 
 /// The row of an inbound leg in the Call-ID index.
-fn call_id_key(leg: &LegRecord) -> Option<(String, LegId)> {
-    (leg.direction == LegDirection::In).then(|| (leg.dialog.call_id.clone(), leg.id))
+fn call_id_key(leg: &LegRecord) -> Option<(Arc<str>, LegId)> {
+    (leg.direction == LegDirection::In).then(|| (Arc::from(leg.dialog.call_id.as_str()), leg.id))
 }

@@ -317,6 +317,7 @@ pub(super) fn new_call() -> impl Strategy<Value = NewCall> {
 pub(super) fn refused() -> impl Strategy<Value = RefusedCall> {
     (call_id(), tenant_id(), party(), party(), time()).prop_map(|(id, tenant, from, to, start)| RefusedCall {
         verification: None,
+        trunk: String::new(),
         id,
         tenant,
         direction: CallDirection::Internal,

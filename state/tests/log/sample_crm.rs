@@ -9,6 +9,7 @@ pub(crate) fn missed_call(id: u128) -> Command {
     let party = |number: &str| Party { number: number.into(), name: String::new() };
     let refused = RefusedCall {
         verification: None,
+        trunk: String::new(),
         id: CallId(id),
         tenant: ACME,
         direction: CallDirection::Inbound,

@@ -210,6 +210,7 @@ fn answered() -> Command {
 fn refused() -> Command {
     let refused = RefusedCall {
         verification: None,
+        trunk: String::new(),
         id: CallId(9),
         tenant: TenantId(1),
         direction: CallDirection::Internal,
@@ -318,6 +319,7 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
         node_epoch: NodeEpoch(1),
         refused: RefusedCall {
             verification: None,
+            trunk: String::new(),
             id: CallId(u128::from(nth) + 500),
             tenant: TenantId(1),
             direction: CallDirection::Outbound,

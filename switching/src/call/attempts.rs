@@ -35,7 +35,7 @@ impl Call {
                 self.end_answered_attempts(now.cluster, |to| to.number == number);
             }
         }
-        let own = std::mem::replace(&mut self.attempt, taken);
+        let own = std::mem::replace(&mut *self.attempt, taken);
         self.other_attempts.extend(Some(own).filter(|own| own.number != UNNUMBERED));
     }
 
@@ -93,7 +93,7 @@ impl Call {
         let outside = legs.filter(|leg| leg.trunk_line.is_some() && leg.stage == Stage::Confirmed);
         let outside: Vec<String> = outside.map(|leg| leg.reached_number().to_owned()).collect();
         let is_charged = |attempt: &Attempt| attempt.charge.is_some() && outside.contains(&attempt.to.number);
-        let all = self.other_attempts.iter_mut().chain([&mut self.attempt]);
+        let all = self.other_attempts.iter_mut().chain([&mut *self.attempt]);
         for attempt in all.filter(|attempt| attempt.answer.is_some() && is_match(&attempt.to)) {
             if !is_charged(attempt) {
                 attempt.end.get_or_insert(AttemptEnd { at, cause: Cause::NormalClearing });
@@ -113,7 +113,7 @@ impl Call {
 
     /// Marks the current attempt and the inbound attempt as answered.
     pub(super) fn answer_attempt(&mut self, now: Now) {
-        for attempt in self.inbound.as_deref_mut().into_iter().chain([&mut self.attempt]) {
+        for attempt in self.inbound.as_deref_mut().into_iter().chain([&mut *self.attempt]) {
             attempt.answer.get_or_insert(now.cluster);
         }
     }
@@ -126,12 +126,12 @@ impl Call {
 
     /// The attempts that become CDRs.
     pub(super) fn attempts(&self) -> impl Iterator<Item = &Attempt> {
-        let all = self.other_attempts.iter().chain([&self.attempt]).chain(self.inbound.as_deref());
+        let all = self.other_attempts.iter().chain([&*self.attempt]).chain(self.inbound.as_deref());
         all.filter(|attempt| attempt.number != UNNUMBERED)
     }
 
     pub(super) fn attempts_mut(&mut self) -> impl Iterator<Item = &mut Attempt> {
-        self.other_attempts.iter_mut().chain([&mut self.attempt]).chain(self.inbound.as_deref_mut())
+        self.other_attempts.iter_mut().chain([&mut *self.attempt]).chain(self.inbound.as_deref_mut())
     }
 
     pub(super) fn next_attempt(&self) -> u32 {
@@ -152,7 +152,7 @@ impl Call {
         if let Some(present) =
             present.map(|attempt| attempt.number).and_then(|number| restored.remove(&number))
         {
-            self.attempt = present;
+            *self.attempt = present;
         }
         self.other_attempts = restored.into_values().collect();
     }

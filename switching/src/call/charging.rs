@@ -27,7 +27,7 @@ impl Call {
 
     /// `CreateCall` also makes the first reservation, which saves a log entry.
     pub(super) fn reserve_with_creation(&mut self) {
-        let own = self.attempt.clone();
+        let own = (*self.attempt).clone();
         self.require_reservation(&own);
         self.credit.request_all();
     }
@@ -74,7 +74,7 @@ impl Call {
         if !lacks_credit(outcome) {
             return false;
         }
-        let all = self.other_attempts.iter_mut().chain([&mut self.attempt]);
+        let all = self.other_attempts.iter_mut().chain([&mut *self.attempt]);
         let requested = all.filter(|attempt| self.credit.is_requested(attempt.number));
         let mut is_less = false;
         for charge in requested.filter_map(|attempt| attempt.charge.as_mut()) {

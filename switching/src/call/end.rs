@@ -312,6 +312,7 @@ impl Call {
             answer: self.attempt.answer.filter(|_| self.is_emergency),
             end: self.attempt.end.as_ref().map(|end| end.at).filter(|_| self.is_emergency),
             verification: self.caller.verification(),
+            trunk: String::new(),
         }
     }
 

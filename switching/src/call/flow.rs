@@ -9,7 +9,6 @@ mod voicemail;
 pub(super) mod webhook;
 
 use std::collections::VecDeque;
-use std::sync::Arc;
 
 use tandem_callflow::{Action, Event, MailboxAction, MonitorMode, Prompt, QueueDecision, Span};
 use tandem_media::plan::{

@@ -10,8 +10,10 @@ use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, ClusterTime, Flow, LegDirection, LegId, Party};
 
+use super::copy_on_write::CopyOnWrite;
 use super::failover::retarget::{SignallingPath, TargetRefresh};
 use super::features::confirmation::AnswerConfirmation;
+use super::media::SdpText;
 use super::media::timeout::MediaPing;
 use super::signalling::abandoned_invite::AbandonedInvite;
 use super::signalling::challenge::Challenge;
@@ -67,7 +69,7 @@ pub struct Leg {
     pub(super) switchover: Option<Box<super::features::fax::Switchover>>,
     /// The number of consecutive re-INVITEs that got no response.
     pub(super) reinvite_timeouts: u32,
-    pub(super) dialog: Dialog,
+    pub(super) dialog: CopyOnWrite<Dialog>,
     pub(super) stage: Stage,
     /// Our initial INVITE, kept for a 2xx that crosses our CANCEL.
     pub(super) initial_invite: Option<Message>,
@@ -95,7 +97,7 @@ pub struct Leg {
     pub(super) dtmf: super::features::transfer::DtmfCollector,
     pub(super) generated_dtmf: super::media::dtmf::GeneratedDtmf,
     /// The SDP answer that an UPDATE in the early dialog has replaced.
-    pub(super) superseded_answer: Option<Arc<str>>,
+    pub(super) superseded_answer: Option<SdpText>,
     /// The target has a channel limit, so the INVITE waits until a channel is reserved in the Raft log.
     pub(super) has_channel_limit: bool,
     /// The INVITE requests auto-answer.
@@ -155,8 +157,8 @@ pub(super) struct LegMedia {
     pub(super) end: EndId,
     /// The RTP address that our SDP advertises.
     pub(super) local_address: std::net::SocketAddr,
-    pub(super) local: Option<Arc<str>>,
-    pub(super) remote: Option<Arc<str>>,
+    pub(super) local: Option<SdpText>,
+    pub(super) remote: Option<SdpText>,
     pub(super) session_id: u64,
     pub(super) version: u64,
     pub(super) codec: String,

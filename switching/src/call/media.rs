@@ -4,9 +4,11 @@ pub(super) mod dtmf;
 pub(super) mod early;
 pub(super) mod extra_streams;
 mod plan;
+mod sdp_text;
 pub(super) mod timeout;
 pub(super) mod webrtc;
 
+use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
@@ -23,6 +25,7 @@ use tandem_sip::sdp::{Direction, Media, Sdp, own};
 use tandem_state::LegDirection;
 use tandem_state::config::Network;
 
+pub(super) use self::sdp_text::SdpText;
 use super::leg::{Hold, Leg, LegMedia, Stage};
 use super::signalling::messages;
 use super::{Call, Effect, Phase};
@@ -47,28 +50,36 @@ pub fn has_unreadable_body(invite: &Message) -> bool {
     !invite.body().is_empty() && !invite.has_body_of("application/sdp") && !is_optional()
 }
 
-/// Whether this SDP puts the call on hold (RFC 3264 section 8.4).
-pub(super) fn is_hold(sdp_text: &str) -> bool {
-    Sdp::parse(sdp_text).is_ok_and(|sdp| sdp.is_hold())
+impl LegMedia {
+    /// Our SDP, parsed.
+    pub(super) fn local_sdp(&self) -> Option<&Sdp> {
+        self.local.as_ref()?.parsed()
+    }
+
+    /// The peer's SDP, parsed.
+    pub(super) fn remote_sdp(&self) -> Option<&Sdp> {
+        self.remote.as_ref()?.parsed()
+    }
 }
 
 impl Leg {
     /// Builds this leg's local SDP from the other leg's SDP `far`, with our address and `o=` line.
-    pub(super) fn relay_sdp(&mut self, far: &str) -> Option<Arc<str>> {
-        Some(self.build_relayed_sdp(&Sdp::parse(far).ok()?, None))
+    pub(super) fn relay_sdp(&mut self, far: &SdpText) -> Option<SdpText> {
+        Some(self.build_relayed_sdp(far.parsed()?, None))
     }
 
     /// The SDP to offer to targets that are dialled for this leg. A hold direction is reset to `sendrecv`, because it
     /// stems from a party that has left the call.
-    pub(super) fn offer_for_targets(&self) -> Option<Arc<str>> {
+    pub(super) fn offer_for_targets(&self) -> Option<SdpText> {
         let raw_sdp = self.media.remote.clone()?;
-        let Ok(mut sdp) = Sdp::parse(&raw_sdp) else { return Some(raw_sdp) };
+        let Some(sdp) = self.media.remote_sdp() else { return Some(raw_sdp) };
         let waits = |line: &Media| {
             line.own_direction().is_some_and(|media_direction| media_direction != Direction::SendRecv)
         };
         if self.stage != Stage::Confirmed || !sdp.media.iter().any(waits) {
             return Some(raw_sdp);
         }
+        let mut sdp = sdp.clone();
         for line in sdp.media.iter_mut().filter(|line| line.port != 0 && waits(line)) {
             line.set_direction(Direction::SendRecv);
         }
@@ -76,21 +87,22 @@ impl Leg {
     }
 
     /// Like `relay_sdp`, but as an answer whose `m=` lines match this leg's offer.
-    pub(super) fn relay_answer(&mut self, far: &str) -> Option<Arc<str>> {
-        let mut offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
-        let mut far = Sdp::parse(far).ok()?;
+    pub(super) fn relay_answer(&mut self, far: &SdpText) -> Option<SdpText> {
+        let remote = self.media.remote.clone();
+        let mut offer = remote.as_ref().and_then(SdpText::parsed).map(Cow::Borrowed);
+        let mut far = far.parsed()?.clone();
         offer.iter_mut().for_each(|offer| self.choose_audio_line(offer, &mut far));
         // Many phones expect their own numbers in the answer. The media plan maps them to the other leg's.
         let answered = relay::main_line(&far).and_then(|at| far.media.get_mut(at));
-        if let Some((answered, offered)) = answered.zip(offer.as_ref().and_then(Sdp::audio)) {
+        if let Some((answered, offered)) = answered.zip(offer.as_deref().and_then(Sdp::audio)) {
             answered.adopt_payload_types(offered);
         }
-        Some(self.build_relayed_sdp(&far, offer.as_ref()))
+        Some(self.build_relayed_sdp(&far, offer.as_deref()))
     }
 
     /// Where an offer has several audio lines, keeps the one that the other leg's `answer` accepts, if this leg can use
     /// it.
-    fn choose_audio_line(&mut self, offer: &mut Sdp, answer: &mut Sdp) {
+    fn choose_audio_line(&mut self, offer: &mut Cow<'_, Sdp>, answer: &mut Sdp) {
         let has_several = |sdp: &Sdp| sdp.media.iter().filter(|line| line.kind == "audio").count() > 1;
         let Some((first, accepted)) = relay::main_line(offer).zip(relay::main_line(answer)) else { return };
         if !has_several(offer) || offer.media.get(first).is_some_and(Media::is_fax) {
@@ -106,7 +118,7 @@ impl Leg {
         if chosen < answer.media.len() {
             answer.media.swap(accepted, chosen);
         }
-        relay::keep_audio_line(offer, chosen);
+        relay::keep_audio_line(offer.to_mut(), chosen);
         self.media.remote = Some(offer.to_string().into());
         if self.media.webrtc.is_none() && self.remote_crypto().is_none() {
             self.media.key = None;
@@ -114,7 +126,7 @@ impl Leg {
     }
 
     /// An unchanged SDP keeps its version (RFC 3264 section 8).
-    fn build_relayed_sdp(&mut self, far: &Sdp, offer: Option<&Sdp>) -> Arc<str> {
+    fn build_relayed_sdp(&mut self, far: &Sdp, offer: Option<&Sdp>) -> SdpText {
         let mut sdp = self.with_local_ports(far, |ours| relay::rewrite(far, ours));
         // Fast path: most sessions only ever have one `m=` line.
         let last = || self.media.local.as_deref().filter(|last| last.matches("\nm=").count() > 1);
@@ -130,14 +142,14 @@ impl Leg {
 
     /// Builds the local SDP with Tandem's own codecs: an answer to this leg's offer, or an offer if there was none.
     /// Returns `None` if there is no common codec.
-    pub(super) fn own_sdp(&mut self, preference: Preference) -> Option<Arc<str>> {
-        let offer = match self.media.remote.as_deref() {
-            Some(offer) => Some(Sdp::parse(offer).ok()?),
+    pub(super) fn own_sdp(&mut self, preference: Preference) -> Option<SdpText> {
+        let offer = match &self.media.remote {
+            Some(offer) => Some(offer.parsed()?),
             None => None,
         };
         let LegMedia { session_id, version, local_address, .. } = self.media;
         let sdp = match offer {
-            Some(offer) => self.with_local_ports(&offer, |ours| own::answer(&offer, ours, preference))?,
+            Some(offer) => self.with_local_ports(offer, |ours| own::answer(offer, ours, preference))?,
             None => own::offer(
                 session_id,
                 version,
@@ -152,7 +164,7 @@ impl Leg {
     /// The band of this leg's codec. Before the answer, it is the band of the first supported codec in the leg's offer.
     pub(super) fn band(&self) -> Preference {
         let offered = || {
-            let codecs = Sdp::parse(self.media.remote.as_deref()?).ok()?.audio()?.codecs();
+            let codecs = self.media.remote_sdp()?.audio()?.codecs();
             Some(Preference::Theirs.choose(&codecs)?.label())
         };
         let codec = if self.stage == Stage::Confirmed { self.negotiated_codec() } else { offered() };
@@ -167,10 +179,10 @@ impl Leg {
     /// Like `own_sdp`, for a re-INVITE or UPDATE. The session is unchanged if this returns `None`.
     pub(super) fn own_sdp_for_reoffer(
         &mut self,
-        offer: Option<Arc<str>>,
+        offer: Option<SdpText>,
         accepts_t38: bool,
         preference: Preference,
-    ) -> Option<Arc<str>> {
+    ) -> Option<SdpText> {
         if offer.is_none() && accepts_t38 && self.t38().is_some() {
             // A session refresh must not interrupt a long fax.
             return self.renewed_offer();
@@ -195,8 +207,8 @@ impl Leg {
     }
 
     fn remote_crypto(&self) -> Option<Crypto> {
-        let raw_sdp = self.media.remote.as_deref().filter(|raw_sdp| raw_sdp.contains("\na=crypto:"))?;
-        Sdp::parse(raw_sdp).ok()?.audio()?.crypto()
+        let raw_sdp = self.media.remote.as_ref().filter(|raw_sdp| raw_sdp.contains("\na=crypto:"))?;
+        raw_sdp.parsed()?.audio()?.crypto()
     }
 
     /// Derives a fresh SRTP key for the media that we send.
@@ -226,13 +238,11 @@ impl Leg {
     /// Whether a carrier answered with none of the offered audio codecs, or rejected all streams (RFC 3264 section 6).
     /// Such a call would be billed but have no audio.
     pub(super) fn is_answered_without_offered_codec(&self) -> bool {
-        let read = |raw_sdp: &Option<Arc<str>>| {
-            self.trunk_line.as_ref().and_then(|_| Sdp::parse(raw_sdp.as_deref()?).ok())
-        };
-        let Some((offer, answer)) = read(&self.media.local).zip(read(&self.media.remote)) else {
+        if self.trunk_line.is_none() {
             return false;
-        };
-        let Some(offered) = offer.audio_agreed_with(Some(&answer)) else { return false };
+        }
+        let Some((offer, answer)) = self.media.local_sdp().zip(self.media.remote_sdp()) else { return false };
+        let Some(offered) = offer.audio_agreed_with(Some(answer)) else { return false };
         let Some(answered) = answer.audio() else { return answer.media.iter().all(|line| line.port == 0) };
         // A payload type that the answer does not define has the meaning that the offer gave it.
         let types = answered.formats.iter().filter_map(|format| format.parse().ok());
@@ -272,7 +282,7 @@ impl Leg {
         rules.and_then(line) == Some(false)
     }
 
-    pub(super) fn set_local_sdp(&mut self, mut sdp: Sdp) -> Arc<str> {
+    pub(super) fn set_local_sdp(&mut self, mut sdp: Sdp) -> SdpText {
         if let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at)) {
             // If no allowed codec would remain, the line stays unchanged and the peer rejects it.
             self.trunk_line.iter().filter(|line| !line.codecs.is_empty()).for_each(|rules| {
@@ -288,8 +298,8 @@ impl Leg {
             self.media.version += 1;
             sdp.origin.version = self.media.version;
         }
-        let text: Arc<str> = sdp.to_string().into();
-        self.media.local = Some(Arc::clone(&text));
+        let text = SdpText::from(sdp.to_string());
+        self.media.local = Some(text.clone());
         text
     }
 
@@ -330,7 +340,7 @@ impl Leg {
     }
 
     /// Our SDP for this leg, taken off hold, if the peer has listed no codec of `other` and Tandem can transcode.
-    pub(super) fn sdp_for_transcoding(&self, other: &str) -> Option<Arc<str>> {
+    pub(super) fn sdp_for_transcoding(&self, other: &str) -> Option<SdpText> {
         let codecs = [self.negotiated_payload()?, Sdp::parse(other).ok()?.audio()?.primary_codec()?];
         if self.shares_codec_with(other) || !codecs.iter().all(|codec| own::is_supported(&codec.label())) {
             return None;
@@ -348,14 +358,13 @@ impl Leg {
 
     /// Whether our last SDP put this peer on hold.
     pub(super) fn is_put_on_hold(&self) -> bool {
-        let local_sdp = self.media.local.as_deref().and_then(|text| Sdp::parse(text).ok());
-        let direction = local_sdp.as_ref().and_then(|sdp| Some(sdp.direction(sdp.audio()?)));
+        let direction = self.media.local_sdp().and_then(|sdp| Some(sdp.direction(sdp.audio()?)));
         direction.is_some_and(|direction| direction != Direction::SendRecv)
     }
 
     /// The payload type for DTMF (RFC 4733 telephone-event).
     fn dtmf_payload_type(&self) -> Option<u8> {
-        Sdp::parse(self.media.local.as_deref()?).ok()?.audio()?.telephone_event()
+        self.media.local_sdp()?.audio()?.telephone_event()
     }
 
     /// Whether another SDP matches our SDP for this leg in codec, payload types for audio and DTMF, direction and extra
@@ -389,10 +398,9 @@ impl Leg {
     }
 
     pub(super) fn negotiated_payload(&self) -> Option<tandem_sip::sdp::Codec> {
-        let local = Sdp::parse(self.media.local.as_deref()?).ok()?;
-        let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
-        let mut line = local.audio_agreed_with(remote.as_ref())?.clone();
-        if let Some(remote_line) = remote.as_ref().and_then(Sdp::audio) {
+        let remote = self.media.remote_sdp();
+        let mut line = self.media.local_sdp()?.audio_agreed_with(remote)?.clone();
+        if let Some(remote_line) = remote.and_then(Sdp::audio) {
             line.retain_shared_with(remote_line);
         }
         line.primary_codec()

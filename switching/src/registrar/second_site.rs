@@ -1,7 +1,7 @@
 //! Plain registrations of one phone at two sites. Without a `reg-id`, both have the same key, and each would replace
 //! the other. The one at the second site therefore gets a key of its own.
 
-use tandem_state::{Binding, BindingKey, Flow, State};
+use tandem_state::{Binding, BindingKey, ClusterTime, Flow, State};
 
 /// Stands for the missing `reg-id`. RFC 5626 allows only lower values.
 pub(super) const REG_ID: u32 = u32::MAX;
@@ -63,6 +63,22 @@ pub(super) fn are_twins(one: &Binding, other: &Binding) -> bool {
     one.key != other.key
         && one.contact == other.contact
         && (follows(&one.key, &other.key) || follows(&other.key, &one.key))
+}
+
+/// Prepares the list of a 200: the REGISTER's own bindings come first, and no other flow of their phone outlasts them.
+///
+/// A phone such as baresip takes its refresh interval from the first contact with its URI. For a flow at another node,
+/// only the coarse expiry is known here. A phone that read that one would let its own binding expire.
+pub(crate) fn put_own_first(bindings: &mut [(Binding, ClusterTime)], is_own: impl Fn(&Binding) -> bool) {
+    bindings.sort_by_key(|(binding, _)| !is_own(binding));
+    let count = bindings.partition_point(|(binding, _)| is_own(binding));
+    let Some((own, others)) = bindings.split_at_mut_checked(count) else { return };
+    for (Binding { spec: other, .. }, expires) in others {
+        let of_phone = own
+            .iter()
+            .filter(|(one, _)| one.spec.contact == other.contact || one.spec.key.is_same_phone(&other.key));
+        *expires = of_phone.map(|(_, until)| *until).fold(*expires, Ord::min);
+    }
 }
 
 #[cfg(test)]

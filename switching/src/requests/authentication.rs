@@ -118,9 +118,10 @@ pub fn claimed_account(state: &State, request: &Message) -> Option<(TenantId, St
     let credentials = credentials(request);
     let (tenant, _) = tenant_of(state, request, credentials.as_ref())?;
     let by_aor = || Some(Uri::parse(address_of_record(request)).ok()?.number()?.into_owned());
-    let user = credentials.map(|credentials| credentials.username.to_owned());
-    let number = |user: String| {
-        lookup_username(state, tenant, &user).0.map_or(user, |extension| extension.number.clone())
+    let user = credentials.map(|credentials| credentials.username);
+    let number = |user: &str| {
+        let (extension, _) = lookup_username(state, tenant, user);
+        extension.map_or(user, |extension| extension.number.as_str()).to_owned()
     };
     Some((tenant, user.map(number).or_else(by_aor)?))
 }

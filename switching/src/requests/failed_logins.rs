@@ -169,7 +169,9 @@ impl FailedLogins {
         if self.refused.len() >= ENTRIES_MAX {
             self.refused.clear();
         }
-        let reports = self.refused.entry(hash_of((from, &user))).or_default();
+        // Denials are counted apart, because they do not lead to a ban.
+        let is_denied = why == AuthFailureReason::PhoneDenied;
+        let reports = self.refused.entry(hash_of((from, &user, is_denied))).or_default();
         reports.unreported = reports.unreported.saturating_add(1);
         let is_due = reports.unreported >= REPORT_AFTER_FAILURES
             || reports.at_ms.is_none_or(|at_ms| now_ms.saturating_sub(at_ms) >= REPORT_INTERVAL_MS);
@@ -186,7 +188,7 @@ impl FailedLogins {
     }
 }
 
-fn hash_of(what: impl Hash) -> u64 {
+pub(super) fn hash_of(what: impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     what.hash(&mut hasher);
     hasher.finish()

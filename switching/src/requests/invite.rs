@@ -22,6 +22,7 @@ use crate::endpoint::dialog::DialogId;
 use crate::features::linked_calls;
 use crate::features::scheduled_call::Originate;
 
+use crate::metric::Count;
 use crate::refusal;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
@@ -94,6 +95,10 @@ fn dialled(message: &Message) -> Option<Dialled<'_>> {
 
 impl RequestHandler {
     pub(super) fn on_invite(&mut self, ctx: &NodeContext<'_>, request: Request) {
+        if self.overload.sheds(ctx, &request) {
+            self.count(Count::of("tandem_calls_shed_total"));
+            return self.answer(request, Answer::of(503).stateless());
+        }
         if request.message.max_forwards() == Some(0) {
             return self.answer(request, Answer::of(483).stateless());
         }
@@ -251,6 +256,7 @@ impl RequestHandler {
         trunk_line: Option<Arc<TrunkLine>>,
     ) {
         let id = ctx.generate_call_id();
+        self.overload.on_admitted(ctx.now.steady_ms);
         self.emit(Output::Begin(Box::new(NewCall { id, user, route, request, trunk_line, originate: None })));
     }
 
@@ -409,6 +415,7 @@ impl RequestHandler {
             answer: None,
             end: None,
             verification: None,
+            trunk: String::new(),
         };
         self.emit(Output::Refused(Box::new(refused)));
     }

@@ -49,7 +49,7 @@ impl RequestHandler {
         if changes.iter().any(|change| matches!(change, Change::Bind { .. } | Change::Refresh { .. }))
             && let Some(answer) = self.denial(ctx, &user, &request.message)
         {
-            return self.answer(request, answer);
+            return self.deny_registration(ctx, &user, request, answer);
         }
         let is_refresh = |change: &Change| matches!(change, Change::Refresh { .. });
         if !may_be_outdated(&request.message, &changes) && changes.iter().all(is_refresh) {

@@ -50,6 +50,7 @@ impl RequestHandler {
             answer: None,
             end: None,
             verification: Some(verification),
+            trunk: new.trunk_line.map(|line| line.trunk.clone()).unwrap_or_default(),
         })));
     }
 }

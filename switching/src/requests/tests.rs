@@ -9,6 +9,7 @@ use tandem_state::config::{ConfigChange, DialRules, Tenant, Trunk};
 use tandem_state::{Cause, Command, Outcome, Refusal, Revision, State, TenantId};
 
 mod explained;
+mod overload;
 mod phones;
 
 /// A request handler on node 1, with its context.

@@ -29,11 +29,41 @@ pub(crate) fn external_number(state: &State, tenant: TenantId, dialled: &str) ->
     if state.is_emergency(tenant, dialled) {
         return Some(dialled.to_owned());
     }
+    public_number(state, tenant, dialled).filter(|number| own_number(state, tenant, number).is_none())
+}
+
+/// The E.164 form of `dialled` by the tenant's dial rules. Where ten digits may be dialled without the national prefix,
+/// an extension or internal number with those digits comes first.
+pub(super) fn public_number(state: &State, tenant: TenantId, dialled: &str) -> Option<String> {
     let rules = state.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
-    e164(rules, dialled).filter(|number| own_number(state, tenant, number).is_none())
+    let lacks_prefix = rules.is_some_and(|rules| rules.country == "1" && rules.national == "1")
+        && dialled.starts_with(|first| matches!(first, '2'..='9'));
+    let is_internal =
+        || state.extension(tenant, dialled).is_some() || own_number(state, tenant, dialled).is_some();
+    e164(rules, dialled).filter(|_| !(lacks_prefix && is_internal()))
 }
 
 /// One of the tenant's own numbers.
 pub(super) fn own_number<'a>(state: &'a State, tenant: TenantId, number: &str) -> Option<&'a Number> {
     state.find(tenant, number)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_ten_digit_extension_comes_before_a_north_american_number() {
+        use tandem_state::config::{ConfigChange, DialRules, Extension, Tenant};
+        let (mut state, acme) = (crate::fixture::state(), TenantId(1));
+        let rules = DialRules { country: "1".into(), national: "1".into(), ..DialRules::default() };
+        let tenant = Tenant { dial_rules: Some(rules), ..state.tenant(acme).unwrap().clone() };
+        let extension =
+            Extension { number: "4155550123".into(), ..state.extension(acme, "101").unwrap().clone() };
+        let changes = vec![ConfigChange::tenant(tenant), ConfigChange::put("acme", extension)];
+        crate::fixture::apply(&mut state, 2_000, tandem_state::Command::Configure { changes });
+        assert_eq!(external_number(&state, acme, "4155550123"), None);
+        assert_eq!(external_number(&state, acme, "14155550123").as_deref(), Some("+14155550123"));
+        assert_eq!(external_number(&state, acme, "4155550124").as_deref(), Some("+14155550124"));
+    }
 }

@@ -96,7 +96,9 @@ fn a_faulty_call_goes_on_with_verstat_and_reason_until_the_policy_rejects_it() {
         assert!(provider.rejection(&[identity], status).starts_with(&format!("STIR;cause={status};")));
         let is_rejection =
             |stir: &serde_json::Value| stir["verification"] == result && stir["rejected"] == true;
-        assert_eq!(cdr_where(&demo, |cdr| is_rejection(&cdr["stir_shaken"]))["sip_code"], status);
+        let cdr = cdr_where(&demo, |cdr| is_rejection(&cdr["stir_shaken"]));
+        assert_eq!(cdr["sip_code"], status);
+        assert_eq!(cdr["trunk"], "carrier");
     }
     let rejected = "tandem_stir_verifications_total{result=\"stale\",action=\"rejected\"}";
     assert_eq!(demo.metric(1, rejected), Some(2.0));

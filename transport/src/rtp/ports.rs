@@ -13,6 +13,10 @@ use crate::dscp::Dscp;
 /// Pairs to try before giving up. Another program may have bound part of the range.
 const TRIES: usize = 32;
 
+/// When no pair is free, a fifth of the cool-down suffices. Otherwise 10,000 ports would allow only 500 calls per
+/// second, however short the calls are.
+const SHORT_COOL_DOWN_DIVISOR: u64 = 5;
+
 /// The free port pairs, in random order so that the next one is unpredictable.
 #[derive(Debug)]
 pub(super) struct PortPool {
@@ -50,13 +54,19 @@ impl PortPool {
         self.free.len() + self.cooling_down.len()
     }
 
-    /// Allocates a pair that is not cooling down.
+    /// Allocates a pair that has cooled down, or else the one that has cooled longest.
     pub(super) fn allocate(&mut self, now_us: u64) -> Option<u16> {
         while let Some((_, port)) = self.cooling_down.front().copied().filter(|(until, _)| *until <= now_us) {
             self.cooling_down.pop_front();
             self.free.push_back(port);
         }
-        self.free.pop_front()
+        self.free.pop_front().or_else(|| self.end_cool_down_early(now_us))
+    }
+
+    fn end_cool_down_early(&mut self, now_us: u64) -> Option<u16> {
+        let waived_us = self.cool_down_us - self.cool_down_us / SHORT_COOL_DOWN_DIVISOR;
+        self.cooling_down.front().filter(|(until, _)| *until <= now_us.saturating_add(waived_us))?;
+        self.cooling_down.pop_front().map(|(_, port)| port)
     }
 
     /// Releases a pair and starts its cool-down.
@@ -138,13 +148,21 @@ mod tests {
     }
 
     #[test]
-    fn a_released_pair_cools_down_before_reuse() {
+    fn a_pair_that_has_cooled_down_is_preferred() {
+        let mut pool = pool(20_000..=20_003);
+        let first = pool.allocate(0).unwrap();
+        pool.release(0, first);
+        assert_ne!(pool.allocate(4_999_999), Some(first));
+    }
+
+    #[test]
+    fn the_last_pair_cools_down_for_a_second_before_reuse() {
         let mut pool = pool(20_000..=20_001);
         assert_eq!(pool.allocate(0), Some(20_000));
         assert!(pool.is_empty());
         pool.release(1_000_000, 20_000);
-        assert_eq!((pool.allocate(5_999_999), pool.free_len()), (None, 1));
-        assert_eq!(pool.allocate(6_000_000), Some(20_000));
+        assert_eq!((pool.allocate(1_999_999), pool.free_len()), (None, 1));
+        assert_eq!(pool.allocate(2_000_000), Some(20_000));
     }
 
     #[test]

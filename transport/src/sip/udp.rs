@@ -19,8 +19,9 @@ use super::{Gate, Incoming, Limits, Path, SendError, Transport};
 
 /// Largest payload of a UDP datagram.
 const DATAGRAM_MAX: usize = 65_507;
-/// Datagrams read before yielding to other tasks.
-const BURST: usize = 64;
+/// Datagrams read before yielding to other tasks. It exceeds what the endpoints handle in one turn, so that a backlog
+/// forms in their queues, where overload control sees it, and not in the socket's buffer.
+const BURST: usize = 1_024;
 /// The delay after a socket error, so that a persistent error does not cause a busy loop.
 const ERROR_BACKOFF: Duration = Duration::from_millis(20);
 

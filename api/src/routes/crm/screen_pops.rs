@@ -69,7 +69,7 @@ pub(super) async fn list(
 }
 
 fn calls_of(view: &State, tenant: TenantId, extension: &str) -> Vec<ScreenPop> {
-    if !view.calls.legs_per_number.contains_key(&(tenant, extension.to_owned())) {
+    if !view.calls.legs_per_number.contains_key(&(tenant, extension.into())) {
         return Vec::new();
     }
     let calls = view.calls.active.values().filter(|call| call.tenant == tenant);

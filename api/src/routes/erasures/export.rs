@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use tandem_cluster::Cluster;
 use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::integrations::speech::{AudioKey, AudioKind};
-use tandem_state::messaging::chat::ChatRecord;
+use tandem_state::messaging::chat::{ChatMessage, ChatRecord};
 use tandem_state::privacy::{Holdings, Person};
 use tandem_state::{ClusterTime, FileHash, State};
 use tokio::runtime::Handle;
@@ -26,6 +26,7 @@ use crate::routes::Shared;
 use crate::routes::backup::ChunkWriter;
 use crate::session::Session;
 use crate::time::rfc3339;
+use crate::views::sms::SmsView;
 use crate::views::{AuditView, CdrView, EventView, RecordingView, VoicemailView};
 
 /// The size of the response's chunks, and the number of them that are buffered for a slow client.
@@ -180,10 +181,19 @@ fn item(view: &State, payload: &ArchivePayload) -> Option<Value> {
         ArchivePayload::Event(event) => Some(json!(EventView::of(view, event))),
         ArchivePayload::Audit(record) => Some(json!(AuditView::of(view, record))),
         ArchivePayload::Chat(record) => match &**record {
-            ChatRecord::Message(one) => Some(json!({"conversation": one.conversation.to_string(),
-                "at": rfc3339(one.at), "from": one.from, "from_name": one.from_name, "text": one.text})),
+            ChatRecord::Message(one) => Some(chat_item(view, one)),
             ChatRecord::Update(_) => None,
         },
         ArchivePayload::Entry(_) => None,
     }
+}
+
+/// A stored SMS names only the extension that wrote it, so its numbers come from its conversation.
+fn chat_item(view: &State, message: &ChatMessage) -> Value {
+    let (from, to) = match SmsView::of(view, message.clone()) {
+        Some(sms) => (sms.from, Some(sms.to)),
+        None => (message.from.clone(), None),
+    };
+    json!({"conversation": message.conversation.to_string(), "at": rfc3339(message.at), "from": from,
+        "from_name": message.from_name, "to": to, "text": message.text})
 }

@@ -60,6 +60,7 @@ fn new_call(view: View<'_>, random: &mut Random) -> Command {
             end: None,
             faults: Vec::new(),
             verification: None,
+            trunk: String::new(),
         };
         return Command::RefuseCall { node_epoch: view.epoch(), refused };
     }

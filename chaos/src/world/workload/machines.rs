@@ -214,6 +214,7 @@ fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Comm
             let (tenant, start, cause) = (TenantId(1), view.now, none.cause);
             let refused = RefusedCall {
                 verification: None,
+                trunk: String::new(),
                 id,
                 tenant,
                 direction,

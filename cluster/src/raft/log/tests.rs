@@ -162,3 +162,45 @@ async fn a_log_opens_after_a_truncation_that_reached_into_a_deleted_file() {
     log.close().await;
     assert_eq!(indexes(&mut open_with_key(&Faults::default(), dir.path()).unwrap()).await, [5, 6]);
 }
+
+fn segment_files(data: &Path) -> Vec<std::path::PathBuf> {
+    let entries = std::fs::read_dir(data.join("raft")).unwrap();
+    let mut files: Vec<_> = entries.map(|file| file.unwrap().path()).collect();
+    files.sort();
+    files
+}
+
+/// A killed process leaves the plain file, and any part of the file that follows it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_migration_to_encryption_resumes_after_a_kill_in_the_middle_of_a_write() {
+    let (dir, vote) = (tempfile::tempdir().unwrap(), Vote::new(7, 3));
+    let mut log = open_with_key(&Faults::default(), dir.path()).unwrap();
+    log.save_vote(&vote).await.unwrap();
+    append(&mut log, 0..=4).await.unwrap();
+    log.encryption.activate().unwrap();
+    log.start_file().await.unwrap();
+    append(&mut log, 5..=6).await.unwrap();
+    let [old, new]: [_; 2] = segment_files(dir.path()).try_into().unwrap();
+    let plain = std::fs::read(&old).unwrap();
+    log.purge(entry(4).log_id).await.unwrap();
+    log.close().await;
+    let encrypted = std::fs::read(&new).unwrap();
+
+    let mut seen = Vec::new();
+    for length in (0..encrypted.len()).step_by(23).chain([encrypted.len()]) {
+        segment_files(dir.path()).iter().for_each(|file| std::fs::remove_file(file).unwrap());
+        std::fs::write(&old, &plain).unwrap();
+        std::fs::write(&new, &encrypted[..length]).unwrap();
+        let mut log = open_with_key(&Faults::default(), dir.path()).unwrap();
+        assert!(log.files(LogFiles::have_plain), "{length}");
+        seen.push(indexes(&mut log).await);
+        let last = log.start_file().await.unwrap();
+        log.purge(entry(last).log_id).await.unwrap();
+        log.close().await;
+        let log = open_with_key(&Faults::default(), dir.path()).unwrap();
+        assert_eq!((log.end(), log.files(LogFiles::have_plain)), ((7, last), false), "{length}");
+        log.close().await;
+    }
+    seen.dedup();
+    assert_eq!(seen, [0..=4, 0..=5, 0..=6, 5..=6].map(Vec::<u64>::from_iter));
+}

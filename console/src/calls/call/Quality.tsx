@@ -31,6 +31,16 @@ function Rating({ figures, packets }: Stream) {
   return <StatusBadge tone="bad">Poor</StatusBadge>;
 }
 
+/** The phones that sent no RTP although their leg has no fault. */
+function silentPhones({ quality, phones, faults }: Cdr) {
+  return (["caller", "callee"] as const).filter(
+    (leg) =>
+      quality?.[`${leg}_packets`] === 0 &&
+      phones?.some(({ party }) => party === leg) &&
+      !faults?.some((fault) => fault.leg === leg),
+  );
+}
+
 export function Quality({ cdr }: { cdr: Cdr }) {
   if (!cdr.quality || !cdr.answer) {
     const why = cdr.answer ? "This call has no RTP statistics." : "The call was not answered, so it has no audio.";
@@ -55,8 +65,14 @@ export function Quality({ cdr }: { cdr: Cdr }) {
           { header: "Packets", align: "right", cell: (stream) => formatNumber(stream.packets) },
         ]}
       />
+      {silentPhones(cdr).map((leg) => (
+        <Text key={leg} size="sm">
+          No audio arrived from the {leg}, but nothing points to a network fault. The phone may have been muted or on
+          hold, or the call was too short to tell.
+        </Text>
+      ))}
       <Text size="sm" c="dimmed">
-        The longest gap in the audio was {formatDelay(cdr.quality.longest_gap_ms)}.
+        The longest gap in the audio was {formatDelay(cdr.quality.longest_gap_ms)}. Hold and mute can count as gaps.
       </Text>
     </Section>
   );

@@ -30,10 +30,8 @@ export function SipTrace({ call, carriers, isLive }: { call: string; carriers?: 
     </Button>
   );
   if (trace.data && messages.length === 0) {
-    const advice = "To see them, repeat the call and open it at once.";
-    return (
-      <Section title="SIP ladder" description={`No node has this call's messages any more. ${RETENTION} ${advice}`} />
-    );
+    const refused = "A call that the server refused at once has no ladder.";
+    return <Section title="SIP ladder" description={`No node has messages for this call. ${refused} ${RETENTION}`} />;
   }
   return (
     <Section title="SIP ladder" description="Select a message to read it." actions={trace.data && save}>

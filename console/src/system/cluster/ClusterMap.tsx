@@ -60,9 +60,11 @@ function NodeCard({ node, cluster, children }: Props & { node: Member }) {
   );
 }
 
-function siteLoss({ survives, nodes }: Cluster, site: string): string {
-  if (!survives.site[site]) return "The quorum needs this site";
-  const hasOther = nodes.some((node) => node.site !== site && node.role !== "witness");
+function siteLoss({ quorum, survives, nodes }: Cluster, site: string): string {
+  if (quorum && nodes.every((node) => node.site !== site || node.state === "down")) return "This site is down";
+  // A site without voters is not listed, and the quorum does not need it.
+  if (site in survives.site && !survives.site[site]) return "The quorum needs this site";
+  const hasOther = nodes.some((node) => node.site !== site && node.role !== "witness" && node.state === "up");
   return hasOther ? "The cluster survives its loss" : "No other site takes calls";
 }
 

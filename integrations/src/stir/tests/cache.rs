@@ -109,3 +109,16 @@ async fn other_callers_broken_urls_neither_fail_a_signer_nor_keep_the_error() {
     assert_eq!(world.result(good).await, Passed);
     assert_eq!(*world.repository.last_error.lock().unwrap(), None);
 }
+
+#[tokio::test(start_paused = true)]
+async fn no_call_waits_for_the_retry_of_a_revocation_list() {
+    let world = World::new();
+    let identity = fresh(&world.provider(URL));
+    world.repository.documents.lock().unwrap().remove(CRL_URL);
+    assert_eq!(world.result(identity.clone()).await, Passed);
+    world.repository.put(CRL_URL, world.ca.revoke(1, &world.ca));
+    advance(RETRY).await;
+    assert_eq!(timeout(LATENCY / 2, world.result(identity.clone())).await, Ok(Passed));
+    sleep(2 * LATENCY).await;
+    assert_eq!((world.result(identity).await, world.repository.fetches(CRL_URL)), (CertificateRevoked, 2));
+}

@@ -39,7 +39,7 @@ pub struct StirShaken {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub certificate: String,
     /// Private key. The certificate's P-256 key in PEM, without a passphrase. If omitted, the stored key stays, provided
-    /// that there is a certificate.
+    /// that there is a certificate. Example: `"-----BEGIN EC PRIVATE KEY-----\nMHcC..."`.
     #[n(4)]
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
@@ -156,6 +156,14 @@ impl StirShaken {
         Ok(())
     }
 
+    /// An expired certificate must not replace one that signs. The stored one may stay while other fields change.
+    fn check_expiry(&self, former: Option<&Self>, now: ClusterTime) -> Result<(), ValidationError> {
+        let is_new = former.is_none_or(|former| former.certificate != self.certificate);
+        let Some(expired) = self.expires.filter(|expires| is_new && *expires <= now) else { return Ok(()) };
+        let why = format!("or its chain expired at {}; get a new one from the STI-CA", expired.rfc3339());
+        Err(ValidationError::new("certificate", why))
+    }
+
     fn check_signing(&self) -> Result<(), ValidationError> {
         for (field, url) in [("certificate_url", &self.certificate_url), ("public_url", &self.public_url)] {
             check_url(field, url)?;
@@ -249,7 +257,7 @@ impl Resource for StirShaken {
         keep_secret(&mut self.private_key, former.map(|former| &former.private_key));
         self.check()?;
         self.expires = edge.check_stir_certificates(self)?;
-        Ok(())
+        self.check_expiry(former, edge.now())
     }
 
     fn redact(&mut self) {
@@ -273,5 +281,25 @@ impl Resource for StirShaken {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_expired_certificate_may_stay_but_not_be_added() {
+        let profile = |certificate: &str| StirShaken {
+            certificate: certificate.into(),
+            expires: Some(ClusterTime(10)),
+            ..StirShaken::default()
+        };
+        let (old, new) = (profile("old"), profile("new"));
+        assert_eq!(new.check_expiry(Some(&old), ClusterTime(9)), Ok(()));
+        assert_eq!(old.check_expiry(Some(&old), ClusterTime(10)), Ok(()));
+        for former in [None, Some(&old)] {
+            assert_eq!(new.check_expiry(former, ClusterTime(10)).unwrap_err().field, "certificate");
+        }
     }
 }

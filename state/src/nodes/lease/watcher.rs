@@ -26,7 +26,7 @@ struct WatchedLease {
     epoch: NodeEpoch,
     last_renewal: u64,
     lease_ms: u64,
-    /// The local time at which this node applied the renewal.
+    /// The local time at which this node received the renewal.
     since_ms: u64,
     due_ms: u64,
 }
@@ -42,14 +42,16 @@ pub struct LeaseWatcher {
     nodes: BTreeMap<NodeId, WatchedLease>,
     /// Whether this node's own lease is valid. A node that cannot renew its own lease does not expire others.
     has_lease: bool,
+    /// When this node's own lease was last known to be valid. After a freeze, that is long before it is found invalid.
+    valid_ms: Option<u64>,
 }
 
 impl LeaseWatcher {
     pub fn new(me: NodeId, margin_ms: u64) -> LeaseWatcher {
-        LeaseWatcher { me, margin_ms, nodes: BTreeMap::new(), has_lease: false }
+        LeaseWatcher { me, margin_ms, nodes: BTreeMap::new(), has_lease: false, valid_ms: None }
     }
 
-    /// Updates the watched leases after this node has applied an entry, at or before `now_ms`.
+    /// Updates the watched leases after this node has applied an entry that it received at or before `now_ms`.
     pub fn applied(&mut self, now_ms: u64, state: &State) {
         let has_lease = |node: &NodeId| state.nodes.leases.get(node).is_some_and(|lease| lease.is_active);
         self.nodes.retain(|node, _| has_lease(node));
@@ -68,16 +70,19 @@ impl LeaseWatcher {
         }
     }
 
-    /// Sets whether this node's own lease is valid. When it becomes valid again, every other node gets a full lease and
-    /// margin, because the same outage may have kept them from renewing.
+    /// Sets whether this node's own lease is valid. When it becomes valid again, every other node gets more time,
+    /// because the same outage may have kept it from renewing: half a lease and margin, plus the length of the lapse,
+    /// and at most a whole one. A slow election causes a short lapse, and must not delay the leader's expiry for long.
     pub fn own_lease(&mut self, now_ms: u64, has_lease: bool) {
         if has_lease && !self.has_lease {
-            let margin_ms = self.margin_ms;
+            let lapse_ms = self.valid_ms.map_or(u64::MAX, |valid_ms| now_ms.saturating_sub(valid_ms));
             for watched in self.nodes.values_mut() {
-                let span_ms = watched.lease_ms.saturating_add(margin_ms);
-                watched.due_ms = watched.due_ms.max(now_ms.saturating_add(span_ms));
+                let span_ms = watched.lease_ms.saturating_add(self.margin_ms);
+                let grace_ms = lapse_ms.saturating_add(span_ms / 2).min(span_ms);
+                watched.due_ms = watched.due_ms.max(now_ms.saturating_add(grace_ms));
             }
         }
+        self.valid_ms = has_lease.then_some(now_ms).or(self.valid_ms);
         self.has_lease = has_lease;
     }
 
@@ -182,6 +187,23 @@ mod tests {
         watcher.own_lease(9_500, true);
         assert_eq!((watcher.poll_timeout(), watcher.handle_timeout(9_600)), (Some(11_500), vec![]));
         assert_eq!(watcher.handle_timeout(11_500), expired(4));
+    }
+
+    #[test]
+    fn a_short_lapse_of_the_own_lease_delays_an_expiry_only_a_little() {
+        let (_, mut watcher) = watching();
+        watcher.own_lease(2_200, true);
+        watcher.own_lease(2_250, false);
+        watcher.own_lease(2_300, true);
+        assert_eq!(watcher.poll_timeout(), Some(3_400));
+    }
+
+    #[test]
+    fn a_freeze_counts_as_a_long_lapse() {
+        let (_, mut watcher) = watching();
+        watcher.own_lease(9_000, false);
+        watcher.own_lease(9_050, true);
+        assert_eq!(watcher.poll_timeout(), Some(11_050));
     }
 
     #[test]

@@ -11,6 +11,7 @@ use tandem_state::{Cause, Flow, LegDirection, LegId};
 
 use crate::call::Call;
 use crate::call::leg::{Leg, Stage};
+use crate::call::media::SdpText;
 use crate::machine::Now;
 use crate::routing::Phone;
 
@@ -403,7 +404,7 @@ impl Leg {
     }
 
     /// The last SDP sent on this leg, rewritten as an offer with this node's address and the negotiated formats.
-    pub(in crate::call) fn renewed_offer(&mut self) -> Option<std::sync::Arc<str>> {
+    pub(in crate::call) fn renewed_offer(&mut self) -> Option<SdpText> {
         let last = Sdp::parse(self.media.local.as_deref()?).ok()?;
         let remote_sdp = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
         let version = self.media.version;
@@ -416,7 +417,7 @@ impl Leg {
             self.media.version += 1;
             sdp.origin.version = self.media.version;
         }
-        let text: std::sync::Arc<str> = sdp.to_string().into();
+        let text: SdpText = sdp.to_string().into();
         self.media.local = Some(text.clone());
         Some(text)
     }

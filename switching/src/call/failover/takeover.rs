@@ -128,7 +128,7 @@ impl Call {
             from: record.from,
             to: record.to,
             start: record.start,
-            settings,
+            settings: settings.into(),
             phase: match &callee {
                 Some(callee) => Phase::Bridged { winner: callee.id, until_ms },
                 None => Phase::InFlow { until_ms },
@@ -139,7 +139,7 @@ impl Call {
             max_forwards: 70,
             caller,
             callees: callee.into_iter().collect(),
-            attempt,
+            attempt: attempt.into(),
             other_attempts: Vec::new(),
             inbound: None,
             outage_ms: record.owner_lost_at.map_or(0, |lost| now.cluster.since_ms(lost)),

@@ -4,8 +4,6 @@
 //! fax continues over audio. An SRTP leg stays on audio, because UDPTL would send the pages unencrypted.
 //! A leg that stays on audio is asked to leave a wideband codec, which distorts modem signals.
 
-use std::sync::Arc;
-
 use tandem_callflow::Fax;
 use tandem_media::external::T38;
 use tandem_sip::sdp::own::Preference;
@@ -14,6 +12,7 @@ use tandem_sip::sdp::{Media, Sdp, own, relay};
 
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
+use crate::call::media::SdpText;
 use crate::call::{Call, Effect};
 use crate::machine::Now;
 
@@ -32,7 +31,7 @@ pub(in crate::call) enum T38Policy {
 pub(in crate::call) struct Switchover {
     line: Media,
     /// The local offer, once it is sent.
-    offer: Option<Arc<str>>,
+    offer: Option<SdpText>,
 }
 
 /// The delay between the answer and the T.38 offer, so that the ACK has passed all intermediate carriers.
@@ -107,7 +106,7 @@ impl Leg {
     }
 
     /// The SDP answer to the peer's T.38 offer, with all other streams declined. `None` if T.38 was not offered.
-    pub(in crate::call) fn answer_t38(&mut self) -> Option<Arc<str>> {
+    pub(in crate::call) fn answer_t38(&mut self) -> Option<SdpText> {
         let mut offer = Sdp::parse(self.media.remote.as_deref()?).ok()?;
         let at = offer.media.iter().position(|line| line.is_fax() && line.port != 0)?;
         offer
@@ -125,7 +124,7 @@ impl Leg {
     }
 
     /// The SDP offer for a pending switchover: the new `m=` line replaces the old one (RFC 3264 section 8.3.3).
-    pub(in crate::call) fn switchover_offer(&mut self) -> Option<Arc<str>> {
+    pub(in crate::call) fn switchover_offer(&mut self) -> Option<SdpText> {
         let line = self.switchover.as_ref()?.line.clone();
         let agreed = self.media.local.clone()?;
         let mut sdp = Sdp::parse(&agreed).ok()?;
@@ -133,7 +132,7 @@ impl Leg {
         *sdp.media.get_mut(at)? = line;
         let offer = self.set_local_sdp(sdp);
         self.media.local = Some(agreed);
-        self.switchover.as_mut()?.offer = Some(Arc::clone(&offer));
+        self.switchover.as_mut()?.offer = Some(offer.clone());
         Some(offer)
     }
 

@@ -1,6 +1,7 @@
 //! Answers the caller for a call flow, handles its offers, and plans its media.
 
 use super::*;
+use crate::call::media::SdpText;
 
 impl Call {
     /// Answers the caller locally, unless it is already answered. The 200 waits for the checkpoint to commit.
@@ -45,7 +46,7 @@ impl Call {
     }
 
     /// Handles the caller's ACK to a local 2xx. With a delayed offer, the ACK carries the SDP answer.
-    pub(in crate::call) fn on_local_answer_acked(&mut self, now: Now, answer: Option<Arc<str>>) {
+    pub(in crate::call) fn on_local_answer_acked(&mut self, now: Now, answer: Option<SdpText>) {
         if self.caller.media.remote.is_none() {
             if answer.is_none() {
                 return self.finish(now, Cause::MediaNotAcceptable);

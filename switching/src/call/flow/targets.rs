@@ -314,7 +314,7 @@ impl Call {
             charge: None,
             carriers: Vec::new(),
         };
-        let mut former = std::mem::replace(&mut self.attempt, own);
+        let mut former = std::mem::replace(&mut *self.attempt, own);
         if former.answer.is_none() {
             former.end.get_or_insert(AttemptEnd { at: now.cluster, cause: Cause::AnsweredElsewhere });
         }

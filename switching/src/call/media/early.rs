@@ -1,13 +1,12 @@
 //! Media before the answer: offers in an early dialog (RFC 3311), and a trunk's limit on free two-way audio.
 
-use std::sync::Arc;
-
 use tandem_sip::message::Message;
 use tandem_sip::sdp::{Sdp, relay};
 use tandem_sip::transaction::ServerKey;
 use tandem_state::LegId;
 
 use crate::call::leg::{Leg, Stage};
+use crate::call::media::SdpText;
 use crate::call::signalling::messages;
 use crate::call::{Call, Output, Phase};
 use crate::machine::Now;
@@ -34,7 +33,7 @@ impl Leg {
     }
 
     /// Answers an offer with the codecs in use, so that the other leg needs no new offer.
-    fn answer_early_offer(&mut self, offer: &str) -> Option<Arc<str>> {
+    fn answer_early_offer(&mut self, offer: &str) -> Option<SdpText> {
         let mut offer = Sdp::parse(offer).ok()?;
         let mut in_use = Sdp::parse(self.media.local.as_deref()?).ok()?;
         let codec = self.negotiated_payload()?;
@@ -62,7 +61,7 @@ impl Leg {
 
     /// The SDP in a response to the initial INVITE. A response may repeat the first answer even after an UPDATE, and
     /// that must not undo the UPDATE (RFC 6337 section 3.1).
-    pub(in crate::call) fn sdp_of_response(&self, response: &Message) -> Option<Arc<str>> {
+    pub(in crate::call) fn sdp_of_response(&self, response: &Message) -> Option<SdpText> {
         let sdp = messages::sdp_body(response)?;
         if self.superseded_answer.as_ref() == Some(&sdp) { self.media.remote.clone() } else { Some(sdp) }
     }

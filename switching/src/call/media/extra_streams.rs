@@ -120,17 +120,16 @@ impl ExtraStream {
 impl Leg {
     /// Returns `None` if the peer has declined the stream.
     fn extra_stream_plan(&self, line: &ExtraStream) -> Option<EndPlan> {
-        let read = |text: &Option<std::sync::Arc<str>>| Sdp::parse(text.as_deref()?).ok();
-        let their_sdp = read(&self.media.remote)?;
-        let remote = line.find_in(&their_sdp).filter(|remote| remote.port != 0)?;
-        let ours = read(&self.media.local)?;
-        let codecs = line.find_in(&ours)?.codecs().into_iter();
+        let their_sdp = self.media.remote_sdp()?;
+        let remote = line.find_in(their_sdp).filter(|remote| remote.port != 0)?;
+        let ours = self.media.local_sdp()?;
+        let codecs = line.find_in(ours)?.codecs().into_iter();
         let carries = if remote.is_fax() { MediaKind::Datagrams } else { MediaKind::VideoOrText };
         let plan = EndPlan {
             carries,
             payloads: codecs.map(payload).collect(),
             ..EndPlan::symmetric(line.end, None)
         };
-        Some(self.with_remote_media(plan, &their_sdp, remote))
+        Some(self.with_remote_media(plan, their_sdp, remote))
     }
 }

@@ -5,7 +5,7 @@ use super::*;
 impl Leg {
     /// The media plan for this leg's media end.
     pub(in crate::call) fn end_plan(&self) -> EndPlan {
-        let remote = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
+        let remote = self.media.remote_sdp();
         let mut plan = EndPlan::symmetric(self.media.end, None);
         plan.sip_source = Some(self.flow.remote.ip());
         plan.trusted_networks =
@@ -13,13 +13,13 @@ impl Leg {
         plan.former_host = self.media.rtp_host;
         plan.outgoing_dtmf = self.outgoing_dtmf();
         let Some(sdp) = remote else { return plan };
-        let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get(at)) else {
+        let Some(line) = relay::main_line(sdp).and_then(|at| sdp.media.get(at)) else {
             return EndPlan { may_send: false, may_receive: false, ..plan };
         };
         plan.carries = if line.is_fax() { MediaKind::Datagrams } else { MediaKind::Audio };
         plan.ptime_ms = line.receive_ptime_ms();
         plan.expected = self.expected_media(line);
-        let plan = self.with_remote_media(plan, &sdp, line);
+        let plan = self.with_remote_media(plan, sdp, line);
         if let Some(plan) = self.webrtc_plan(&plan) {
             return plan;
         }
@@ -59,11 +59,10 @@ impl Leg {
     /// The payload types of our SDP that the peer's SDP lists too. Where the peer has another number for a codec,
     /// Tandem sends with that number and receives both (RFC 3264 section 5.1).
     pub(in crate::call) fn payloads(&self) -> Vec<PayloadType> {
-        let read = |text: &Option<Arc<str>>| Sdp::parse(text.as_deref()?).ok();
-        let (local, remote) = (read(&self.media.local), read(&self.media.remote));
-        let theirs = remote.as_ref().and_then(Sdp::audio);
+        let (local, remote) = (self.media.local_sdp(), self.media.remote_sdp());
+        let theirs = remote.and_then(Sdp::audio);
         let mut payloads = Vec::new();
-        let line = local.as_ref().and_then(|local| local.audio_agreed_with(remote.as_ref()));
+        let line = local.and_then(|local| local.audio_agreed_with(remote));
         for codec in line.map(Media::codecs).unwrap_or_default() {
             let number = theirs.map_or(Some(codec.payload_type), |theirs| theirs.payload_type_for(&codec));
             let (Some(number), ours) = (number, payload(codec)) else { continue };

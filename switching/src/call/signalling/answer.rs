@@ -1,12 +1,11 @@
 //! Answering a call: the winning leg's ACK, the answer's checkpoint, and the caller's 200 with its retransmissions.
 
-use std::sync::Arc;
-
 use tandem_sip::message::Message;
 use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
 
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::leg::{Leg, Stage};
+use crate::call::media::SdpText;
 use crate::call::{Call, CheckpointState, Creation, Effect, Output, Phase, Proposal};
 use crate::machine::Now;
 use crate::refusal;
@@ -90,11 +89,7 @@ impl Call {
 
     /// Builds the caller's SDP answer where leg `id` was offered Tandem's own codecs and has answered with `sdp`. If
     /// the caller did not offer that codec, Tandem transcodes.
-    pub(in crate::call) fn answer_caller_with_its_codecs(
-        &mut self,
-        id: LegId,
-        sdp: &str,
-    ) -> Option<Arc<str>> {
+    pub(in crate::call) fn answer_caller_with_its_codecs(&mut self, id: LegId, sdp: &str) -> Option<SdpText> {
         if !self.caller.shares_codec_with(sdp) || !self.caller.answer_with(sdp) {
             let preference = self.leg_mut(id)?.preference_for_peer();
             self.caller.own_sdp(preference)?;
@@ -233,7 +228,7 @@ impl Call {
         now: Now,
         id: LegId,
         peer: LegId,
-        answer: Option<Arc<str>>,
+        answer: Option<SdpText>,
     ) {
         let Some(answer) = answer else {
             return self.finish(now, Cause::MediaNotAcceptable);

@@ -9,6 +9,7 @@ use tandem_state::{Attempt, CallEvent, Cause, Command, LegId, Refusal, Reply, Tr
 use super::carrier_rejection::CarrierRejection;
 use crate::call::failover::retarget::SignallingPath;
 use crate::call::leg::Stage;
+use crate::call::media::SdpText;
 use crate::call::{Call, CheckpointState, Creation, Effect, Output, Phase, Proposal, Ringing};
 use crate::machine::Now;
 use crate::refusal;
@@ -86,7 +87,7 @@ impl Call {
                 _ => self.caller.band(),
             })
         } else {
-            offer.as_deref().and_then(|offer| leg.relay_sdp(offer))
+            offer.as_ref().and_then(|offer| leg.relay_sdp(offer))
         };
         let hops = if leg.is_link() { self.max_forwards.min(HOPS_MAX) } else { self.max_forwards };
         if body.as_deref().is_some_and(|body| leg.trunk_allows_no_codec(body)) {
@@ -177,7 +178,7 @@ impl Call {
         let leg = self.leg_mut(id).filter(|leg| leg.trunk_line.is_some())?;
         let number = leg.party.number.clone();
         let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        Some(self.other_attempts.iter_mut().find(is_match).unwrap_or(&mut self.attempt))
+        Some(self.other_attempts.iter_mut().find(is_match).unwrap_or(&mut *self.attempt))
     }
 
     /// Records the post-dial delay and the carrier's rate. A response about the callee shows that the carrier accepted
@@ -430,7 +431,7 @@ impl Call {
 
     /// Relays early media from the first target that sends SDP in a provisional response. Returns the SDP for the
     /// caller.
-    fn relay_early_media(&mut self, now: Now, id: LegId, message: &Message) -> Option<std::sync::Arc<str>> {
+    fn relay_early_media(&mut self, now: Now, id: LegId, message: &Message) -> Option<SdpText> {
         let offered = self.caller.media.remote.is_some() && self.caller.stage != Stage::Confirmed;
         let has_responded = self.early_media_leg == Some(id);
         let leg = self.leg_mut(id)?;

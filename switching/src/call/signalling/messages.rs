@@ -4,7 +4,6 @@
 //! then returns `None`, and the call continues without that message.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use tandem_sip::build::{RequestBuilder, ResponseBuilder, cancel_for};
 use tandem_sip::dialog::Dialog;
@@ -18,6 +17,7 @@ use tandem_state::{CallEpoch, Cause, LegId};
 use super::prack::RELIABLE;
 use super::session_timer::{self, MIN_SE_S};
 use crate::call::leg::{Leg, Stage};
+use crate::call::media::SdpText;
 use crate::call::setup::CSEQ_BLOCK;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
@@ -308,7 +308,7 @@ impl Leg {
             _ => self.initial_invite.clone(),
         };
         if let Some(dialog) = invite.and_then(|invite| Dialog::uac(&invite, message).ok()) {
-            self.dialog =
+            *self.dialog =
                 Dialog { local_cseq: self.dialog.local_cseq, remote_cseq: self.dialog.remote_cseq, ..dialog };
         } else if let Some(to) = message.header(Header::To) {
             self.dialog.remote = to.to_owned();
@@ -370,7 +370,7 @@ pub(in crate::call) fn name_addr(name: &str, uri: &str, tag: Option<LegId>) -> S
 }
 
 /// The message's SDP, which may be one part of a multipart body.
-pub(in crate::call) fn sdp_body(message: &Message) -> Option<Arc<str>> {
+pub(in crate::call) fn sdp_body(message: &Message) -> Option<SdpText> {
     let text = std::str::from_utf8(message.body_of("application/sdp")?).ok()?;
-    Some(Arc::from(crypto::to_internal(text)))
+    Some(SdpText::from(crypto::to_internal(text)))
 }

@@ -1,8 +1,6 @@
 //! Reliable provisional responses (100rel and PRACK, RFC 3262). Tandem sends them to a caller that requires them, and
 //! acknowledges those of any callee.
 
-use std::sync::Arc;
-
 use tandem_sip::dialog::Dialog;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -12,6 +10,7 @@ use tandem_state::{Cause, LegId, Reply};
 
 use super::messages;
 use crate::call::leg::{Leg, Stage};
+use crate::call::media::SdpText;
 use crate::call::{Call, Output};
 use crate::machine::Now;
 
@@ -25,7 +24,7 @@ pub(in crate::call) struct ReliableProvisionals {
     /// The response that is waiting for its PRACK.
     pending: Option<PendingProvisional>,
     /// The newest response queued behind it. Only one may be pending (section 3).
-    queued: Option<(u16, Option<Arc<str>>)>,
+    queued: Option<(u16, Option<SdpText>)>,
     /// The 2xx waits for the PRACK too, because the pending response carries SDP.
     is_2xx_deferred: bool,
 }
@@ -84,17 +83,17 @@ impl Leg {
             Some(_) | None => return None,
         }
         let acknowledges = format!("{number} {} INVITE", message.cseq().number);
-        let own = self.dialog.clone();
-        self.dialog = Dialog { local_cseq: own.local_cseq, ..early };
+        let own = Dialog::clone(&self.dialog);
+        *self.dialog = Dialog { local_cseq: own.local_cseq, ..early };
         let prack = self.prack(&acknowledges, product);
-        self.dialog = Dialog { local_cseq: self.dialog.local_cseq, ..own };
+        *self.dialog = Dialog { local_cseq: self.dialog.local_cseq, ..own };
         prack
     }
 }
 
 impl Call {
     /// Sends a provisional response to the caller, reliably if the caller requires that.
-    pub(in crate::call) fn send_provisional(&mut self, now: Now, status: u16, sdp: Option<Arc<str>>) {
+    pub(in crate::call) fn send_provisional(&mut self, now: Now, status: u16, sdp: Option<SdpText>) {
         let Stage::Invited { key, invite } = self.caller.stage.clone() else { return };
         let status = if matches!(status, 180..=183) { status } else { 183 };
         // A successor does not know the last `RSeq`.

@@ -1,8 +1,6 @@
 //! In-dialog requests. Relays re-INVITE and UPDATE between the legs, one at a time (RFC 3264, RFC 3311), and handles
 //! hold and glare.
 
-use std::sync::Arc;
-
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
@@ -11,6 +9,7 @@ use tandem_state::{CallEvent, Cause, Flow, LegId};
 use super::session_timer;
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Hold, Stage};
+use crate::call::media::SdpText;
 use crate::call::setup::CSEQ_BLOCK;
 use crate::call::{Call, Output, Proposal};
 use crate::machine::Now;
@@ -29,7 +28,7 @@ pub(in crate::call) struct Exchange {
     /// The CSeq of our request to `to`.
     cseq: u32,
     /// Our previous SDP for `to`, which is restored if the offer is rejected.
-    previous_sdp: Option<Arc<str>>,
+    previous_sdp: Option<SdpText>,
     /// The remote target and SDP of `from` and `to` before the exchange.
     previous_remotes: [Option<RemoteState>; 2],
     stage: ExchangeStage,
@@ -39,7 +38,7 @@ pub(in crate::call) struct Exchange {
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct RemoteState {
     target: String,
-    sdp_body: Option<Arc<str>>,
+    sdp_body: Option<SdpText>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -152,7 +151,7 @@ impl Call {
         for id in [id, peer] {
             sdp_body.iter().for_each(|offer| self.assign_extra_streams(id, offer));
         }
-        let local = sdp_body.as_deref().and_then(|offer| self.leg_mut(peer)?.relay_sdp(offer));
+        let local = sdp_body.as_ref().and_then(|offer| self.leg_mut(peer)?.relay_sdp(offer));
         if sdp_body.is_some() && local.is_none() {
             return self.respond_without_body(id, key, &message, 488, None);
         }
@@ -425,7 +424,7 @@ impl Call {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
             if let Some(leg) = self.leg_mut(id) {
-                let held = leg.media.remote.as_deref().is_some_and(crate::call::media::is_hold);
+                let held = leg.media.remote_sdp().is_some_and(tandem_sip::sdp::Sdp::is_hold);
                 leg.hold = if held { Hold::Held } else { Hold::Active };
             }
         }

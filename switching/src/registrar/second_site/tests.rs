@@ -1,6 +1,6 @@
 //! Tests of a phone that is registered at two sites: its bindings, and the paths on which calls reach it.
 
-use tandem_state::{ClusterTime, NewBinding, NodeId, NodeRecord, Revision, TenantId};
+use tandem_state::{NewBinding, NodeId, NodeRecord, Revision, TenantId};
 
 use super::*;
 use crate::fixture::{self, here};
@@ -58,6 +58,33 @@ fn a_phone_with_an_instance_or_a_device_keeps_one_binding_at_each_site() {
             "{listed:?}"
         );
     }
+}
+
+/// The contacts of a 200 from west, which grants 60 s and knows only the coarse expiry of the other bindings.
+fn listed_at_west(state: &State) -> Vec<String> {
+    let is_own = |binding: &Binding| binding.spec.flow.node == NodeId(WEST);
+    let expires = |binding: &Binding| ClusterTime(if is_own(binding) { 60_000 } else { 480_000 });
+    let bound = state.bindings_of(TenantId(1), "101");
+    let mut bindings: Vec<_> = bound.map(|binding| (binding.clone(), expires(binding))).collect();
+    put_own_first(&mut bindings, is_own);
+    contact_values(&bindings, ClusterTime(0))
+}
+
+#[test]
+fn a_phone_never_reads_the_coarse_expiry_of_its_other_flow() {
+    for (key, device) in identified() {
+        let mut state = two_sites();
+        register(&mut state, EAST, "a", &key, device);
+        register(&mut state, WEST, "b", &key, device);
+        let listed = listed_at_west(&state);
+        assert!(matches!(&listed[..], [one] if one.contains("expires=60")), "{listed:?}");
+    }
+    let mut state = two_sites();
+    register(&mut state, EAST, "a", &BindingKey::Instance("urn:uuid:1".into(), 1), "");
+    register(&mut state, WEST, "b", &BindingKey::Instance("urn:uuid:1".into(), 2), "");
+    let listed = listed_at_west(&state);
+    assert!(matches!(&listed[..], [own, _] if own.ends_with("reg-id=2")), "{listed:?}");
+    assert!(listed.iter().all(|contact| contact.contains("expires=60")), "{listed:?}");
 }
 
 #[test]

@@ -39,7 +39,14 @@ fn harness() -> Harness {
 fn a_denied_phone_cannot_register_and_learns_why() {
     let mut harness = harness();
     let outputs = send(&mut harness, ("REGISTER", "101"), OLD, "");
-    let [Output::Answer(request, answer)] = &outputs[..] else { panic!("{outputs:?}") };
+    let [Output::Answer(request, answer), Output::Propose(command)] = &outputs[..] else {
+        panic!("{outputs:?}")
+    };
+    let Command::ReportAuthFailures { phones, .. } = &**command else { panic!("{command:?}") };
+    assert_eq!(
+        (phones[0].user.as_str(), phones[0].why),
+        ("101@acme.example", tandem_state::AuthFailureReason::PhoneDenied)
+    );
     let response = answer.response(&request.message, "b", "Tandem").unwrap();
     assert_eq!((response.status(), response.reason()), (Some(403), "Phone Model or Firmware Not Allowed"));
     assert_eq!(response.header(Header::Warning), Some(r#"399 acme.example "Update to \"66.86\"""#));
@@ -52,7 +59,7 @@ fn a_denied_phone_can_call_only_emergency_numbers() {
     let mut harness = harness();
     let refused = send(&mut harness, ("INVITE", "+442079460000"), OLD, "");
     assert_eq!(status(&refused), Some(403));
-    assert!(matches!(&refused[1], Output::Refused(call) if call.cause == Cause::Forbidden));
+    assert!(matches!(&refused[1], Output::Refused(call) if call.cause == Cause::PhoneDenied));
     let emergency = send(&mut harness, ("INVITE", "999"), OLD, "");
     assert!(matches!(emergency[..], [Output::Begin(_)]), "{emergency:?}");
 }

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc::Sender;
 
 use rustix::event::epoll::{self, EventData, EventFlags};
@@ -66,28 +66,39 @@ pub(in crate::rtp) enum Control {
 #[derive(Debug, Clone)]
 pub(in crate::rtp) struct WorkerHandle {
     sender: Sender<Control>,
-    pending: Arc<AtomicUsize>,
+    queue: Arc<QueueState>,
     wake: Arc<OwnedFd>,
+}
+
+/// The state of the command queue, which the senders and the worker share.
+#[derive(Debug, Default)]
+pub(super) struct QueueState {
+    pending: AtomicUsize,
+    /// The eventfd was written since the worker last read it.
+    is_signalled: AtomicBool,
 }
 
 impl WorkerHandle {
     pub(super) fn new(sender: Sender<Control>, wake: Arc<OwnedFd>) -> Self {
-        Self { sender, pending: Arc::default(), wake }
+        Self { sender, queue: Arc::default(), wake }
     }
 
-    pub(super) fn pending(&self) -> Arc<AtomicUsize> {
-        Arc::clone(&self.pending)
+    pub(super) fn queue(&self) -> Arc<QueueState> {
+        Arc::clone(&self.queue)
     }
 
     pub(in crate::rtp) fn has_capacity(&self) -> bool {
-        self.pending.load(Ordering::Relaxed) < PENDING_MAX
+        self.queue.pending.load(Ordering::Relaxed) < PENDING_MAX
     }
 
     /// Queues a command. `Open` does not wake the worker: a new session is idle until its first plan, which does.
     pub(in crate::rtp) fn send(&self, control: Control) {
         let can_wait = matches!(control, Control::Open { .. });
-        self.pending.fetch_add(1, Ordering::Relaxed);
-        if self.sender.send(control).is_ok() && !can_wait {
+        self.queue.pending.fetch_add(1, Ordering::Relaxed);
+        if self.sender.send(control).is_ok()
+            && !can_wait
+            && !self.queue.is_signalled.swap(true, Ordering::SeqCst)
+        {
             // If the eventfd is full, the worker will wake up anyway.
             let _ = rustix::io::write(&self.wake, &1u64.to_ne_bytes());
         }
@@ -99,8 +110,10 @@ impl Worker {
         self.current = None;
         let mut count = [0; 8];
         let _ = rustix::io::read(&self.wake, &mut count);
+        // Cleared before the queue is read, so that a later command signals again.
+        self.queue.is_signalled.swap(false, Ordering::SeqCst);
         while let Ok(control) = self.commands.try_recv() {
-            self.pending.fetch_sub(1, Ordering::Relaxed);
+            self.queue.pending.fetch_sub(1, Ordering::Relaxed);
             self.execute(control);
         }
     }

@@ -147,7 +147,7 @@ impl Call {
         let is_replaced = is_mobiles || self.attempt.end.is_some();
         let is_up = |attempt: &&mut Attempt| attempt.answer.is_some() && attempt.end.is_none();
         if let Some(conversation) = self.other_attempts.iter_mut().rev().find(is_up).filter(|_| is_replaced) {
-            std::mem::swap(&mut self.attempt, conversation);
+            std::mem::swap(&mut *self.attempt, conversation);
         }
     }
 }

@@ -1,0 +1,90 @@
+//! Decides when a group of proposals is sent. Each log entry costs every node messages, wake-ups and a flush, so
+//! a busy node lets its calls share fewer entries.
+
+use std::time::Duration;
+
+use tandem_state::Command;
+use tokio::time::Instant;
+
+/// How long background proposals wait for others to share a group with.
+const LINGER: Duration = Duration::from_millis(30);
+/// The time between a busy node's groups.
+const BUSY_INTERVAL: Duration = Duration::from_millis(8);
+/// A node is busy after this many proposals in one [`WINDOW`], which is about 100 calls per second.
+const BUSY_PROPOSALS: usize = 30;
+const WINDOW: Duration = Duration::from_millis(100);
+
+/// How long a proposal may wait for others.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Urgency {
+    /// Nothing waits for it.
+    Background,
+    /// A call waits for it. Calls arrive independently, so a short delay does not lower their rate.
+    Call,
+    /// Its sender may have the next command ready, as a script does.
+    Immediate,
+}
+
+impl Urgency {
+    pub(crate) fn of(command: &Command) -> Urgency {
+        match command.call() {
+            _ if !command.is_awaited() => Urgency::Background,
+            Some(_) => Urgency::Call,
+            None => Urgency::Immediate,
+        }
+    }
+}
+
+/// This node's recent groups.
+pub(crate) struct Pacing {
+    last_sent: Instant,
+    window_start: Instant,
+    proposals: usize,
+    is_busy: bool,
+}
+
+impl Pacing {
+    pub(crate) fn new(now: Instant) -> Pacing {
+        Pacing { last_sent: now, window_start: now, proposals: 0, is_busy: false }
+    }
+
+    pub(crate) fn on_sent(&mut self, now: Instant, proposals: usize) {
+        let elapsed = now.duration_since(self.window_start);
+        if elapsed >= WINDOW {
+            self.is_busy = elapsed < 2 * WINDOW && self.proposals >= BUSY_PROPOSALS;
+            (self.window_start, self.proposals) = (now, 0);
+        }
+        self.proposals += proposals;
+        self.last_sent = now;
+    }
+
+    /// The latest time at which a group with such a proposal is sent, if the group was started at `started`.
+    pub(crate) fn due(&self, started: Instant, urgency: Urgency) -> Instant {
+        match urgency {
+            Urgency::Background => started + LINGER,
+            Urgency::Call if self.is_busy => started.max(self.last_sent + BUSY_INTERVAL),
+            Urgency::Call | Urgency::Immediate => started,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The waits of each urgency, in milliseconds, right after one second with this many proposals.
+    fn waits_after(per_second: u32) -> [u128; 3] {
+        let began = Instant::now();
+        let mut pacing = Pacing::new(began);
+        (1..=per_second).for_each(|nth| pacing.on_sent(began + Duration::from_secs(1) * nth / per_second, 1));
+        let now = began + Duration::from_secs(1);
+        [Urgency::Background, Urgency::Call, Urgency::Immediate]
+            .map(|urgency| pacing.due(now, urgency).duration_since(now).as_millis())
+    }
+
+    #[test]
+    fn calls_wait_for_each_other_only_on_a_busy_node() {
+        assert_eq!(waits_after(200), [30, 0, 0]);
+        assert_eq!(waits_after(400), [30, BUSY_INTERVAL.as_millis(), 0]);
+    }
+}

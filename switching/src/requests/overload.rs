@@ -1,0 +1,99 @@
+//! Overload control for calls: a node that falls behind refuses new calls early, so that the admitted ones are set up
+//! in time.
+//!
+//! The refusal comes before authentication and is stateless. It has no CDR, because a CDR is a Raft log entry, and
+//! would make the refusal costly. It has no `Retry-After` either, because a carrier would then avoid the whole node for
+//! that time, and return with all its load (RFC 5390 section 4.3).
+
+use std::collections::{BTreeSet, VecDeque};
+
+use tandem_sip::header::Header;
+use tandem_sip::uri::Uri;
+
+use super::failed_logins::hash_of;
+use super::{dials_emergency, is_emergency_invite};
+use crate::context::{Load, NodeContext};
+use crate::endpoint::Request;
+use crate::features::linked_calls;
+use crate::routing::{self, pbx};
+
+/// A node admits this many calls per second whatever its load. One phone's flood cannot stop all calls, then.
+const FLOOR: usize = 20;
+const FLOOR_SPAN_MS: u64 = 1_000;
+
+/// The number of refusals that are remembered. A phone's first retransmissions follow within a few seconds.
+const REFUSED_MAX: usize = 16_384;
+
+/// The recent decisions of overload control.
+#[derive(Debug, Default)]
+pub(super) struct Overload {
+    /// The times at which the last [`FLOOR`] calls were admitted.
+    admitted: VecDeque<u64>,
+    /// The hashes of refused transactions. A retransmission that crosses its 503 must not start a call that has no caller.
+    refused: BTreeSet<u64>,
+    refused_in_order: VecDeque<u64>,
+}
+
+impl Overload {
+    pub(super) fn on_admitted(&mut self, now_ms: u64) {
+        if self.admitted.len() == FLOOR {
+            self.admitted.pop_front();
+        }
+        self.admitted.push_back(now_ms);
+    }
+
+    /// Whether this INVITE is refused.
+    pub(super) fn sheds(&mut self, ctx: &NodeContext<'_>, request: &Request) -> bool {
+        let key = hash_of(&request.key);
+        if self.refused.contains(&key) {
+            return true;
+        }
+        let sheds = self.has_reached_floor(ctx.now.steady_ms)
+            && is_behind(ctx, request)
+            && !continues_a_call(request)
+            && !may_be_emergency(ctx, request);
+        if sheds {
+            self.remember(key);
+        }
+        sheds
+    }
+
+    fn has_reached_floor(&self, now_ms: u64) -> bool {
+        let is_recent = |at_ms: &u64| now_ms.saturating_sub(*at_ms) < FLOOR_SPAN_MS;
+        self.admitted.len() == FLOOR && self.admitted.front().is_some_and(is_recent)
+    }
+
+    fn remember(&mut self, key: u64) {
+        if self.refused.len() == REFUSED_MAX
+            && let Some(oldest) = self.refused_in_order.pop_front()
+        {
+            self.refused.remove(&oldest);
+        }
+        self.refused.insert(key);
+        self.refused_in_order.push_back(key);
+    }
+}
+
+fn is_behind(ctx: &NodeContext<'_>, request: &Request) -> bool {
+    match ctx.local.load() {
+        Load::Normal => false,
+        // An answer to a challenge belongs to a call that the node has already worked on.
+        Load::High => request.message.header(Header::Authorization).is_none(),
+        Load::Extreme => true,
+    }
+}
+
+fn continues_a_call(request: &Request) -> bool {
+    linked_calls::is_loopback_flow(&request.flow) || request.message.header(Header::Replaces).is_some()
+}
+
+fn may_be_emergency(ctx: &NodeContext<'_>, Request { message, flow, .. }: &Request) -> bool {
+    let dialled = Uri::parse(message.request_uri()).ok().and_then(|uri| uri.number());
+    let is_from_pbx =
+        || pbx::caller(ctx.view, flow).is_some_and(|user| dials_emergency(ctx, user.tenant, message));
+    // A speed-dial code may stand for an emergency number, and Teams rewrites the dialled number.
+    dialled.is_some_and(|dialled| dialled.starts_with('*'))
+        || is_emergency_invite(ctx, message)
+        || is_from_pbx()
+        || routing::teams::addressed(ctx.view, flow, message).is_some()
+}

@@ -1,0 +1,71 @@
+//! Overload control for calls.
+
+use super::*;
+use crate::context::Load;
+
+fn invite(number: &str, headers: &str) -> Message {
+    let text = format!(
+        "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bKi\r\n\
+         From: <sip:101@acme.example>;tag=a\r\nTo: <sip:{number}@acme.example>\r\nCall-ID: c1\r\n\
+         Contact: <sip:101@192.0.2.1>\r\nCSeq: 1 INVITE\r\n{headers}Content-Length: 0\r\n\r\n"
+    );
+    Message::parse(text.into()).unwrap()
+}
+
+/// A node under this load that admitted `calls` calls at `at_ms`. The harness's clock reads 2,000.
+fn loaded(load: Load, calls: usize, at_ms: u64) -> Harness {
+    let mut harness = Harness::with_a_carrier();
+    harness.node.load = load;
+    (0..calls).for_each(|_| harness.handler.overload.on_admitted(at_ms));
+    harness
+}
+
+fn begins(outputs: &[Output]) -> bool {
+    matches!(outputs, [Output::Begin(_)])
+}
+
+#[test]
+fn a_node_that_is_behind_refuses_a_new_call_without_state_or_cdr() {
+    let outputs = loaded(Load::High, 20, 1_500).receive(invite("+442079460000", ""));
+    let [Output::Answer(_, answer)] = outputs.as_slice() else { panic!("{outputs:?}") };
+    assert_eq!(*answer, Answer::of(503).stateless());
+    assert_eq!(status(&loaded(Load::Normal, 20, 1_500).receive(invite("+442079460000", ""))), Some(401));
+}
+
+#[test]
+fn a_retransmission_of_a_refused_invite_is_refused_after_the_load_has_fallen() {
+    let mut harness = loaded(Load::Extreme, 20, 1_500);
+    assert_eq!(status(&harness.calls("+442079460000")), Some(503));
+    harness.node.load = Load::Normal;
+    assert_eq!(status(&harness.calls("+442079460000")), Some(503));
+}
+
+#[test]
+fn a_challenged_call_is_refused_only_under_extreme_load() {
+    assert!(begins(&loaded(Load::High, 20, 1_500).calls("+442079460000")));
+    assert_eq!(status(&loaded(Load::Extreme, 20, 1_500).calls("+442079460000")), Some(503));
+}
+
+#[test]
+fn twenty_calls_per_second_are_admitted_under_any_load() {
+    assert!(begins(&loaded(Load::Extreme, 20, 1_000).calls("+442079460000")));
+    let mut harness = loaded(Load::Extreme, 19, 1_500);
+    for _ in 0..200 {
+        assert_eq!(
+            status(&harness.receive(invite("+442079460000", ""))),
+            Some(401),
+            "a flood does not count"
+        );
+    }
+    assert!(begins(&harness.calls("+442079460000")));
+    assert_eq!(status(&harness.calls("+442079460000")), Some(503));
+}
+
+#[test]
+fn emergency_calls_and_transfers_pass_under_any_load() {
+    let mut harness = loaded(Load::Extreme, 20, 1_500);
+    assert_eq!(status(&harness.receive(invite("999", ""))), Some(401));
+    assert!(begins(&harness.calls("999")) && begins(&harness.calls("999%23")));
+    assert_eq!(status(&harness.receive(invite("*71", ""))), Some(401));
+    assert_eq!(status(&harness.receive(invite("102", "Replaces: c0;to-tag=a;from-tag=b\r\n"))), Some(401));
+}
