@@ -47,7 +47,7 @@ stop() { # stop PID: asks, and insists after ten seconds
 }
 ending() {
     for p in "${started[@]}"; do stop "$p"; done
-    rm -rf "$work/cluster" "$work/etcd" "$work/commits"
+    rm -rf "$work/cluster" "$work/etcd" "$work/commits" "$work/idle"
 }
 trap ending EXIT
 trap 'exit 130' INT TERM
@@ -181,7 +181,7 @@ bench_calls() {
     stop "$tandem"
 }
 
-rates="200 400 800 1600 3200"
+rates="200 400 600 800 1200 1600 2400 3200"
 # offer RATE ARGUMENT...: half-second calls for $step_s seconds, between phones that are registered already.
 offer() {
     "$phones" calls --local 127.0.0.41:5099 --domain $domain --first 1000 --count 3000 --no-register --hold 0.5 \
@@ -237,9 +237,9 @@ bench_tenants() {
         local noisy=(--local 127.0.0.42:5099 --domain t0.example --count 200 --target 127.0.40.1:5060)
         "$phones" register "${noisy[@]}" --first 1200 --rate 1000 --fresh >/dev/null
         say "a tenant within its limit, and at ten times its limit"
-        for count in 20 200; do
-            start noisy.log "$phones" calls "${noisy[@]}" --no-register --hold 0.5 --rate $count --calls $((count * step_s * 2))
-            take "$(step_s=$((step_s * 2)) offer 100 --target 127.0.40.1:5060)" tenants/noisy/$count .setup_ms.p99
+        for count in 20 200 20 200 20 200; do
+            start noisy.log "$phones" calls "${noisy[@]}" --no-register --hold 0.5 --rate $count --calls $((count * step_s))
+            take "$(offer 100 --target 127.0.40.1:5060)" tenants/noisy/$count .setup_ms.p99
             wait "$pid"
         done
         have=0
@@ -394,9 +394,25 @@ bench_failover() {
     done
 }
 
+# The memory of a node of the plain demo, which has a few extensions and no phones.
+idle_memory() {
+    local status
+    start idle.log "$bin/tandem" demo --dir "$work/idle" --subnet 127.0.40 --no-people
+    for _ in $(seq 600); do
+        grep -q '^ready' "$work/idle.log" && break
+        sleep 0.1
+    done
+    sleep 10
+    status=/proc/$(cat "$work/idle/n2/tandem.pid")/status
+    note binary/rss "$(awk '$1 == "VmRSS:" { print $2 / 1000 }' "$status")"
+    note binary/heap "$(awk '$1 == "RssAnon:" { print $2 / 1000 }' "$status")"
+    stop "$pid"
+}
+
 # How large the program is, and how long a node that is started again takes until its API answers and until it may take calls.
 bench_binary() {
     local stripped=$work/stripped begun
+    idle_memory
     strip -o "$stripped" "$bin/tandem"
     note binary/mb "$(awk -v b="$(stat -c %s "$stripped")" 'BEGIN { print b / 1e6 }')"
     tandem_up
@@ -551,6 +567,8 @@ table() { # table PART
         ;;
     binary)
         row 'Stripped binary, MB' binary/mb - ''
+        row 'Idle node, resident MB' binary/rss - ''
+        row '... without the pages of the program file' binary/heap - ''
         row 'Restart until the API answers, ms' binary/healthz - ''
         row 'Restart until the node takes calls, ms' binary/readyz - ''
         ;;
