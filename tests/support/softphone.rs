@@ -167,8 +167,20 @@ impl Softphone {
         self.wait("has no call", || {
             let messages = self.messages();
             let answered = call_ids(&messages, "SIP/2.0 200 ", " INVITE\r\n");
-            answered.is_subset(&call_ids(&messages, "BYE ", "")).then_some(())
+            let is_over = answered.is_subset(&call_ids(&messages, "BYE ", ""));
+            (is_over && !self.reports_a_call()).then_some(())
         });
+    }
+
+    /// Linphone refuses to dial until it has handled the BYE, which can be well after the BYE's arrival.
+    fn reports_a_call(&self) -> bool {
+        let log = self.read("log");
+        let ids = |events: &[&str]| -> Vec<&str> {
+            let lines = log.lines().filter(|line| events.iter().any(|event| line.contains(event)));
+            lines.filter_map(|line| Some(line.rsplit_once("Call ")?.1.split_once(" with ")?.0)).collect()
+        };
+        let ended = ids(&[" ended (", " error."]);
+        matches!(self.make, Make::Linphone(_)) && ids(&[" connected."]).iter().any(|id| !ended.contains(id))
     }
 
     #[track_caller]
