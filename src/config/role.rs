@@ -33,6 +33,6 @@ mod tests {
         let witness = "[cluster]\nlisten = \"10.0.2.1:7400\"\n";
         assert_eq!(warns(witness), [true, false]);
         assert_eq!(warns(&format!("{witness}[sip]\nudp = [\"192.0.2.1:5060\"]\n")), [false, true]);
-        assert_eq!(warns(""), [false, false], "the defaults suit a trial on one machine");
+        assert_eq!(warns(""), [false, false], "the default addresses are valid on a single machine");
     }
 }
