@@ -330,8 +330,9 @@ fn random() -> u64 {
 }
 
 fn seed() -> StreamSeed {
-    let [a, b, c, d, e, f, g, h] = random().to_be_bytes();
-    let [i, j, ..] = random().to_be_bytes();
+    let mut bytes = [0; 10];
+    getrandom::fill(&mut bytes).expect("getrandom does not fail after boot");
+    let [a, b, c, d, e, f, g, h, i, j] = bytes;
     StreamSeed {
         ssrc: u32::from_be_bytes([a, b, c, d]),
         // Start in the lower half: an early sequence wrap confuses old receivers and recorders.

@@ -7,6 +7,8 @@ use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use rustix::net::{AddressFamily, SocketFlags, SocketType};
+
 use super::{Engine, OpenError, lock};
 use crate::dscp::Dscp;
 
@@ -104,11 +106,13 @@ impl EndSockets {
     }
 
     fn bind_pair(listen: IpAddr, dscp: Dscp, port: u16) -> io::Result<Self> {
+        let family = if listen.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
+        let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;
         let bind = |port| {
-            let socket = UdpSocket::bind(SocketAddr::new(listen, port))?;
-            socket.set_nonblocking(true)?;
+            let socket = rustix::net::socket_with(family, SocketType::DGRAM, flags, None)?;
+            rustix::net::bind(&socket, &SocketAddr::new(listen, port))?;
             dscp.mark(&socket, listen);
-            Ok::<_, io::Error>(socket)
+            Ok::<_, io::Error>(UdpSocket::from(socket))
         };
         Ok(Self { rtp: bind(port)?, rtcp: bind(port + 1)?, port })
     }
