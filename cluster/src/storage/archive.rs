@@ -18,6 +18,7 @@ mod quality;
 mod queue;
 mod rebuild;
 pub(crate) mod record;
+mod runs;
 mod search;
 pub(crate) mod sled_index;
 pub(crate) mod store;

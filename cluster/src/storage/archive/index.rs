@@ -85,7 +85,8 @@ impl CdrRange {
 
 /// An index over the archive's segments.
 pub(crate) trait Index: Send + Sync {
-    /// Adds records in order.
+    /// Adds records in order. For a record that is already indexed, only the location changes, and all later records of
+    /// its stream must follow in the same call.
     fn put(&self, records: &[IndexEntry]) -> Result<(), ArchiveError>;
     /// The oldest and the next sequence number of a stream in the index.
     fn range(&self, stream: Stream) -> Result<(u64, u64), ArchiveError>;

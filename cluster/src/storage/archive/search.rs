@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, TenantId};
+use tandem_state::{CallDirection, CallId, Cause, Cdr, TenantId};
 
 use super::catalog::{Term, plain_number};
 use super::index::CdrRange;
+use super::runs::Position;
 use super::{Archive, ArchiveError, CdrQuery, Page, parse_cursor};
 
 /// Conditions on CDRs, all of which must hold. Numbers match without their plus sign and punctuation.
@@ -39,9 +40,6 @@ const ROWS_MAX: usize = 500_000;
 const PHONE_DIGITS_MIN: usize = 8;
 /// The most candidates that are taken from the index at once.
 const CHUNK_MAX: usize = 2_000;
-
-/// A CDR's start time and sequence number, by which lists are ordered.
-type Position = (ClusterTime, u64);
 
 impl CdrFilter {
     pub const ANY_FAULT: &str = "any";

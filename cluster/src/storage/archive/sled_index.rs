@@ -1,26 +1,30 @@
 //! The index in sled. Its flushes do not survive a power loss, so it is rebuilt whenever it is behind or corrupt.
 //!
-//! Keys: `L stream seq` -> location; `T tenant start seq`, `A start seq` (CDRs by time); `C call attempt seq`; `G
-//! tenant entry` -> seq (the ledger); `E position index` -> seq; `M thread number`, `U thread number` -> seq (a chat
+//! Keys: `L stream seq` -> locations; `T tenant start seq`, `A start seq` -> CDRs by time; `C call attempt seq`; `G
+//! tenant entry` -> seq (the ledger); `E position index` -> events; `M thread number`, `U thread number` -> seq (a chat
 //! message, its latest update); `S tenant seq` (SMS); `N stream` -> next number. Numbers are big endian, so that keys
 //! sort numerically. The [`catalog`](super::catalog) adds rows of its own.
+//!
+//! `L`, `T`, `A` and `E` rows hold [`runs`]. An `L` key names the first record of its run, and the others the last.
 
-use std::collections::BTreeSet;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use tandem_encoding::encode;
 use tandem_state::archive::Stream;
 use tandem_state::messaging::chat::MessageId;
 use tandem_state::{CallId, ClusterTime, EventId, TenantId};
 
 use super::ArchiveError;
 use super::index::{CdrRange, Index, IndexEntry, IndexKey};
-use super::record::ordinal;
+use super::record::{STREAMS, ordinal};
+use super::runs::{self, Position, number};
 use crate::storage::segment::Location;
-use crate::version::read_stored;
 
 /// The index, in a single sled tree.
 #[derive(Debug)]
@@ -33,11 +37,14 @@ pub(crate) struct SledIndex {
 /// A key and its value.
 type Row = (sled::IVec, sled::IVec);
 /// A CDR's start time and sequence number, and its tenant if the row names it.
-type CdrRow = ((ClusterTime, u64), Option<TenantId>);
+type CdrRow = (Position, Option<TenantId>);
 
 const CACHE_BYTES: u64 = 32 * 1024 * 1024;
 /// An index below this size never counts as bloated.
 const BLOATED_BYTES: u64 = 256 * 1024 * 1024;
+/// Precedes the number in an `N` row. A release that cannot read runs takes it for the number, finds the index ahead of
+/// the records, and rebuilds it.
+const HAS_RUNS: [u8; 8] = [0xff; 8];
 
 fn config(directory: &Path) -> sled::Config {
     sled::Config::new().path(directory).cache_capacity(CACHE_BYTES).flush_every_ms(Some(1000))
@@ -137,19 +144,33 @@ impl SledIndex {
         let since = range.since.unwrap_or_default();
         let until = range.until.unwrap_or(ClusterTime(u64::MAX));
         let end = (until, 0).min(range.before.unwrap_or((ClusterTime(u64::MAX), u64::MAX)));
-        let from = [prefix, &time(since), &seq(0)].concat();
-        let to = [prefix, &time(end.0), &seq(end.1)].concat();
-        if from >= to {
+        let wanted = (since, 0)..end;
+        if wanted.is_empty() || limit == 0 {
             return Ok(Vec::new());
         }
-        let mut found = Vec::new();
-        for row in self.db.range(from..to).rev().filter(|row| self.is_retained(row)).take(limit) {
+        let keys = cdr_key(prefix, wanted.start)..cdr_key(prefix, (runs::window_end(end.0), u64::MAX));
+        let mut found = BTreeMap::<Position, Option<TenantId>>::new();
+        for row in self.db.range(keys).rev() {
             let (key, value) = row.map_err(storage_error)?;
-            let start = number(&key, prefix.len()).zip(number(&key, prefix.len() + 8));
-            let tenant = value.first_chunk().map(|id| TenantId(u32::from_be_bytes(*id)));
-            found.extend(start.map(|(start, seq)| ((ClusterTime(start), seq), tenant)));
+            let Some(last) = key.get(prefix.len()..).and_then(runs::position) else { continue };
+            if found.len() == limit && found.keys().next().is_some_and(|oldest| last < *oldest) {
+                break;
+            }
+            // A row of the catalogue has one CDR, and its value is the tenant.
+            let tenant = <[u8; 4]>::try_from(&*value).ok().map(|id| TenantId(u32::from_be_bytes(id)));
+            for position in self.retained_cdrs(last, &value).filter(|position| wanted.contains(position)) {
+                found.insert(position, tenant);
+                if found.len() > limit {
+                    found.pop_first();
+                }
+            }
         }
-        Ok(found)
+        Ok(found.into_iter().rev().collect())
+    }
+
+    fn retained_cdrs(&self, last: Position, value: &[u8]) -> impl Iterator<Item = Position> {
+        let first = self.first_cdr.load(Ordering::Relaxed);
+        runs::cdrs(last, value).filter(move |(_, seq)| *seq >= first)
     }
 
     /// The CDRs in the range of these tenants, or of all, newest first.
@@ -162,7 +183,7 @@ impl SledIndex {
         let Some(tenants) = tenants else { return self.cdrs_under(b"A", range, limit) };
         let mut found = Vec::new();
         for tenant in tenants {
-            found.extend(self.cdrs_under(&join(b'T', &[&tenant.0.to_be_bytes()]), range, limit)?);
+            found.extend(self.cdrs_under(&cdr_prefix(Some(*tenant)), range, limit)?);
             found.sort_by_key(|(position, _)| std::cmp::Reverse(*position));
             found.truncate(limit);
         }
@@ -170,13 +191,41 @@ impl SledIndex {
     }
 
     pub(super) fn cdr_span(&self) -> Result<Option<Range<ClusterTime>>, ArchiveError> {
-        let start = |row: Option<sled::Result<Row>>| {
-            let row = row.transpose().map_err(storage_error)?;
-            Ok::<_, ArchiveError>(row.and_then(|(key, _)| number(&key, 1)).map(ClusterTime))
-        };
-        let rows = || self.db.scan_prefix(b"A").filter(|row| self.is_retained(row));
-        let (first, last) = (start(rows().next())?, start(rows().next_back())?);
-        Ok(first.zip(last).map(|(first, last)| first..last.plus_ms(1)))
+        let mut first: Option<ClusterTime> = None;
+        for row in self.db.scan_prefix(b"A") {
+            let (key, value) = row.map_err(storage_error)?;
+            let Some(last) = key.get(1..).and_then(runs::position) else { continue };
+            if first.is_some_and(|first| last.0 > runs::window_end(first)) {
+                break;
+            }
+            first = self.retained_cdrs(last, &value).map(|(start, _)| start).chain(first).min();
+        }
+        let last = self.cdrs_under(b"A", &CdrRange::default(), 1)?.pop();
+        Ok(first.zip(last).map(|(first, ((last, _), _))| first..last.plus_ms(1)))
+    }
+
+    /// The next sequence number of a stream.
+    fn next_seq(&self, stream: Stream) -> Result<u64, ArchiveError> {
+        let value = self.get(&next_key(stream))?;
+        Ok(value.and_then(|value| value.last_chunk().copied()).map_or(0, u64::from_be_bytes))
+    }
+
+    /// Adds the rows of one stream's records to the batch.
+    fn add_rows(&self, batch: &mut sled::Batch, records: &[&IndexEntry]) -> Result<(), ArchiveError> {
+        let (Some(first), Some(last)) = (records.first(), records.last()) else { return Ok(()) };
+        let (stream, next) = (first.stream, self.next_seq(first.stream)?);
+        if first.seq < next {
+            // The records have moved. An old run that starts among them would hide a part of a new one.
+            for row in self.rows(location_key(stream, first.seq)..location_key(stream, next)) {
+                batch.remove(row?.0);
+            }
+        }
+        for (first, value) in runs::of_locations(records) {
+            batch.insert(location_key(stream, first), value);
+        }
+        batch.insert(next_key(stream), [HAS_RUNS, seq(last.seq + 1)].concat());
+        add_key_rows(batch, records.iter().copied().filter(|record| record.seq >= next));
+        Ok(())
     }
 
     pub(super) fn get_u64(&self, key: &[u8]) -> Result<Option<u64>, ArchiveError> {
@@ -193,44 +242,61 @@ pub(super) fn remove(path: &Path) -> std::io::Result<()> {
     }
 }
 
+/// Adds the rows that find new records by their [`IndexKey`].
+fn add_key_rows<'a>(batch: &mut sled::Batch, records: impl Iterator<Item = &'a IndexEntry>) {
+    let (mut events, mut cdrs) = (Vec::new(), BTreeMap::<Option<TenantId>, Vec<Position>>::new());
+    for record in records {
+        match record.key {
+            IndexKey::Cdr { tenant, start, call, attempt } => {
+                for scope in [None, Some(tenant)] {
+                    cdrs.entry(scope).or_default().push((start, record.seq));
+                }
+                batch.insert(
+                    join(b'C', &[&call.0.to_be_bytes(), &attempt.to_be_bytes(), &seq(record.seq)]),
+                    &[],
+                );
+            }
+            IndexKey::Event(id) => events.push((id, record.seq)),
+            IndexKey::PhoneReport(id, tenant, dialog) => {
+                events.push((id, record.seq));
+                batch.insert(super::endpoints::report_key(tenant, dialog, record.seq), &[]);
+            }
+            IndexKey::Audit => {}
+            IndexKey::Entry { tenant, number } => {
+                batch.insert(join(b'G', &[&tenant.0.to_be_bytes(), &seq(number)]), &seq(record.seq));
+            }
+            IndexKey::ChatMessage { id, sms_of } => {
+                batch.insert(message_key(b'M', id), &seq(record.seq));
+                if let Some(tenant) = sms_of {
+                    batch.insert(sms_key(tenant, record.seq), &[]);
+                }
+            }
+            IndexKey::ChatUpdate(id) => batch.insert(message_key(b'U', id), &seq(record.seq)),
+        }
+    }
+    for (last, value) in runs::of_events(&events) {
+        batch.insert(event_key(last), value);
+    }
+    for (scope, positions) in cdrs {
+        let prefix = cdr_prefix(scope);
+        for (last, value) in runs::of_cdrs(positions) {
+            batch.insert(cdr_key(&prefix, last), value);
+        }
+    }
+}
+
 impl Index for SledIndex {
     fn put(&self, records: &[IndexEntry]) -> Result<(), ArchiveError> {
         let mut batch = sled::Batch::default();
-        for record in records {
-            batch.insert(location_key(record.stream, record.seq), encode(&record.location));
-            batch.insert(next_key(record.stream), &(record.seq + 1).to_be_bytes());
-            match record.key {
-                IndexKey::Cdr { tenant, start, call, attempt } => {
-                    batch.insert(join(b'T', &[&tenant.0.to_be_bytes(), &time(start), &seq(record.seq)]), &[]);
-                    batch.insert(join(b'A', &[&time(start), &seq(record.seq)]), &[]);
-                    batch.insert(
-                        join(b'C', &[&call.0.to_be_bytes(), &attempt.to_be_bytes(), &seq(record.seq)]),
-                        &[],
-                    );
-                }
-                IndexKey::Event(id) => batch.insert(event_key(id), &seq(record.seq)),
-                IndexKey::PhoneReport(id, tenant, dialog) => {
-                    batch.insert(event_key(id), &seq(record.seq));
-                    batch.insert(super::endpoints::report_key(tenant, dialog, record.seq), &[]);
-                }
-                IndexKey::Audit => {}
-                IndexKey::Entry { tenant, number } => {
-                    batch.insert(join(b'G', &[&tenant.0.to_be_bytes(), &seq(number)]), &seq(record.seq));
-                }
-                IndexKey::ChatMessage { id, sms_of } => {
-                    batch.insert(message_key(b'M', id), &seq(record.seq));
-                    if let Some(tenant) = sms_of {
-                        batch.insert(sms_key(tenant, record.seq), &[]);
-                    }
-                }
-                IndexKey::ChatUpdate(id) => batch.insert(message_key(b'U', id), &seq(record.seq)),
-            }
+        for stream in STREAMS {
+            let own: Vec<&IndexEntry> = records.iter().filter(|record| record.stream == stream).collect();
+            catch_panic(|| Ok(self.add_rows(&mut batch, &own)))??;
         }
         catch_panic(|| self.db.apply_batch(batch))
     }
 
     fn range(&self, stream: Stream) -> Result<(u64, u64), ArchiveError> {
-        let next = self.get_u64(&next_key(stream))?.unwrap_or(0);
+        let next = self.next_seq(stream)?;
         let mut prefix = self.db.scan_prefix(stream_prefix(stream));
         let oldest = match prefix.next() {
             Some(row) => number(&row.map_err(storage_error)?.0, 2).unwrap_or(next),
@@ -240,15 +306,13 @@ impl Index for SledIndex {
     }
 
     fn location(&self, stream: Stream, seq: u64) -> Result<Option<Location>, ArchiveError> {
-        let found = self.db.get(location_key(stream, seq)).map_err(storage_error)?;
-        Ok(found.and_then(|bytes| read_stored(&bytes).ok()))
+        let keys = location_key(stream, 0)..location_key(stream, seq.saturating_add(1));
+        let run = self.db.range(keys).next_back().transpose().map_err(storage_error)?;
+        Ok(run.and_then(|(key, value)| runs::location(&value, seq.checked_sub(number(&key, 2)?)?)))
     }
 
     fn cdrs(&self, range: &CdrRange, limit: usize) -> Result<Vec<(ClusterTime, u64)>, ArchiveError> {
-        let prefix = match range.tenant {
-            Some(tenant) => join(b'T', &[&tenant.0.to_be_bytes()]),
-            None => vec![b'A'],
-        };
+        let prefix = cdr_prefix(range.tenant);
         Ok(self.cdrs_under(&prefix, range, limit)?.into_iter().map(|(position, _)| position).collect())
     }
 
@@ -297,9 +361,13 @@ impl Index for SledIndex {
             None => vec![b'E'],
         };
         let mut found = Vec::new();
-        for row in self.db.range(from..vec![b'F']).take(limit) {
+        for row in self.db.range(from..vec![b'F']) {
             let (key, value) = row.map_err(storage_error)?;
-            found.extend(event_id(&key).zip(number(&value, 0)));
+            let events = runs::events(key.get(1..).unwrap_or_default(), &value);
+            found.extend(events.filter(|(id, _)| Some(*id) > after).take(limit - found.len()));
+            if found.len() == limit {
+                break;
+            }
         }
         Ok(found)
     }
@@ -345,10 +413,13 @@ fn event_key(id: EventId) -> Vec<u8> {
     join(b'E', &[&id.position.to_be_bytes(), &id.index.to_be_bytes()])
 }
 
-fn event_id(key: &[u8]) -> Option<EventId> {
-    let position = number(key, 1)?;
-    let index = u32::from_be_bytes(*key.get(9..)?.first_chunk()?);
-    Some(EventId { position, index })
+/// The key prefix of a tenant's CDRs, or of all.
+fn cdr_prefix(tenant: Option<TenantId>) -> Vec<u8> {
+    tenant.map_or_else(|| vec![b'A'], |tenant| join(b'T', &[&tenant.0.to_be_bytes()]))
+}
+
+fn cdr_key(prefix: &[u8], (start, number): Position) -> Vec<u8> {
+    [prefix, &time(start), &seq(number)].concat()
 }
 
 fn time(at: ClusterTime) -> [u8; 8] {
@@ -357,8 +428,4 @@ fn time(at: ClusterTime) -> [u8; 8] {
 
 fn seq(number: u64) -> [u8; 8] {
     number.to_be_bytes()
-}
-
-fn number(bytes: &[u8], at: usize) -> Option<u64> {
-    Some(u64::from_be_bytes(*bytes.get(at..)?.first_chunk()?))
 }
