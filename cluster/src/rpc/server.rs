@@ -1,9 +1,11 @@
 //! The RPC server: accepts and authenticates connections, and dispatches requests to the node.
 
+mod requests;
+
 use std::future::Future;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -13,6 +15,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::time::Instant;
 
+use self::requests::{Request, Requests};
 use super::handshake::{Admission, HandshakeError, Hello, Purpose, receive};
 use super::unauthenticated::{HandshakeSlot, HandshakeSlots};
 use super::wire::{Frame, Kind, read};
@@ -174,23 +177,34 @@ async fn serve_link<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<
     let (responses, mut to_write) = mpsc::channel::<Frame>(IN_FLIGHT_MAX);
     let in_flight = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
     let permits = Arc::clone(&in_flight);
+    let requests = &Requests::new(responses);
     let write = async move {
         let mut buffer = BytesMut::new();
+        let mut keepalive = pin!(tokio::time::sleep(KEEPALIVE_INTERVAL));
         loop {
-            match tokio::time::timeout(KEEPALIVE_INTERVAL, to_write.recv()).await {
-                Ok(Some(frame)) => frame.put(&mut buffer),
-                Ok(None) => return Ok(()),
-                Err(_) if permits.available_permits() == IN_FLIGHT_MAX => continue,
-                Err(_) => {
-                    Frame { kind: Kind::Keepalive, id: 0, method: 0, payload: Bytes::new() }.put(&mut buffer)
+            tokio::select! {
+                biased;
+                frame = requests.next_inline() => frame.put(&mut buffer),
+                frame = to_write.recv() => match frame {
+                    Some(frame) => frame.put(&mut buffer),
+                    None => return Ok(()),
+                },
+                () = &mut keepalive => {
+                    if permits.available_permits() < IN_FLIGHT_MAX {
+                        let frame = Frame { kind: Kind::Keepalive, id: 0, method: 0, payload: Bytes::new() };
+                        frame.put(&mut buffer);
+                    }
                 }
             }
             while let Ok(frame) = to_write.try_recv() {
                 frame.put(&mut buffer);
             }
-            writing.write_all(&buffer).await?;
-            writing.flush().await?;
-            buffer.clear();
+            if !buffer.is_empty() {
+                writing.write_all(&buffer).await?;
+                writing.flush().await?;
+                buffer.clear();
+            }
+            keepalive.as_mut().reset(Instant::now() + KEEPALIVE_INTERVAL);
         }
     };
     let read = async move {
@@ -201,17 +215,8 @@ async fn serve_link<S: Service>(link: Box<dyn Link>, from: NodeId, service: Arc<
                 Kind::OneWay => service.one_way(from, method, frame.payload),
                 Kind::Request => {
                     let Ok(slot) = Arc::clone(&in_flight).acquire_owned().await else { break };
-                    let answer = Arc::clone(&service).request(from, method, frame.payload);
-                    let responses = responses.clone();
-                    tokio::spawn(async move {
-                        let (kind, payload) = match answer.await {
-                            Ok(payload) => (Kind::Done, payload),
-                            Err(why) => (Kind::Failed, Bytes::from(why)),
-                        };
-                        let _ =
-                            responses.send(Frame { kind, id: frame.id, method: frame.method, payload }).await;
-                        drop(slot);
-                    });
+                    let response = Arc::clone(&service).request(from, method, frame.payload);
+                    requests.start(Request { id: frame.id, method, response, _slot: slot }).await;
                 }
                 Kind::Done | Kind::Failed | Kind::Keepalive => {}
             }
