@@ -1,13 +1,17 @@
 //! The UDP sockets. Each has a reader task that drains it at every wake-up.
+//!
+//! A socket is registered with the runtime for reading only. Linux reports a UDP socket as writable again after every
+//! datagram that it sends, so with write interest each send would wake the thread that waits in `epoll`.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
-use tokio::net::UdpSocket;
+use tokio::io::Interest;
+use tokio::io::unix::AsyncFd;
 use tokio::sync::mpsc::Sender;
 use tokio::task::AbortHandle;
 
@@ -38,13 +42,13 @@ pub(super) struct UdpSockets {
 #[derive(Debug, Clone)]
 struct Bound {
     local: SocketAddr,
-    socket: Arc<UdpSocket>,
+    socket: Arc<AsyncFd<UdpSocket>>,
     reader: AbortHandle,
 }
 
 struct Reader {
     local: SocketAddr,
-    socket: Arc<UdpSocket>,
+    socket: Arc<AsyncFd<UdpSocket>>,
     gate: Arc<dyn Gate>,
     consumer: Sender<Incoming>,
     counters: Arc<Counters>,
@@ -78,7 +82,12 @@ impl UdpSockets {
         if let Err(error) = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, wanted) {
             tracing::warn!(%at, %error, "cannot set the UDP receive buffer size");
         }
-        let (local, socket) = (socket.local_addr()?, Arc::new(UdpSocket::from_std(socket)?));
+        let local = socket.local_addr()?;
+        #[expect(
+            deprecated,
+            reason = "unsound only if the descriptor changes, and a `UdpSocket` owns its own"
+        )]
+        let socket = Arc::new(AsyncFd::with_interest(socket, Interest::READABLE)?);
         let reader = Reader {
             local,
             socket: Arc::clone(&socket),
@@ -117,7 +126,7 @@ impl UdpSockets {
             self.counters.fenced.add();
             return Err(SendError::Fenced);
         }
-        match bound.socket.try_send_to(message, path.remote) {
+        match bound.socket.get_ref().send_to(message, path.remote) {
             Ok(_) => {
                 self.counters.sent.add();
                 Ok(())
@@ -135,11 +144,7 @@ impl Reader {
     async fn run(&self) {
         let mut buffer = vec![0; DATAGRAM_MAX + 1];
         loop {
-            let result = match self.socket.readable().await {
-                Ok(()) => self.drain(&mut buffer),
-                Err(error) => Err(error),
-            };
-            match result {
+            match self.wait_and_drain(&mut buffer).await {
                 Ok(Drained::Empty) => {}
                 Ok(Drained::Burst) => tokio::task::yield_now().await,
                 Err(error) => {
@@ -150,9 +155,18 @@ impl Reader {
         }
     }
 
+    async fn wait_and_drain(&self, buffer: &mut [u8]) -> io::Result<Drained> {
+        let mut readiness = self.socket.readable().await?;
+        let drained = self.drain(buffer)?;
+        if matches!(drained, Drained::Empty) {
+            readiness.clear_ready();
+        }
+        Ok(drained)
+    }
+
     fn drain(&self, buffer: &mut [u8]) -> io::Result<Drained> {
         for _ in 0..BURST {
-            match self.socket.try_recv_from(buffer) {
+            match self.socket.get_ref().recv_from(buffer) {
                 Ok((len, remote)) => self.on_datagram(buffer.get(..len).unwrap_or_default(), remote),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => return Ok(Drained::Empty),
                 Err(error) => return Err(error),
@@ -186,7 +200,7 @@ impl Reader {
             Some(answer) if self.gate.may_send(path, &answer) => {
                 self.counters.keepalives.add();
                 // The phone retransmits if the response is lost.
-                let _ = self.socket.try_send_to(&answer, path.remote);
+                let _ = self.socket.get_ref().send_to(&answer, path.remote);
             }
             Some(_) => self.counters.fenced.add(),
             None => self.counters.malformed.add(),
