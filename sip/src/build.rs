@@ -1,5 +1,5 @@
-//! Message builders. A built message goes through the parser, so Tandem never sends one that it would reject itself.
-//! CR, LF and NUL are rejected in every value, which prevents header injection.
+//! Message builders. A built message passes the parser's checks, so Tandem never sends one that it would reject
+//! itself. CR, LF and NUL are rejected in every value, which prevents header injection.
 
 mod request;
 mod response;
@@ -7,7 +7,7 @@ mod response;
 use bytes::Bytes;
 
 use crate::header::Header;
-use crate::message::{Message, ParseError};
+use crate::message::{Message, ParseError, WrittenLines};
 
 pub use request::{RequestBuilder, ack_for, cancel_for};
 pub use response::ResponseBuilder;
@@ -27,12 +27,14 @@ pub enum BuildError {
 #[derive(Clone, Debug)]
 struct MessageWriter {
     text: Vec<u8>,
+    lines: WrittenLines,
     injected: bool,
 }
 
 impl MessageWriter {
     fn new(start_line: &[&str]) -> Self {
-        let mut writer = Self { text: Vec::with_capacity(1024), injected: false };
+        let lines = WrittenLines::new(start_line.iter().map(|part| part.len()).sum());
+        let mut writer = Self { text: Vec::with_capacity(1024), lines, injected: false };
         start_line.iter().for_each(|part| writer.put(part));
         writer.text.extend_from_slice(b"\r\n");
         writer
@@ -47,21 +49,25 @@ impl MessageWriter {
         if let Header::Other(name) = name {
             self.injected |= !name.bytes().all(crate::message::is_token);
         }
+        let start = self.text.len();
         self.text.extend_from_slice(name.as_str().as_bytes());
         self.text.extend_from_slice(b": ");
         value.iter().for_each(|part| self.put(part));
+        self.lines.push(name, start, &self.text);
         self.text.extend_from_slice(b"\r\n");
     }
 
-    fn finish(mut self, body: &[u8]) -> Result<Message, BuildError> {
+    /// `model` is a message from which headers were copied.
+    fn finish(mut self, body: &[u8], model: Option<&Message>) -> Result<Message, BuildError> {
         self.header(Header::ContentLength, &[&body.len().to_string()]);
         if self.injected {
             return Err(BuildError::Injection);
         }
         self.text.extend_from_slice(b"\r\n");
-        self.text.extend_from_slice(body);
+        let body_start = self.text.len();
         // Copy to an exact-size buffer: 100,000 sent messages may each be kept for half a minute.
-        Ok(Message::parse(Bytes::copy_from_slice(&self.text))?)
+        let bytes = Bytes::from([self.text.as_slice(), body].concat());
+        Ok(self.lines.into_message(bytes, body_start, model)?)
     }
 }
 

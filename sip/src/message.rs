@@ -8,6 +8,7 @@ mod malformed;
 mod multipart;
 mod parts;
 mod scan;
+mod written;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -24,6 +25,7 @@ use parts::{AddrParts, ViaParts};
 pub use malformed::refuse_malformed;
 pub use scan::ParseError;
 pub(crate) use scan::{content_length, is_token};
+pub(crate) use written::WrittenLines;
 
 /// The maximum message size, in bytes: the limit of a datagram.
 pub const MESSAGE_MAX: usize = 65_535;
@@ -47,6 +49,10 @@ struct Inner {
     /// The first value of the first Via line.
     via: Span,
     via_parts: ViaParts,
+    /// The values of the headers that are read most often.
+    from: Span,
+    to: Span,
+    call_id: Span,
     from_parts: AddrParts,
     to_parts: AddrParts,
     cseq: CSeq,
@@ -199,7 +205,7 @@ impl Message {
     }
 
     pub fn call_id(&self) -> &str {
-        self.header(Header::CallId).unwrap_or("")
+        self.text(self.inner.call_id)
     }
 
     pub fn cseq(&self) -> &CSeq {
@@ -207,11 +213,11 @@ impl Message {
     }
 
     pub fn from(&self) -> NameAddr<'_> {
-        self.inner.from_parts.view(self.header(Header::From).unwrap_or(""))
+        self.inner.from_parts.view(self.text(self.inner.from))
     }
 
     pub fn to(&self) -> NameAddr<'_> {
-        self.inner.to_parts.view(self.header(Header::To).unwrap_or(""))
+        self.inner.to_parts.view(self.text(self.inner.to))
     }
 
     /// The top Via: the last hop before us.

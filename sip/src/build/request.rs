@@ -72,7 +72,7 @@ impl RequestBuilder {
         if !self.max_forwards {
             self.writer.header(Header::MaxForwards, &["70"]);
         }
-        self.writer.finish(&self.body)
+        self.writer.finish(&self.body, None)
     }
 }
 

@@ -13,6 +13,7 @@ use crate::status::reason_phrase;
 #[derive(Clone, Debug)]
 pub struct ResponseBuilder {
     writer: MessageWriter,
+    request: Message,
     body: Bytes,
 }
 
@@ -41,7 +42,7 @@ impl ResponseBuilder {
         if let Some(time) = request.header(Header::Timestamp).filter(|_| status == 100) {
             writer.header(Header::Timestamp, &[time]);
         }
-        Self { writer, body: Bytes::new() }
+        Self { writer, request: request.clone(), body: Bytes::new() }
     }
 
     /// Adds any header.
@@ -67,7 +68,7 @@ impl ResponseBuilder {
 
     /// Adds Content-Length and returns the message.
     pub fn build(self) -> Result<Message, BuildError> {
-        self.writer.finish(&self.body)
+        self.writer.finish(&self.body, Some(&self.request))
     }
 }
 

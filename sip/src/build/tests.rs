@@ -84,3 +84,24 @@ fn header_injection_is_rejected() {
     );
     assert_eq!(base().build(), Err(BuildError::Incomplete(ParseError::Missing("From"))));
 }
+
+#[test]
+fn a_built_message_has_the_index_that_the_parser_makes() {
+    let stamped = invite().with_received("192.0.2.9:1024".parse().unwrap());
+    let odd = ResponseBuilder::to(&stamped, 200, "b")
+        .header(Header::Other("m"), " <sip:a@b>\t")
+        .header("X-Empty", "")
+        .body("text/plain", "a\r\n\r\nb");
+    let trying = ResponseBuilder::to(&stamped, 100, "");
+    for built in [invite(), stamped, odd.build().unwrap(), trying.build().unwrap()] {
+        assert_eq!(format!("{built:?}"), format!("{:?}", Message::parse(built.bytes().clone()).unwrap()));
+    }
+}
+
+#[test]
+fn the_limits_of_the_parser_apply_to_built_messages() {
+    let with = |name: &str, value: &str| ResponseBuilder::to(&invite(), 200, "b").header(name, value).build();
+    assert_eq!(with("Subject", &"x".repeat(9_000)), Err(ParseError::LineTooLong.into()));
+    assert_eq!(with("", "x"), Err(ParseError::HeaderLine.into()));
+    assert_eq!(with("l", "1"), Err(ParseError::Repeated("Content-Length").into()));
+}

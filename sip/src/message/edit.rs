@@ -72,7 +72,9 @@ fn shift_spans(message: &Message, bytes: Bytes, from: usize, to: usize) -> Inner
     let mut inner = (*message.inner).clone();
     inner.bytes = bytes;
     inner.body = shift(inner.body);
-    inner.via = shift_span(inner.via);
+    for span in [&mut inner.via, &mut inner.from, &mut inner.to, &mut inner.call_id] {
+        *span = shift_span(*span);
+    }
     for line in &mut inner.lines {
         line.name = shift_span(line.name);
         line.value = shift_span(line.value);

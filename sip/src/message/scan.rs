@@ -6,13 +6,13 @@ use bytes::Bytes;
 use memchr::memchr;
 
 use super::parts::{AddrParts, ViaParts};
-use super::{CSeq, HEADERS_MAX, Inner, LINE_MAX, Line, MESSAGE_MAX, Span, Start};
+use super::{CSeq, HEADERS_MAX, Inner, LINE_MAX, Line, MESSAGE_MAX, Message, Span, Start};
 use crate::header::Id;
 use crate::method::Method;
 use crate::params::Split;
 
 /// Room for the header lines of a usual message.
-const USUAL_LINES: usize = 24;
+pub(super) const USUAL_LINES: usize = 24;
 
 /// Why bytes are not a valid SIP message. [`super::refuse_malformed`] puts the error text into its reason phrase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -60,7 +60,7 @@ pub(super) fn scan(bytes: Bytes) -> Result<Inner, ParseError> {
     let bytes = bytes.slice(first..);
     let head = Head::walk(&bytes)?;
     let bytes = normalise(&bytes, &head)?;
-    finish(bytes, &head)
+    finish(bytes, &head, None)
 }
 
 /// The result of the first pass: the header lines, and the folds that require a copy.
@@ -72,6 +72,11 @@ pub(super) struct Head {
 }
 
 impl Head {
+    /// A head without folds, whose body starts at `end`.
+    pub(super) fn unfolded(start_line: Range<usize>, lines: Vec<Line>, end: usize) -> Self {
+        Self { start_line, lines, folds: Vec::new(), end }
+    }
+
     pub(super) fn walk(bytes: &[u8]) -> Result<Self, ParseError> {
         let (start_line, mut at) = line(bytes, 0)?;
         let mut head = Self { start_line, lines: Vec::with_capacity(USUAL_LINES), folds: Vec::new(), end: 0 };
@@ -145,7 +150,7 @@ fn line(bytes: &[u8], at: usize) -> Result<(Range<usize>, usize), ParseError> {
     Ok((at..at.saturating_add(text.len()), at.saturating_add(length).saturating_add(1)))
 }
 
-fn trimmed(start: usize, text: &[u8]) -> Span {
+pub(super) fn trimmed(start: usize, text: &[u8]) -> Span {
     let lead = text.len().saturating_sub(text.trim_ascii_start().len());
     let start = start.saturating_add(lead);
     Span::new(start, start.saturating_add(text.trim_ascii().len()))
@@ -248,27 +253,58 @@ fn request_line(text: &str, at: usize) -> Result<(Method, Start), ParseError> {
     Ok((Method::parse(method), Start::Request { uri: Span::new(start, start.saturating_add(uri.len())) }))
 }
 
-/// Parses the start line and the headers that every message has, so that reading them later can't fail.
-fn finish(bytes: Bytes, head: &Head) -> Result<Inner, ParseError> {
+/// Parses the start line and the headers that every message has, so that reading them later can't fail. A From, To
+/// or top Via that equals that of `model` is not parsed again.
+pub(super) fn finish(bytes: Bytes, head: &Head, model: Option<&Message>) -> Result<Inner, ParseError> {
     let (method, start) = start_line(&bytes, head.start_line.clone())?;
-    let single = |id, name| single_header(head, id, name).map(|value| value.text(&bytes));
-    let from_parts = AddrParts::parse(single(Id::From, "From")?).ok_or(ParseError::Invalid("From"))?;
-    let to_parts = AddrParts::parse(single(Id::To, "To")?).ok_or(ParseError::Invalid("To"))?;
-    if single(Id::CallId, "Call-ID")?.is_empty() {
+    let model = model.map(|model| &*model.inner);
+    let address = |value: Span, known: Option<(&Inner, Span, AddrParts)>| match known {
+        Some((model, span, parts)) if model.bytes.get(span.range()) == bytes.get(value.range()) => {
+            Some(parts)
+        }
+        _ => AddrParts::parse(value.text(&bytes)),
+    };
+    let from = single_header(head, Id::From, "From")?;
+    let from_parts = address(from, model.map(|model| (model, model.from, model.from_parts)))
+        .ok_or(ParseError::Invalid("From"))?;
+    let to = single_header(head, Id::To, "To")?;
+    let to_parts =
+        address(to, model.map(|model| (model, model.to, model.to_parts))).ok_or(ParseError::Invalid("To"))?;
+    let call_id = single_header(head, Id::CallId, "Call-ID")?;
+    if call_id.range().is_empty() {
         return Err(ParseError::Invalid("Call-ID"));
     }
-    let (via, via_parts) = top_via(&bytes, head)?;
-    let cseq = parse_cseq(single(Id::CSeq, "CSeq")?).ok_or(ParseError::Invalid("CSeq"))?;
+    let (via, via_parts) = top_via(&bytes, head, model)?;
+    let cseq =
+        parse_cseq(single_header(head, Id::CSeq, "CSeq")?.text(&bytes)).ok_or(ParseError::Invalid("CSeq"))?;
     if method.is_some_and(|method| method != cseq.method) {
         return Err(ParseError::Invalid("CSeq"));
     }
     // The index lives as long as the message, so it is copied to its exact size.
     let lines = head.lines.as_slice().into();
-    Ok(Inner { bytes, start, lines, body: head.end, via, via_parts, from_parts, to_parts, cseq })
+    Ok(Inner {
+        bytes,
+        start,
+        lines,
+        body: head.end,
+        via,
+        via_parts,
+        from,
+        to,
+        call_id,
+        from_parts,
+        to_parts,
+        cseq,
+    })
 }
 
-fn top_via(bytes: &[u8], head: &Head) -> Result<(Span, ViaParts), ParseError> {
+fn top_via(bytes: &[u8], head: &Head, model: Option<&Inner>) -> Result<(Span, ViaParts), ParseError> {
     let line = head.lines.iter().find(|line| line.id == Id::Via).ok_or(ParseError::Missing("Via"))?;
+    if let Some(model) = model
+        && model.bytes.get(model.via.range()) == bytes.get(line.value.range())
+    {
+        return Ok((line.value, model.via_parts));
+    }
     let text = line.value.text(bytes);
     let value = Split::new(text, b',').next().ok_or(ParseError::Invalid("Via"))?;
     // One trailing semicolon is a common slip, and is tolerated.
