@@ -9,7 +9,8 @@ use crate::message::Message;
 #[derive(Clone, Debug)]
 pub struct ClientInvite {
     state: State,
-    invite: Message,
+    /// Kept until the final response.
+    invite: Option<Message>,
     ack: Option<Message>,
     cancel: Cancel,
     timers: Timers,
@@ -45,7 +46,7 @@ impl ClientInvite {
         outbox.push(Output::Send(invite.clone()));
         Self {
             state: State::Calling,
-            invite,
+            invite: Some(invite),
             ack: None,
             cancel: Cancel::No,
             timers,
@@ -80,9 +81,9 @@ impl ClientInvite {
         [self.retransmit_at, self.deadline].into_iter().flatten().min()
     }
 
-    /// The INVITE.
-    pub fn request(&self) -> &Message {
-        &self.invite
+    /// The INVITE, until it has a final response.
+    pub fn request(&self) -> Option<&Message> {
+        self.invite.as_ref()
     }
 
     fn on_response(&mut self, now_ms: u64, response: Message) {
@@ -114,7 +115,7 @@ impl ClientInvite {
     }
 
     fn on_failure_response(&mut self, now_ms: u64, response: Message) {
-        self.ack = ack_for(&self.invite, &response).ok();
+        self.ack = self.invite.as_ref().and_then(|invite| ack_for(invite, &response).ok());
         self.send_ack();
         self.outbox.push(Output::Deliver(response));
         if self.reliable {
@@ -159,7 +160,9 @@ impl ClientInvite {
         } else if self.retransmit_at.is_some_and(|at| at <= now_ms) {
             self.interval = self.interval.saturating_mul(2);
             self.retransmit_at = Some(now_ms.saturating_add(self.interval));
-            self.outbox.push(Output::Send(self.invite.clone()));
+            if let Some(invite) = &self.invite {
+                self.outbox.push(Output::Send(invite.clone()));
+            }
         }
     }
 
@@ -172,6 +175,7 @@ impl ClientInvite {
 
     fn enter(&mut self, state: State, deadline: u64) {
         self.state = state;
+        self.invite = None;
         self.retransmit_at = None;
         self.deadline = Some(deadline);
     }

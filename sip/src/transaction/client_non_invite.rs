@@ -7,7 +7,8 @@ use crate::message::Message;
 #[derive(Clone, Debug)]
 pub struct ClientNonInvite {
     state: State,
-    request: Message,
+    /// Kept until the final response.
+    request: Option<Message>,
     timers: Timers,
     reliable: bool,
     /// Timer E.
@@ -33,7 +34,7 @@ impl ClientNonInvite {
         outbox.push(Output::Send(request.clone()));
         Self {
             state: State::Trying,
-            request,
+            request: Some(request),
             timers,
             reliable,
             retransmit_at: (!reliable).then(|| now_ms.saturating_add(timers.t1())),
@@ -63,9 +64,9 @@ impl ClientNonInvite {
         [self.retransmit_at, self.deadline].into_iter().flatten().min()
     }
 
-    /// The request.
-    pub fn request(&self) -> &Message {
-        &self.request
+    /// The request, until it has a final response.
+    pub fn request(&self) -> Option<&Message> {
+        self.request.as_ref()
     }
 
     fn on_response(&mut self, now_ms: u64, response: Message) {
@@ -79,6 +80,7 @@ impl ClientNonInvite {
             return;
         }
         self.state = State::Completed;
+        self.request = None;
         self.retransmit_at = None;
         self.deadline = Some(now_ms.saturating_add(self.timers.t4()));
         if self.reliable {
@@ -98,7 +100,9 @@ impl ClientNonInvite {
                 State::Proceeding | State::Completed | State::Terminated => self.timers.t2(),
             };
             self.retransmit_at = Some(now_ms.saturating_add(self.interval));
-            self.outbox.push(Output::Send(self.request.clone()));
+            if let Some(request) = &self.request {
+                self.outbox.push(Output::Send(request.clone()));
+            }
         }
     }
 

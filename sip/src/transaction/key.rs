@@ -7,6 +7,9 @@ use std::sync::Arc;
 use crate::message::Message;
 use crate::method::Method;
 
+/// Room for the text of a usual key.
+pub(super) const USUAL_KEY_LEN: usize = 128;
+
 /// Identifies a client transaction by our branch and the method.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ClientKey(pub(super) Arc<str>);
@@ -25,7 +28,7 @@ pub enum Key {
 impl ClientKey {
     /// The transaction that this request of ours begins, or this response belongs to.
     pub fn of(message: &Message) -> Self {
-        let mut text = String::new();
+        let mut text = String::with_capacity(USUAL_KEY_LEN);
         write_client(&mut text, message);
         Self(text.into())
     }
@@ -44,14 +47,14 @@ impl ClientKey {
 impl ServerKey {
     /// The transaction that this request begins or belongs to; for an ACK and a CANCEL see [`ServerKey::of_invite`].
     pub fn of(request: &Message) -> Self {
-        let mut text = String::new();
+        let mut text = String::with_capacity(USUAL_KEY_LEN);
         write_server(&mut text, request, request.method());
         Self(text.into())
     }
 
     /// The INVITE transaction that an ACK or a CANCEL refers to.
     pub fn of_invite(request: &Message) -> Self {
-        let mut text = String::new();
+        let mut text = String::with_capacity(USUAL_KEY_LEN);
         write_server(&mut text, request, &Method::Invite);
         Self(text.into())
     }

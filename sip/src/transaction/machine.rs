@@ -106,8 +106,8 @@ impl Outbox {
     }
 
     pub(super) fn poll(&mut self) -> Option<Output> {
-        let first = self.slots.first_mut().and_then(Option::take);
-        self.slots.rotate_left(1);
+        let [first, second, third, fourth] = std::mem::take(&mut self.slots);
+        self.slots = [second, third, fourth, None];
         first
     }
 }

@@ -15,8 +15,10 @@ pub struct ServerInvite {
     state: State,
     /// Kept while it may be needed to build a 100 Trying.
     invite: Option<Message>,
-    /// The response to retransmit: the last provisional one, or the final one.
+    /// The response to retransmit: the last provisional one, or a non-2xx.
     response: Option<Message>,
+    /// The To tag of the 2xx. The rest of it is not needed, because the call retransmits it.
+    accepted_tag: Option<Box<str>>,
     timers: Timers,
     reliable: bool,
     /// The timer for 100 Trying, or timer G.
@@ -45,6 +47,7 @@ impl ServerInvite {
             state: State::Proceeding,
             invite: Some(invite),
             response: None,
+            accepted_tag: None,
             timers,
             reliable,
             resend_at: Some(now_ms.saturating_add(TRYING_MS)),
@@ -80,9 +83,9 @@ impl ServerInvite {
         self.state == State::Proceeding
     }
 
-    /// The last response that was sent.
-    pub fn last_response(&self) -> Option<&Message> {
-        self.response.as_ref()
+    /// The To tag of the last response that was sent.
+    pub fn response_tag(&self) -> Option<&str> {
+        self.accepted_tag.as_deref().or_else(|| self.response.as_ref()?.to().tag())
     }
 
     fn on_ack(&mut self, now_ms: u64, ack: Message) {
@@ -126,8 +129,9 @@ impl ServerInvite {
                 self.resend_at = None;
                 self.state = State::Accepted;
                 self.deadline = Some(now_ms.saturating_add(self.timers.timeout()));
-                self.response = Some(response);
-                self.resend();
+                self.response = None;
+                self.accepted_tag = response.to().tag().map(Box::from);
+                self.outbox.push(Output::Send(response));
             }
             (State::Proceeding, 300..) => self.send_failure_response(now_ms, response),
             (State::Accepted, 200..300) => self.outbox.push(Output::Send(response)),

@@ -14,7 +14,6 @@ use super::key::{ClientKey, Key, ServerKey, branch_of};
 use super::machine::{ClientInput, Output, ServerInput};
 use super::server_invite::ServerInvite;
 use super::server_non_invite::ServerNonInvite;
-use crate::message::Message;
 
 /// One of the four transaction state machines of RFC 3261.
 #[allow(clippy::enum_variant_names)]
@@ -165,11 +164,11 @@ impl<P: Peer> Slots<P> {
     pub(super) fn invites_of(&self, is_match: impl Fn(&str) -> bool) -> Vec<usize> {
         let occupied = self.slots.iter().enumerate();
         let theirs = occupied.filter(|(_, slot)| {
-            let answer = slot.as_ref().and_then(|slot| match &slot.machine {
-                Machine::ServerInvite(invite) => invite.last_response(),
+            let tag = slot.as_ref().and_then(|slot| match &slot.machine {
+                Machine::ServerInvite(invite) => invite.response_tag(),
                 Machine::ServerNonInvite(_) | Machine::ClientInvite(_) | Machine::ClientNonInvite(_) => None,
             });
-            answer.and_then(|answer| answer.to().tag()).is_some_and(&is_match)
+            tag.is_some_and(&is_match)
         });
         theirs.map(|(at, _)| at).collect()
     }
@@ -185,10 +184,9 @@ impl<P> Slot<P> {
 }
 
 impl Machine {
-    /// The INVITE of an INVITE client transaction.
-    pub(super) fn invite(&self) -> Option<&Message> {
+    pub(super) fn client_invite(&self) -> Option<&ClientInvite> {
         match self {
-            Self::ClientInvite(machine) => Some(machine.request()),
+            Self::ClientInvite(machine) => Some(machine.as_ref()),
             Self::ClientNonInvite(_) | Self::ServerInvite(_) | Self::ServerNonInvite(_) => None,
         }
     }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::Peer;
 use super::client_invite::ClientInvite;
 use super::client_non_invite::ClientNonInvite;
-use super::key::{ClientKey, Key, ServerKey, write_client, write_client_as, write_server};
+use super::key::{ClientKey, Key, ServerKey, USUAL_KEY_LEN, write_client, write_client_as, write_server};
 use super::machine::{ClientInput, Output as MachineOutput, ServerInput, Timers};
 use super::server_invite::ServerInvite;
 use super::server_non_invite::ServerNonInvite;
@@ -112,7 +112,7 @@ impl<P: Peer> Table<P> {
             timers,
             limits,
             seed: SeededHasher(seed),
-            scratch: String::with_capacity(128),
+            scratch: String::with_capacity(USUAL_KEY_LEN),
             refused: 0,
         }
     }
@@ -181,8 +181,14 @@ impl<P: Peer> Table<P> {
         key: &ServerKey,
         response: Message,
     ) -> Result<(), NoTransaction> {
-        self.respond(now_ms, key, response)?;
-        self.forget(key);
+        let at = self.slots.find(&key.0).filter(|_| response.is_response()).ok_or(NoTransaction)?;
+        if let Some(slot) = self.slots.get_mut(at) {
+            slot.machine.server_input(now_ms, ServerInput::Respond(response));
+            while let Some(output) = slot.machine.poll_output() {
+                self.outputs.extend(to_table_output(slot, output));
+            }
+        }
+        self.slots.remove(at);
         Ok(())
     }
 
@@ -196,7 +202,9 @@ impl<P: Peer> Table<P> {
         reason: Option<&str>,
     ) -> Result<(), NoTransaction> {
         let at = self.slots.find(&key.0).ok_or(NoTransaction)?;
-        let invite = self.slots.get(at).and_then(|slot| slot.machine.invite()).ok_or(NoTransaction)?;
+        let machine =
+            self.slots.get(at).and_then(|slot| slot.machine.client_invite()).ok_or(NoTransaction)?;
+        let Some(invite) = machine.request() else { return Ok(()) };
         let cancel =
             cancel_for(invite, reason).or_else(|_| cancel_for(invite, None)).map_err(|_| NoTransaction)?;
         self.client_input(now_ms, at, ClientInput::Cancel(cancel));
@@ -328,7 +336,7 @@ impl<P: Peer> Table<P> {
         };
         let (proceeding, tag) = match machine {
             Machine::ServerInvite(invite) => {
-                let tag = invite.last_response().and_then(|r| r.to().tag().map(str::to_owned));
+                let tag = invite.response_tag().map(str::to_owned);
                 (invite.is_proceeding(), tag)
             }
             Machine::ClientInvite(_) | Machine::ClientNonInvite(_) | Machine::ServerNonInvite(_) => {

@@ -126,3 +126,14 @@ fn a_transport_error_terminates_the_transaction() {
     );
     assert_eq!(after(&mut machine, 6, ClientInput::TransportError), []);
 }
+
+#[test]
+fn the_invite_is_released_at_the_final_response() {
+    for status in [200, 486] {
+        let mut machine = started(false);
+        answer(&mut machine, 10, 180);
+        assert_eq!(machine.request(), Some(&invite()));
+        answer(&mut machine, 20, status);
+        assert_eq!(machine.request(), None);
+    }
+}

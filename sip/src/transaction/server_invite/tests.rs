@@ -116,3 +116,11 @@ fn a_transport_error_is_reported_and_terminates_only_after_a_non_2xx() {
         [Output::TransportError, Output::Terminated]
     );
 }
+
+#[test]
+fn only_the_tag_of_a_2xx_is_kept() {
+    let mut machine = started(false);
+    respond(&mut machine, 0, 180);
+    respond(&mut machine, 1, 200);
+    assert_eq!((machine.response_tag(), machine.response.as_ref()), (Some("b"), None));
+}
