@@ -80,7 +80,9 @@ pub(crate) struct Trace(Mutex<TraceBuffer>);
 #[derive(Default)]
 struct TraceBuffer {
     messages: VecDeque<CapturedMessage>,
-    octets: usize,
+    /// The text of `messages`, back to back. It is a copy, so that a message's own memory is reused while it is still
+    /// in the CPU cache.
+    octets: VecDeque<u8>,
     calls: VecDeque<(CallId, BTreeSet<DialogId>)>,
 }
 
@@ -89,18 +91,21 @@ struct CapturedMessage {
     at: ClusterTime,
     is_sent: bool,
     flow: Flow,
-    bytes: Bytes,
+    len: usize,
 }
 
 impl Trace {
-    pub(crate) fn capture(&self, at: ClusterTime, is_sent: bool, flow: &Flow, bytes: &Bytes) {
+    pub(crate) fn capture(&self, at: ClusterTime, is_sent: bool, flow: &Flow, bytes: &[u8]) {
         let mut buffer = self.lock();
-        buffer.octets += bytes.len();
-        buffer.messages.push_back(CapturedMessage { at, is_sent, flow: flow.clone(), bytes: bytes.clone() });
-        while buffer.octets > OCTETS_MAX {
-            let Some(first) = buffer.messages.pop_front() else { return };
-            buffer.octets -= first.bytes.len();
+        if buffer.octets.capacity() == 0 {
+            buffer.octets.reserve_exact(OCTETS_MAX);
         }
+        while buffer.octets.len() + bytes.len() > OCTETS_MAX {
+            let Some(first) = buffer.messages.pop_front() else { return };
+            buffer.octets.drain(..first.len);
+        }
+        buffer.octets.extend(bytes);
+        buffer.messages.push_back(CapturedMessage { at, is_sent, flow: flow.clone(), len: bytes.len() });
     }
 
     /// Records that these dialogs are legs of one call.
@@ -117,25 +122,30 @@ impl Trace {
     }
 
     pub(crate) fn find(&self, node: NodeId, filter: &TraceFilter) -> TraceResult {
-        let (messages, calls) = {
+        let (mut octets, messages, calls) = {
             let buffer = self.lock();
+            let (older, newer) = buffer.octets.as_slices();
             (
+                Bytes::from([older, newer].concat()),
                 buffer.messages.iter().cloned().collect::<Vec<CapturedMessage>>(),
                 buffer.calls.iter().cloned().collect::<Vec<_>>(),
             )
         };
-        let read =
-            messages.iter().filter_map(|passed| Some((passed, Message::parse(passed.bytes.clone()).ok()?)));
-        let read: Vec<(&CapturedMessage, Message)> = read.collect();
+        let texts: Vec<Bytes> = messages.iter().map(|passed| octets.split_to(passed.len)).collect();
+        let read = messages
+            .iter()
+            .zip(&texts)
+            .filter_map(|(passed, text)| Some((passed, text, Message::parse(text.clone()).ok()?)));
+        let read: Vec<(&CapturedMessage, &Bytes, Message)> = read.collect();
         let mut call_ids: BTreeSet<&str> = filter.call_ids.iter().map(String::as_str).collect();
-        let seeds = read.iter().filter(|(passed, message)| matches_filter(filter, passed, message));
-        call_ids.extend(seeds.map(|(_, message)| message.call_id()));
+        let seeds = read.iter().filter(|(passed, _, message)| matches_filter(filter, passed, message));
+        call_ids.extend(seeds.map(|(_, _, message)| message.call_id()));
         let mut legs: BTreeSet<DialogId> = BTreeSet::new();
         let of_call = calls.iter().filter(|(id, _)| filter.call == Some(*id));
         legs.extend(of_call.flat_map(|(_, dialogs)| dialogs));
         loop {
             let before = (call_ids.len(), legs.len());
-            for (_, message) in &read {
+            for (_, _, message) in &read {
                 let ours = dialogs(message);
                 if call_ids.contains(message.call_id()) {
                     legs.extend(ours);
@@ -150,13 +160,13 @@ impl Trace {
                 break;
             }
         }
-        let shown = read.iter().rev().filter(|(_, message)| call_ids.contains(message.call_id()));
-        let shown = shown.take(SHOWN_MAX).map(|(passed, _)| TraceEntry {
+        let shown = read.iter().rev().filter(|(_, _, message)| call_ids.contains(message.call_id()));
+        let shown = shown.take(SHOWN_MAX).map(|(passed, text, _)| TraceEntry {
             at: passed.at,
             node,
             is_sent: passed.is_sent,
             flow: passed.flow.clone(),
-            text: masked(&String::from_utf8_lossy(&passed.bytes)),
+            text: masked(&String::from_utf8_lossy(text)),
         });
         let mut messages: Vec<TraceEntry> = shown.collect();
         messages.reverse();
@@ -318,6 +328,19 @@ mod tests {
         let trace = Trace::default();
         let long = Bytes::from(vec![b'x'; 60_000]);
         (0..1_000).for_each(|at| trace.capture(ClusterTime(at), true, &flow(), &long));
-        assert!(trace.lock().octets <= OCTETS_MAX && trace.lock().messages.len() < 200);
+        assert!(trace.lock().octets.capacity() <= OCTETS_MAX);
+        assert!(trace.lock().messages.len() < 200);
+    }
+
+    #[test]
+    fn messages_are_intact_after_the_buffer_wraps() {
+        let trace = Trace::default();
+        let padding = format!("Subject: {}\r\n", "x".repeat(7_000));
+        let sent: Vec<Bytes> = (0..1_300).map(|n| message(&n.to_string(), "101", "a", &padding)).collect();
+        sent.iter().for_each(|bytes| trace.capture(ClusterTime(0), false, &flow(), bytes));
+        let found =
+            trace.find(NodeId(1), &TraceFilter { number: Some("101".into()), ..TraceFilter::default() });
+        let texts = found.messages.iter().map(|entry| entry.text.as_bytes());
+        assert!(texts.eq(sent[sent.len() - SHOWN_MAX..].iter().map(|bytes| &bytes[..])));
     }
 }
