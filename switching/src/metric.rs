@@ -8,7 +8,7 @@ use tandem_state::Transport;
 use crate::endpoint::transport::to_sip;
 
 /// One increment of a counter.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Count {
     /// The metric name.
     pub counter: &'static str,

@@ -20,7 +20,7 @@ use tandem_switching::requests::{self, JoinRequest, NewCall};
 use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
 use crate::media::{ends, open_end};
-use crate::metric::increment_counter;
+use crate::metric::Counters;
 use crate::node::random;
 use crate::peers::messages::{CallPeerMessage, encode};
 use crate::presence::instant_messages;
@@ -58,6 +58,7 @@ pub(crate) struct EndpointState {
     endpoint: Endpoint,
     alarm: Alarm,
     held: HeldCalls,
+    counters: Counters,
 }
 
 impl Actor for EndpointActor {
@@ -74,7 +75,14 @@ impl Actor for EndpointActor {
         let product = dispatch.client.product.clone();
         let endpoint = Endpoint::new(product, random(), dispatch.client.endpoints.len());
         let alarm = Alarm::new(move || drop(myself.cast(EndpointCommand::Timer)));
-        Ok(EndpointState { dispatch, index, endpoint, alarm, held: HeldCalls::default() })
+        Ok(EndpointState {
+            dispatch,
+            index,
+            endpoint,
+            alarm,
+            held: HeldCalls::default(),
+            counters: Counters::default(),
+        })
     }
 
     async fn handle(
@@ -146,7 +154,7 @@ impl EndpointState {
                     None => metrics::counter!("tandem_sip_stray_responses_total").increment(1),
                 }
             }
-            Output::Count(count) => increment_counter(count),
+            Output::Count(count) => self.counters.increment(count),
         }
     }
 
@@ -221,7 +229,7 @@ impl EndpointState {
                 tokio::spawn(async move { dispatch.client.node.propose(*command).await });
             }
             requests::Output::Drop(request) => self.input(Input::Drop(request)),
-            requests::Output::Count(count) => increment_counter(count),
+            requests::Output::Count(count) => self.counters.increment(count),
         }
     }
 
