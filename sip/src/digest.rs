@@ -74,7 +74,7 @@ pub fn challenge(realm: &str, nonce: &str, algorithm: Algorithm, stale: bool) ->
         Algorithm::Sha256 => "algorithm = SHA-256",
         Algorithm::Md5 => "algorithm=MD5",
     };
-    format!("Digest {algorithm}, realm=\"{realm}\", nonce=\"{nonce}\", qop=\"auth\"{stale}")
+    ["Digest ", algorithm, ", realm=\"", realm, "\", nonce=\"", nonce, "\", qop=\"auth\"", stale].concat()
 }
 
 /// The hash of the parts joined by colons, lowercase hex.

@@ -14,9 +14,9 @@ const TIME_DIGITS: usize = 16;
 const SALT_DIGITS: usize = 16;
 const MAC_DIGITS: usize = 32;
 
-/// The cluster's secret for nonces.
+/// The cluster's secret for nonces, as an HMAC whose key is already set up.
 #[derive(Clone)]
-pub struct NonceKey([u8; 32]);
+pub struct NonceKey(Hmac<Sha256>);
 
 /// The result of checking a nonce.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ pub enum NonceState {
 impl NonceKey {
     /// A key from 32 random bytes.
     pub fn new(key: [u8; 32]) -> Self {
-        Self(key)
+        Self(Hmac::<Sha256>::new_from_slice(&key).expect("HMAC takes keys of any length"))
     }
 
     /// Issues a nonce for this realm and host. `now_ms` is from any clock that the verifying nodes share; `salt` must
@@ -43,7 +43,7 @@ impl NonceKey {
     pub fn issue(&self, to: (&str, IpAddr), now_ms: u64, salt: u64) -> String {
         let payload = format!("{now_ms:0TIME_DIGITS$x}{salt:0SALT_DIGITS$x}");
         let signature = self.sign(to, &payload);
-        payload + signature.get(..MAC_DIGITS).unwrap_or_default()
+        payload + signature.as_str()
     }
 
     /// The salt in a nonce that Tandem issued.
@@ -69,12 +69,12 @@ impl NonceKey {
 
     fn is_authentic(&self, to: (&str, IpAddr), payload: &str, signature: &str) -> bool {
         let expected = self.sign(to, payload);
-        let expected = expected.get(..MAC_DIGITS).unwrap_or_default();
         subtle::ConstantTimeEq::ct_eq(expected.as_bytes(), signature.as_bytes()).into()
     }
 
+    /// The truncated HMAC, in hex.
     fn sign(&self, (realm, host): (&str, IpAddr), payload: &str) -> String {
-        let mut mac = Hmac::<Sha256>::new_from_slice(&self.0).expect("HMAC takes keys of any length");
+        let mut mac = self.0.clone();
         mac.update(payload.as_bytes());
         let host = match host.to_canonical() {
             IpAddr::V4(host) => host.to_ipv6_mapped(),
@@ -82,7 +82,9 @@ impl NonceKey {
         };
         mac.update(&host.octets());
         mac.update(realm.as_bytes());
-        hex(&mac.finalize().into_bytes())
+        let tag = mac.finalize().into_bytes();
+        let tag: &[u8] = &tag;
+        hex(tag.get(..MAC_DIGITS / 2).unwrap_or(tag))
     }
 }
 

@@ -43,7 +43,7 @@ impl UsedNonces {
     pub fn accept(&mut self, stale_before_ms: u64, issued_ms: u64, nonce: &str, user: &str, nc: u32) -> bool {
         self.forget_before(stale_before_ms);
         let used = (issued_ms, digest(nonce, user));
-        if !self.windows.contains_key(&used) && issued_ms < self.floor_ms {
+        if issued_ms < self.floor_ms && !self.windows.contains_key(&used) {
             return false;
         }
         let fresh = self.windows.entry(used).or_default().accept(nc);
