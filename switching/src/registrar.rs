@@ -6,6 +6,9 @@ pub(crate) mod push;
 pub mod registration;
 mod second_site;
 
+use std::borrow::Borrow;
+
+use tandem_sip::digest::Algorithm;
 use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
 use tandem_sip::name_addr::NameAddr;
@@ -17,7 +20,7 @@ use tandem_state::{
 
 use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
-use crate::requests::authentication::{User, claimed_device, has_sha256_credentials};
+use crate::requests::authentication::{User, credentials, device_of};
 pub use outbound::accepted_headers;
 use registration::BindingId;
 use second_site::Registration;
@@ -104,7 +107,7 @@ pub fn plan(
     source: &Source<'_>,
     request: &Message,
 ) -> Plan {
-    let own = Uri::parse(request.to().uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
+    let own = Uri::parse(request.to().uri).ok().and_then(|uri| uri.number());
     if own.as_deref() != Some(source.user.party.number.as_str()) {
         return refused(403);
     }
@@ -127,8 +130,9 @@ fn login<'a>(state: &'a State, user: &User, request: &Message) -> Login<'a> {
     if state.apply_version < LOGIN_SINCE {
         return Login::default();
     }
-    let device = claimed_device(state, user.tenant, request).map_or("", |device| device.mac.as_str());
-    Login { device, uses_sha256: has_sha256_credentials(request) }
+    let Some(credentials) = credentials(request) else { return Login::default() };
+    let device = device_of(state, user.tenant, credentials.username).map_or("", |device| device.mac.as_str());
+    Login { device, uses_sha256: credentials.algorithm != Algorithm::Md5 }
 }
 
 /// Whether a REGISTER would need a Raft log entry, assuming that its claimed identity is true. This can be checked
@@ -327,13 +331,14 @@ fn bind(
     granted_s: u32,
 ) -> Change {
     let granted_ms = u64::from(granted_s) * 1_000;
-    let id = BindingId { tenant: spec.tenant, number: spec.number.clone(), key: spec.key.clone() };
     let enough = now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_LEFT));
     if existing
         .is_some_and(|binding| is_plain_refresh(&binding.spec, &spec) && binding.spec.expires >= enough)
     {
+        let id = BindingId { tenant: spec.tenant, number: spec.number, key: spec.key };
         return Change::Refresh { id, expires_s: granted_s };
     }
+    let id = BindingId { tenant: spec.tenant, number: spec.number.clone(), key: spec.key.clone() };
     let replaces = existing.map(|binding| binding.revision);
     let command = Command::Bind { node_epoch: source.node_epoch, binding: spec, replaces };
     Change::Bind { id, expires_s: granted_s, command: Box::new(command) }
@@ -389,7 +394,7 @@ fn canonical(uri: &Uri<'_>) -> String {
     let port = uri.port.map(|port| format!(":{port}")).unwrap_or_default();
     let transport =
         uri.transport().map(|t| format!(";transport={}", t.to_ascii_lowercase())).unwrap_or_default();
-    format!("sip:{user}@{}{port}{transport}", uri.host.to_ascii_lowercase())
+    ["sip:", &user, "@", &uri.host.to_ascii_lowercase(), &port, &transport].concat()
 }
 
 /// Truncates at a character boundary.
@@ -402,17 +407,16 @@ fn truncated(text: &str, bytes_max: usize) -> String {
 }
 
 /// The `Contact` values of the 200: every binding with its remaining lifetime.
-pub fn contact_values(bindings: &[(Binding, ClusterTime)], now: ClusterTime) -> Vec<String> {
-    let is_outlived = |(binding, expires): &(Binding, ClusterTime)| {
-        let is_later =
-            |other: &Binding, until: ClusterTime| (until, other.revision) > (*expires, binding.revision);
-        bindings
-            .iter()
-            .any(|(other, until)| is_later(other, *until) && second_site::are_twins(binding, other))
+pub fn contact_values<B: Borrow<Binding>>(bindings: &[(B, ClusterTime)], now: ClusterTime) -> Vec<String> {
+    let all =
+        || bindings.iter().map(|(binding, expires)| (<B as Borrow<Binding>>::borrow(binding), *expires));
+    let is_outlived = |binding: &Binding, expires: ClusterTime| {
+        all().any(|(other, until)| {
+            (until, other.revision) > (expires, binding.revision) && second_site::are_twins(binding, other)
+        })
     };
-    bindings
-        .iter()
-        .filter(|one| !is_outlived(one))
+    all()
+        .filter(|&(binding, expires)| !is_outlived(binding, expires))
         .map(|(binding, expires)| contact_value(binding, expires.since_ms(now).div_ceil(1_000)))
         .collect()
 }

@@ -37,8 +37,8 @@ use crate::metric::Count;
 use crate::registrar;
 use crate::registrar::registration::BindingId;
 use authentication::{
-    AuthResult, CallRates, Nonces, USED_NONCES_MAX, User, authenticate, claimed_account, display_aor,
-    has_sha256_credentials, is_registered_with_sha256, salt, wants_md5,
+    AuthResult, CallRates, Claim, Nonces, USED_NONCES_MAX, User, authenticate, claimed_account, display_aor,
+    salt,
 };
 use challenges::ChallengedClients;
 use failed_logins::{FailedLogins, LoginSource};
@@ -215,8 +215,8 @@ impl RequestHandler {
     /// Authenticates the request. On failure, responds to it or drops it, and returns `None`.
     fn admit(&mut self, ctx: &NodeContext<'_>, request: Request) -> Option<(User, Request)> {
         let from = request.flow.remote;
-        let account = claimed_account(ctx.view, &request.message);
-        let account = account.as_ref().map(|(tenant, number)| (*tenant, number.as_str()));
+        let claim = Claim::of(ctx.view, &request.message);
+        let account = claim.account();
         let (source, now) = (
             LoginSource { from, call_id: request.message.call_id(), account },
             (ctx.now.steady_ms, ctx.now.cluster),
@@ -224,8 +224,8 @@ impl RequestHandler {
         let has_credentials = request.message.header(Header::Authorization).is_some();
         // Emergency calls are exempt from throttling and bans, which another device on the same address may have
         // caused.
-        if !account.is_some_and(|(tenant, _)| dials_emergency(ctx, tenant, &request.message))
-            && self.failed_logins.is_dropped(ctx.view, now, source, has_credentials)
+        if self.failed_logins.is_dropped(ctx.view, now, source, has_credentials)
+            && !account.is_some_and(|(tenant, _)| dials_emergency(ctx, tenant, &request.message))
         {
             self.count(Count::of("tandem_auth_dropped_total"));
             self.emit(Output::Drop(request));
@@ -235,9 +235,9 @@ impl RequestHandler {
             self.challenged.answered(from.ip(), &request.message);
         }
         let nonces = Nonces { key: &self.config.nonces, used: &mut self.used_nonces, node: ctx.node() };
-        match authenticate(ctx.view, nonces, ctx.now, from.ip(), &request.message) {
+        match authenticate(ctx.view, nonces, ctx.now, from.ip(), &claim) {
             AuthResult::Authenticated(user) => {
-                if has_sha256_credentials(&request.message) {
+                if claim.uses_sha256() {
                     self.challenged.note_sha256(from.ip(), &request.message);
                 }
                 return Some((user, request));
@@ -246,7 +246,7 @@ impl RequestHandler {
                 if stale {
                     self.count(Count::of("tandem_auth_stale_total"));
                 }
-                let challenge = self.challenge(ctx, &request, &realm, stale);
+                let challenge = self.challenge(ctx, &request, &claim, &realm, stale);
                 self.answer(request, challenge);
             }
             AuthResult::Refused { status, reason, why } => {
@@ -282,7 +282,14 @@ impl RequestHandler {
     }
 
     /// Builds a 401 that offers SHA-256 first, or only MD5 to a client that is known to need that.
-    fn challenge(&mut self, ctx: &NodeContext<'_>, request: &Request, realm: &str, stale: bool) -> Answer {
+    fn challenge(
+        &mut self,
+        ctx: &NodeContext<'_>,
+        request: &Request,
+        claim: &Claim<'_>,
+        realm: &str,
+        stale: bool,
+    ) -> Answer {
         let salt = salt(ctx.node(), ctx.local.random());
         let nonce = self.config.nonces.issue((realm, request.flow.remote.ip()), ctx.now.cluster.0, salt);
         let Request { message, flow, .. } = request;
@@ -291,10 +298,9 @@ impl RequestHandler {
         let is_old = !supports_sha256(message.header(Header::UserAgent).unwrap_or_default());
         let has_used_sha256 = || {
             let from = flow.remote.ip();
-            self.challenged.has_used_sha256(from, message)
-                || is_registered_with_sha256(ctx.view, from, message)
+            self.challenged.has_used_sha256(from, message) || claim.is_registered_with_sha256(ctx.view, from)
         };
-        let offered = match ((gave_up || is_old) && !has_used_sha256()) || wants_md5(ctx.view, message) {
+        let offered = match ((gave_up || is_old) && !has_used_sha256()) || claim.wants_md5(ctx.view) {
             true => vec![challenge(realm, &nonce, Algorithm::Md5, stale)],
             false => Vec::from(challenges(realm, &nonce, stale)),
         };

@@ -43,10 +43,13 @@ fn services(state: &State) -> impl Iterator<Item = &PushService> {
 /// The push address that a contact asks for. The error is the status of the response. Without any push service,
 /// Tandem ignores the parameters, as a registrar without RFC 8599 does.
 pub(super) fn requested_address(state: &State, contact: &str) -> Result<Option<PushAddress>, u16> {
+    if services(state).next().is_none() {
+        return Ok(None);
+    }
     let Ok(uri) = Uri::parse(contact) else { return Ok(None) };
     let value = |name| unescape(uri.param(name).unwrap_or_default()).into_owned();
     let (provider, token, parameter) = (value("pn-provider"), value("pn-prid"), value("pn-param"));
-    if provider.is_empty() || services(state).next().is_none() {
+    if provider.is_empty() {
         return Ok(None);
     }
     let mut offered = services(state).filter(|service| provider.eq_ignore_ascii_case(service.kind.name()));
@@ -128,6 +131,9 @@ pub(super) fn removal(known: &PushBinding) -> Change {
 
 /// The `Feature-Caps` values of the 200: the services that the contacts name, or all for an empty `pn-provider`.
 pub(crate) fn accepted_capabilities(state: &State, request: &Message) -> Vec<String> {
+    if services(state).next().is_none() {
+        return Vec::new();
+    }
     let Contacts::List(contacts) = request.contacts() else { return Vec::new() };
     let named: Vec<&str> =
         contacts.iter().filter_map(|contact| Uri::parse(contact.uri).ok()?.param("pn-provider")).collect();

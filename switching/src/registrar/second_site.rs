@@ -1,6 +1,8 @@
 //! Plain registrations of one phone at two sites. Without a `reg-id`, both have the same key, and each would replace
 //! the other. The one at the second site therefore gets a key of its own.
 
+use std::borrow::Borrow;
+
 use tandem_state::{Binding, BindingKey, ClusterTime, Flow, State};
 
 /// Stands for the missing `reg-id`. RFC 5626 allows only lower values.
@@ -69,14 +71,19 @@ pub(super) fn are_twins(one: &Binding, other: &Binding) -> bool {
 ///
 /// A phone such as baresip takes its refresh interval from the first contact with its URI. For a flow at another node,
 /// only the coarse expiry is known here. A phone that read that one would let its own binding expire.
-pub(crate) fn put_own_first(bindings: &mut [(Binding, ClusterTime)], is_own: impl Fn(&Binding) -> bool) {
-    bindings.sort_by_key(|(binding, _)| !is_own(binding));
-    let count = bindings.partition_point(|(binding, _)| is_own(binding));
+pub(crate) fn put_own_first<B: Borrow<Binding>>(
+    bindings: &mut [(B, ClusterTime)],
+    is_own: impl Fn(&Binding) -> bool,
+) {
+    bindings.sort_by_key(|(binding, _)| !is_own(Borrow::<Binding>::borrow(binding)));
+    let count = bindings.partition_point(|(binding, _)| is_own(Borrow::<Binding>::borrow(binding)));
     let Some((own, others)) = bindings.split_at_mut_checked(count) else { return };
-    for (Binding { spec: other, .. }, expires) in others {
-        let of_phone = own
-            .iter()
-            .filter(|(one, _)| one.spec.contact == other.contact || one.spec.key.is_same_phone(&other.key));
+    for (other, expires) in others {
+        let other: &Binding = Borrow::<Binding>::borrow(other);
+        let of_phone = own.iter().filter(|(one, _)| {
+            let one: &Binding = Borrow::<Binding>::borrow(one);
+            one.spec.contact == other.spec.contact || one.spec.key.is_same_phone(&other.spec.key)
+        });
         *expires = of_phone.map(|(_, until)| *until).fold(*expires, Ord::min);
     }
 }

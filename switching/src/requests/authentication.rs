@@ -1,6 +1,7 @@
 //! SIP digest authentication: maps a request to a tenant's user, or to a challenge or rejection. Also holds the
 //! calls-per-second (CPS) limiter.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
@@ -71,20 +72,89 @@ pub fn salt(node: NodeId, random: u64) -> u64 {
 /// The number of random bits in a salt.
 const NODE_BITS: u32 = 48;
 
+/// Who a request claims to be from, before authentication. The credentials are parsed and looked up once, for all the
+/// checks that admit or challenge the request.
+pub struct Claim<'a> {
+    request: &'a Message,
+    credentials: Option<Credentials<'a>>,
+    /// The tenant whose domain is in the address of record.
+    record_tenant: Option<TenantId>,
+    /// The user part of the address of record.
+    record_number: Option<Cow<'a, str>>,
+    tenant: Option<(TenantId, &'a Tenant)>,
+    /// The extension and valid digests for the user name in the credentials.
+    extension: Option<&'a Extension>,
+    secrets: [Option<&'a Digests>; 2],
+}
+
+impl<'a> Claim<'a> {
+    /// Finds the tenant by the domain in the address of record, the Request-URI, or (for phones configured with an IP
+    /// address) the realm of the credentials.
+    pub fn of(state: &'a State, request: &'a Message) -> Claim<'a> {
+        let credentials = credentials(request);
+        let record = Uri::parse(address_of_record(request)).ok();
+        let by_record = record.as_ref().and_then(|record| state.tenant_by_domain(record.host));
+        let tenant = by_record
+            .or_else(|| state.tenant_by_domain(Uri::parse(request.request_uri()).ok()?.host))
+            .or_else(|| state.tenant_by_domain(credentials.as_ref()?.realm));
+        let (extension, secrets) = match (tenant, &credentials) {
+            (Some((tenant, _)), Some(credentials)) => lookup_username(state, tenant, credentials.username),
+            _ => (None, [None, None]),
+        };
+        let record_tenant = by_record.map(|(tenant, _)| tenant);
+        let record_number = record.and_then(|record| record.number());
+        Claim { request, credentials, record_tenant, record_number, tenant, extension, secrets }
+    }
+
+    /// The tenant and extension number.
+    pub(crate) fn account(&self) -> Option<(TenantId, &str)> {
+        let number = match (self.extension, &self.credentials) {
+            (Some(extension), _) => extension.number.as_str(),
+            (None, Some(credentials)) => credentials.username,
+            (None, None) => self.record_number.as_deref()?,
+        };
+        Some((self.tenant?.0, number))
+    }
+
+    /// Whether the credentials use SHA-256.
+    pub(crate) fn uses_sha256(&self) -> bool {
+        self.credentials.as_ref().is_some_and(|credentials| credentials.algorithm != Algorithm::Md5)
+    }
+
+    /// Whether the phone that sent the request from this host registered with SHA-256, at any node.
+    pub(crate) fn is_registered_with_sha256(&self, state: &State, from: IpAddr) -> bool {
+        let Some((tenant, number)) = self.account() else { return false };
+        let user_agent = self.request.header(Header::UserAgent).unwrap_or_default();
+        let is_same_phone = |binding: &NewBinding| {
+            binding.flow.remote.ip() == from && user_agent.starts_with(&binding.user_agent)
+        };
+        state
+            .bindings_of(tenant, number)
+            .any(|binding| binding.spec.uses_sha256 && is_same_phone(&binding.spec))
+    }
+
+    /// Whether the extension in the address of record is configured for MD5-only challenges.
+    pub(crate) fn wants_md5(&self, state: &State) -> bool {
+        let record = self.record_tenant.zip(self.record_number.as_deref());
+        let extension = record.and_then(|(tenant, number)| state.extension(tenant, number));
+        extension.is_some_and(|extension| extension.auth == Some(DigestRestriction::Md5))
+    }
+}
+
 /// Checks the digest credentials of a request from the host `from`.
 pub fn authenticate(
     state: &State,
     nonces: Nonces<'_>,
     now: Now,
     from: IpAddr,
-    request: &Message,
+    claim: &Claim<'_>,
 ) -> AuthResult {
-    let credentials = credentials(request);
-    let Some((tenant, config)) = tenant_of(state, request, credentials.as_ref()) else {
+    let request = claim.request;
+    let Some((tenant, config)) = claim.tenant else {
         return refused(403, "unknown_domain", Some(AuthFailureReason::UnknownDomain));
     };
     let challenged = |stale| AuthResult::Challenged { realm: config.domain.clone(), stale };
-    let Some(credentials) = credentials else { return challenged(false) };
+    let Some(credentials) = &claim.credentials else { return challenged(false) };
     if !credentials.realm.eq_ignore_ascii_case(&config.domain) {
         return challenged(false);
     }
@@ -95,11 +165,10 @@ pub fn authenticate(
     if nonce == NonceState::Forged {
         return challenged(true);
     }
-    let (extension, secrets) = lookup_username(state, tenant, credentials.username);
-    match (verify_digest(&credentials, request, secrets), extension) {
+    match (verify_digest(credentials, request, claim.secrets), claim.extension) {
         (true, Some(extension))
-            if nonces.is_trusted(state, (tenant, extension), &credentials, from, request)
-                && nonces.record_use(now, nonce, &credentials) =>
+            if nonces.is_trusted(state, (tenant, extension), credentials, from, request)
+                && nonces.record_use(now, nonce, credentials) =>
         {
             AuthResult::Authenticated(user(tenant, config, extension))
         }
@@ -115,24 +184,13 @@ fn refused(status: u16, reason: &'static str, why: Option<AuthFailureReason>) ->
 
 /// The tenant and extension that a request claims, without authentication.
 pub fn claimed_account(state: &State, request: &Message) -> Option<(TenantId, String)> {
-    let credentials = credentials(request);
-    let (tenant, _) = tenant_of(state, request, credentials.as_ref())?;
-    let by_aor = || Some(Uri::parse(address_of_record(request)).ok()?.number()?.into_owned());
-    let user = credentials.map(|credentials| credentials.username);
-    let number = |user: &str| {
-        let (extension, _) = lookup_username(state, tenant, user);
-        extension.map_or(user, |extension| extension.number.as_str()).to_owned()
-    };
-    Some((tenant, user.map(number).or_else(by_aor)?))
+    let claim = Claim::of(state, request);
+    let (tenant, number) = claim.account()?;
+    Some((tenant, number.to_owned()))
 }
 
-/// The provisioned device whose user name is in the request's credentials, without authentication.
-pub(crate) fn claimed_device<'a>(
-    state: &'a State,
-    tenant: TenantId,
-    request: &Message,
-) -> Option<&'a Device> {
-    let username = credentials(request)?.username;
+/// The provisioned device that has this user name.
+pub(crate) fn device_of<'a>(state: &'a State, tenant: TenantId, username: &str) -> Option<&'a Device> {
     state.find::<Device>(tenant, username).filter(|_| state.extension(tenant, username).is_none())
 }
 
@@ -203,14 +261,18 @@ fn lookup_username<'a>(
 
 /// Verifies the digest. An unknown user is checked against dummy digests, so that both cases take the same work.
 fn verify_digest(credentials: &Credentials<'_>, request: &Message, secrets: [Option<&Digests>; 2]) -> bool {
-    let dummy = Digests { md5: "-".repeat(32), sha256: "-".repeat(64) };
-    let [first, second] = secrets;
-    let is_valid = |secret: &Digests| {
-        let stored = StoredHa1 { md5: non_empty(&secret.md5), sha256: non_empty(&secret.sha256) };
-        credentials.verify(request.method().as_str(), stored) == DigestResult::Valid
-    };
-    is_valid(first.unwrap_or(&dummy)) || second.is_some_and(is_valid)
+    let [first, second] = secrets.map(|secret| {
+        secret.map(|secret| StoredHa1 { md5: non_empty(&secret.md5), sha256: non_empty(&secret.sha256) })
+    });
+    let method = request.method().as_str();
+    let is_valid = |stored: StoredHa1<'_>| credentials.verify(method, stored) == DigestResult::Valid;
+    is_valid(first.unwrap_or(DUMMY_HA1)) || second.is_some_and(is_valid)
 }
+
+const DUMMY_HA1: StoredHa1<'static> = StoredHa1 {
+    md5: Some("--------------------------------"),
+    sha256: Some("----------------------------------------------------------------"),
+};
 
 fn non_empty(digest: &str) -> Option<&str> {
     (!digest.is_empty()).then_some(digest)
@@ -221,7 +283,8 @@ fn user(tenant: TenantId, config: &Tenant, extension: &Extension) -> User {
     User { tenant, domain: config.domain.clone(), party }
 }
 
-fn credentials(request: &Message) -> Option<Credentials<'_>> {
+/// The request's first well-formed credentials, not yet verified.
+pub(crate) fn credentials(request: &Message) -> Option<Credentials<'_>> {
     let both = request.headers(Header::Authorization).chain(request.headers(Header::ProxyAuthorization));
     both.filter_map(|value| Credentials::parse(value).ok()).next()
 }
@@ -229,43 +292,6 @@ fn credentials(request: &Message) -> Option<Credentials<'_>> {
 /// The request's address of record: To for a REGISTER, otherwise From.
 fn address_of_record(request: &Message) -> &str {
     if *request.method() == Method::Register { request.to().uri } else { request.from().uri }
-}
-
-/// Whether the request's credentials use SHA-256. This does not verify them.
-pub(crate) fn has_sha256_credentials(request: &Message) -> bool {
-    credentials(request).is_some_and(|credentials| credentials.algorithm != Algorithm::Md5)
-}
-
-/// Whether the phone that sent this request from this host registered with SHA-256, at any node.
-pub(crate) fn is_registered_with_sha256(state: &State, from: IpAddr, request: &Message) -> bool {
-    let Some((tenant, number)) = claimed_account(state, request) else { return false };
-    let user_agent = request.header(Header::UserAgent).unwrap_or_default();
-    let is_same_phone = |binding: &NewBinding| {
-        binding.flow.remote.ip() == from && user_agent.starts_with(&binding.user_agent)
-    };
-    state.bindings_of(tenant, &number).any(|binding| binding.spec.uses_sha256 && is_same_phone(&binding.spec))
-}
-
-/// Whether the request's extension is configured for MD5-only challenges.
-pub fn wants_md5(state: &State, request: &Message) -> bool {
-    let extension = || {
-        let record = Uri::parse(address_of_record(request)).ok()?;
-        state.extension(state.tenant_by_domain(record.host)?.0, &record.number()?)
-    };
-    extension().is_some_and(|extension| extension.auth == Some(DigestRestriction::Md5))
-}
-
-/// Finds the tenant by the domain in the address of record, the Request-URI, or (for phones configured with an IP
-/// address) the realm of the credentials.
-fn tenant_of<'a>(
-    state: &'a State,
-    request: &Message,
-    credentials: Option<&Credentials<'_>>,
-) -> Option<(TenantId, &'a Tenant)> {
-    let by_uri = |uri: &str| state.tenant_by_domain(Uri::parse(uri).ok()?.host);
-    by_uri(address_of_record(request))
-        .or_else(|| by_uri(request.request_uri()))
-        .or_else(|| state.tenant_by_domain(credentials?.realm))
 }
 
 /// Calls-per-second limits for each tenant (`limits.calls_per_second`) and extension. Each node enforces them on the

@@ -106,11 +106,13 @@ impl FailedLogins {
         source: LoginSource<'_>,
         has_credentials: bool,
     ) -> bool {
+        if self.is_new(now.0, source) {
+            return false;
+        }
         let is_throttled = |key| self.is_throttled(now.0, key);
         match source.kind(state) {
             SourceKind::RegisteredPhone => false,
             SourceKind::SameHost => has_credentials && is_throttled(source.host_account_key()),
-            SourceKind::Unknown if self.is_new(now.0, source) => false,
             SourceKind::Unknown if state.is_banned(source.from.ip(), now.1) => true,
             SourceKind::Unknown => {
                 has_credentials

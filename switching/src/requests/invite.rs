@@ -9,7 +9,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::bounds::EXTENSION_CALLS;
-use tandem_state::config::Trunk;
+use tandem_state::config::{Extension, Trunk};
 use tandem_state::{
     Call as CallRecord, CallDirection, CallId, Cause, LegId, Party, RefusedCall, State, TenantId,
 };
@@ -69,7 +69,10 @@ fn unsupported_media_cause(invite: &Message) -> Option<Cause> {
 /// Hot desking: a call from a phone belongs to the user who is logged in at it.
 fn hot_desk_user(view: &State, user: User) -> User {
     let guest = view.effective_extension(user.tenant, &user.party.number);
-    match view.extension(user.tenant, guest).filter(|guest| guest.number != user.party.number) {
+    if guest == user.party.number {
+        return user;
+    }
+    match view.extension(user.tenant, guest) {
         Some(guest) => {
             User { party: Party { number: guest.number.clone(), name: guest.name.clone() }, ..user }
         }
@@ -164,9 +167,10 @@ impl RequestHandler {
         let Some(mut dialled) = dialled(&request.message) else {
             return self.answer(request, Answer::of(484));
         };
-        let domain = user.domain.clone();
+        let domain;
         if routing::teams::line_of(ctx.view, user.tenant, &request.flow).is_some() {
             let number = routing::teams::dialled(ctx.view, user.tenant, &dialled.number).to_owned();
+            domain = user.domain.clone();
             dialled = Dialled { number: number.into(), host: &domain };
         }
         let user = match feature_codes::parse(&dialled.number) {
@@ -321,9 +325,11 @@ impl RequestHandler {
             let number = outside().unwrap_or_else(|| dialled.number.to_string());
             (Party { number, name: String::new() }, cause)
         };
-        let refused = match ctx.view.is_emergency(user.tenant, &dialled.number) {
+        let own = ctx.view.extension(user.tenant, &user.party.number);
+        let is_emergency = ctx.view.is_emergency(user.tenant, &dialled.number);
+        let refused = match is_emergency {
             true => None,
-            false => self.limit_cause(ctx, user.tenant, Some(&user.party.number)),
+            false => self.limit_cause(ctx, user.tenant, Some((user.party.number.as_str(), own))),
         };
         if let Some(cause) = refused.or_else(|| unsupported_media_cause(invite)) {
             return Err(to(cause));
@@ -332,7 +338,9 @@ impl RequestHandler {
             return Err(to(Cause::UnknownNumber));
         }
         let is_private = caller_id::requests_privacy(invite);
-        let asserted_number = pbx::screened_caller_id(ctx.view, user.tenant, &user.party.number, invite);
+        let asserted_number = own
+            .filter(|own| own.pbx.is_some())
+            .and_then(|own| pbx::screened_caller_id(ctx.view, user.tenant, &own.number, invite));
         let caller = Caller {
             own: Some(&user.party),
             is_private,
@@ -342,21 +350,20 @@ impl RequestHandler {
         };
         let routed = trunks::route_for_caller(ctx, user.tenant, caller, &dialled.number);
         let route = routed.map_err(|refused| (refused.to, refused.cause))?;
-        let is_free =
-            route.direction != CallDirection::Outbound || ctx.view.is_emergency(user.tenant, &dialled.number);
-        let asks = ctx.view.extension(user.tenant, &user.party.number).filter(|own| own.asks_pin && !is_free);
-        let Some(own) = asks else { return Ok(route) };
+        let is_free = route.direction != CallDirection::Outbound || is_emergency;
+        let Some(own) = own.filter(|own| own.asks_pin && !is_free) else { return Ok(route) };
         // Tandem answers and collects the PIN before it dials out.
         let to = Party { number: dialled.number.to_string(), name: "PIN".to_owned() };
         Ok(Route::to_flow(to, FlowPosition::pin_protected(&own.number, own.pin(), &dialled.number)))
     }
 
-    /// The cause, if a limit of the node, tenant or extension prevents a new call.
+    /// The cause, if a limit of the node, tenant or extension prevents a new call. `caller` is the calling
+    /// extension's number and configuration.
     fn limit_cause(
         &mut self,
         ctx: &NodeContext<'_>,
         tenant: TenantId,
-        caller: Option<&str>,
+        caller: Option<(&str, Option<&Extension>)>,
     ) -> Option<Cause> {
         if ctx.local.is_draining() {
             return Some(Cause::NodeShutdown);
@@ -364,11 +371,11 @@ impl RequestHandler {
         if ctx.local.calls() >= self.config.calls_max {
             return Some(Cause::Internal);
         }
-        let pbx = caller.and_then(|caller| ctx.view.extension(tenant, caller));
+        let pbx = caller.and_then(|(_, extension)| extension);
         if pbx.is_some_and(|pbx| ctx.view.is_pbx_full(tenant, pbx, None)) {
             return Some(Cause::LimitReached);
         }
-        let is_within_rate = caller.is_none_or(|caller| {
+        let is_within_rate = caller.is_none_or(|(caller, _)| {
             let (made, limit) = ctx.view.calls_placed(tenant, caller);
             // An extension's calls per second equal its concurrent call limit, but are at least an ordinary phone's.
             let rate = limit.max(EXTENSION_CALLS);

@@ -44,8 +44,7 @@ impl Overload {
 
     /// Whether this INVITE is refused.
     pub(super) fn sheds(&mut self, ctx: &NodeContext<'_>, request: &Request) -> bool {
-        let key = hash_of(&request.key);
-        if self.refused.contains(&key) {
+        if !self.refused.is_empty() && self.refused.contains(&hash_of(&request.key)) {
             return true;
         }
         let sheds = self.has_reached_floor(ctx.now.steady_ms)
@@ -53,7 +52,7 @@ impl Overload {
             && !continues_a_call(request)
             && !may_be_emergency(ctx, request);
         if sheds {
-            self.remember(key);
+            self.remember(hash_of(&request.key));
         }
         sheds
     }

@@ -48,7 +48,7 @@ pub(super) fn accepted(ctx: &NodeContext<'_>, user: &User, request: &Request, gr
         granted.or_else(exact).unwrap_or(binding.spec.expires)
     };
     let bound = ctx.view.bindings_of(user.tenant, &user.party.number);
-    let mut bindings: Vec<(Binding, ClusterTime)> = bound.map(|b| (b.clone(), expires(b))).collect();
+    let mut bindings: Vec<(&Binding, ClusterTime)> = bound.map(|b| (b, expires(b))).collect();
     registrar::put_own_first(&mut bindings, |binding| {
         granted.iter().any(|(id, _)| id.key == binding.spec.key)
     });

@@ -42,7 +42,8 @@ fn check_with(used: &mut UsedNonces, request: &Message) -> AuthResult {
 }
 
 fn check_at(state: &State, node: NodeId, used: &mut UsedNonces, request: &Message) -> AuthResult {
-    authenticate(state, Nonces { key: &key(), used, node }, now(NOW_MS), flow(0).remote.ip(), request)
+    let claim = Claim::of(state, request);
+    authenticate(state, Nonces { key: &key(), used, node }, now(NOW_MS), flow(0).remote.ip(), &claim)
 }
 
 fn of_acme(user: &str, password: &str) -> Message {
@@ -298,4 +299,13 @@ fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host()
     apply(&mut state, 2_000, bind);
     assert!(at(&state, 1, &request(contact)));
     assert!(!at(&state, 1, &request("Contact: <sip:101@203.0.113.66>")), "a replay must not redirect calls");
+}
+
+#[test]
+fn the_claimed_account_comes_from_the_credentials_or_else_the_address_of_record() {
+    let state = state();
+    let account = |request: Message| claimed_account(&state, &request);
+    assert_eq!(account(register("101", "acme.example", 1, &[])), Some((TenantId(1), "101".to_owned())));
+    assert_eq!(account(of_acme("999", "wrong")), Some((TenantId(1), "999".to_owned())));
+    assert_eq!(account(register("101", "unknown.invalid", 1, &[])), None);
 }
