@@ -168,12 +168,13 @@ pub fn route(
     dialled: &str,
 ) -> Result<Route, NoRoute> {
     let unknown = |cause| NoRoute { to: Party { number: dialled.to_owned(), name: String::new() }, cause };
-    let direction = if state.extension(tenant, from).is_some() {
-        CallDirection::Internal
-    } else {
-        CallDirection::Inbound
+    let direction = || match state.extension(tenant, from) {
+        Some(_) => CallDirection::Internal,
+        None => CallDirection::Inbound,
     };
-    if state.is_call_suspended(tenant, direction, dialled) {
+    // Only an inbound call can be exempt, so the caller is looked up only for a suspended tenant.
+    let is_suspended = |direction| state.is_call_suspended(tenant, direction, dialled);
+    if is_suspended(CallDirection::Internal) && is_suspended(direction()) {
         return Err(unknown(Cause::AccountSuspended));
     }
     let served = |to: Party, position: Option<FlowPosition>| {

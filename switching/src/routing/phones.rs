@@ -41,8 +41,9 @@ pub(crate) fn is_reachable(ctx: &NodeContext<'_>, tenant: TenantId, extension: &
 }
 
 fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) -> Vec<Target> {
-    let desks = state.ringing_extensions(tenant, number);
-    let mut bindings: Vec<&Binding> = desks.flat_map(|desk| state.bindings_of(tenant, desk)).collect();
+    let desks: Vec<&str> = state.ringing_extensions(tenant, number).collect();
+    let mut bindings: Vec<&Binding> =
+        desks.iter().copied().flat_map(|desk| state.bindings_of(tenant, desk)).collect();
     bindings.sort_by_key(|b| Reverse((state.is_flow_up(&b.spec.flow), b.spec.q_milli, b.revision)));
     let mut phones: Vec<(&Binding, Target)> = Vec::new();
     for binding in bindings {
@@ -57,7 +58,7 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
         }
     }
     let mut phones: Vec<Target> = phones.into_iter().map(|(_, phone)| phone).collect();
-    for desk in state.ringing_extensions(tenant, number) {
+    for desk in desks {
         push::add_sleeping(state, here, tenant, desk, &mut phones);
     }
     phones.truncate(TARGETS_MAX);

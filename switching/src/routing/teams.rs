@@ -69,7 +69,10 @@ pub(crate) fn addressed<'a>(
     flow: &Flow,
     request: &Message,
 ) -> Option<(&'a Trunk, &'a DirectRouting)> {
-    let host = Uri::parse(request.request_uri()).ok().filter(|_| flow.transport == Transport::Tls)?.host;
+    if flow.transport != Transport::Tls {
+        return None;
+    }
+    let host = Uri::parse(request.request_uri()).ok()?.host;
     let mut trunks =
         view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|one| Some((one, one.teams.as_deref()?)));
     trunks.find(|(trunk, teams)| teams.fqdn.eq_ignore_ascii_case(host) && comes_from(trunk, flow))
