@@ -19,14 +19,12 @@ pub(crate) mod salvage;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;
 
-use std::sync::Arc;
-
 use imbl::OrdMap;
 
 use crate::bounds::EXTENSION_CALLS;
 use crate::config::Pbx;
 use crate::ids::{CallId, LegId, TenantId};
-use crate::tables::{SharedRows, State};
+use crate::tables::{SharedRows, State, TextKey};
 
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
 pub use call::{
@@ -43,18 +41,18 @@ pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use monitor::MonitorSession;
 
-/// The replicated call tables. Rows and text keys are shared, because every call copies tree nodes of each table.
+/// The replicated call tables. Rows are shared and keys are inline, because every call copies tree nodes of each table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CallTables {
     pub active: SharedRows<CallId, Call>,
     /// The legs of the active calls.
     pub legs: SharedRows<LegId, LegRecord>,
     /// Derived: callers' legs by the Call-ID of their INVITEs.
-    pub by_sip_call_id: OrdMap<(Arc<str>, LegId), ()>,
+    pub by_sip_call_id: OrdMap<(TextKey, LegId), ()>,
     /// Derived: the number of active calls that each extension has placed.
-    pub per_extension: OrdMap<(TenantId, Arc<str>), u32>,
+    pub per_extension: OrdMap<(TenantId, TextKey), u32>,
     /// Derived: the number of legs of each number. Of the carrier legs, only an extension's mobile counts.
-    pub legs_per_number: OrdMap<(TenantId, Arc<str>), u32>,
+    pub legs_per_number: OrdMap<(TenantId, TextKey), u32>,
     /// Derived: pairs of a monitored call and a supervisor's call that monitors it.
     pub monitors: OrdMap<(CallId, CallId), ()>,
 }
@@ -62,7 +60,7 @@ pub struct CallTables {
 impl State {
     /// The number of active calls that an extension has placed, and its limit.
     pub fn calls_placed(&self, tenant: TenantId, number: &str) -> (u32, u32) {
-        let placed = self.calls.per_extension.get(&(tenant, Arc::from(number))).copied().unwrap_or(0);
+        let placed = self.calls.per_extension.get(&(tenant, TextKey::from(number))).copied().unwrap_or(0);
         let limit = self
             .extension(tenant, number)
             .and_then(|extension| extension.calls.or(extension.pbx.as_deref().map(Pbx::calls_max)));
@@ -83,8 +81,8 @@ impl State {
 
     /// The calls that began with an INVITE with this Call-ID. There is rarely more than one.
     pub fn calls_by_sip_call_id(&self, call_id: &str) -> impl Iterator<Item = &Call> {
-        let from = (Arc::<str>::from(call_id), LegId(0));
-        let legs = self.calls.by_sip_call_id.range(from..).take_while(move |((id, _), ())| **id == *call_id);
+        let key = TextKey::from(call_id);
+        let legs = self.calls.by_sip_call_id.range((key, LegId(0))..=(key, LegId(u128::MAX)));
         legs.filter_map(|((_, leg), ())| self.call_of(*leg))
     }
 }

@@ -3,6 +3,7 @@
 
 mod derived;
 mod shared_rows;
+mod text_key;
 
 use imbl::OrdMap;
 
@@ -24,6 +25,7 @@ use crate::tenants::TenantTables;
 use crate::trunks::TrunkTables;
 
 pub use shared_rows::SharedRows;
+pub use text_key::TextKey;
 
 /// The state machine version of a new cluster.
 pub const FIRST_APPLY_VERSION: u16 = 1;

@@ -11,7 +11,7 @@ use crate::config::{Kind, Reference};
 use crate::ids::{CallId, LegId, TenantId};
 use crate::nodes::is_node;
 use crate::registrations::expiry;
-use crate::tables::State;
+use crate::tables::{State, TextKey};
 
 macro_rules! all_resources {
     ($($number:tt $list:ident $type:ident,)*) => {
@@ -68,13 +68,13 @@ impl State {
 
     fn count_placed_call(&mut self, call: &Call) {
         for extension in calling_extensions(call) {
-            *self.calls.per_extension.entry((call.tenant, Arc::from(extension))).or_default() += 1;
+            *self.calls.per_extension.entry((call.tenant, TextKey::from(extension))).or_default() += 1;
         }
     }
 
     fn uncount_placed_call(&mut self, call: &Call) {
         for extension in calling_extensions(call) {
-            let row = (call.tenant, Arc::from(extension));
+            let row = (call.tenant, TextKey::from(extension));
             let Some(placed) = self.calls.per_extension.get_mut(&row) else { continue };
             *placed = placed.saturating_sub(1);
             if *placed == 0 {
@@ -90,7 +90,10 @@ impl State {
 
     /// Removes a call from the recording, monitoring and conference indexes.
     fn unindex_call(&mut self, call: &Call) {
-        self.recordings.active.remove(&(call.tenant, call.id));
+        // Removing an absent key would still copy its tree nodes.
+        if self.recordings.active.contains_key(&(call.tenant, call.id)) {
+            self.recordings.active.remove(&(call.tenant, call.id));
+        }
         if let Some(row) = State::monitor_key(call) {
             self.calls.monitors.remove(&row);
         }
@@ -101,14 +104,14 @@ impl State {
 
     fn count_leg(&mut self, tenant: TenantId, leg: &LegRecord) {
         if leg.is_own_party() {
-            let row = (tenant, Arc::from(leg.party.number.as_str()));
+            let row = (tenant, TextKey::from(leg.party.number.as_str()));
             let legs = self.calls.legs_per_number.entry(row).or_default();
             *legs = legs.saturating_add(1);
         }
     }
 
     fn uncount_leg(&mut self, tenant: TenantId, leg: &LegRecord) {
-        let row = (tenant, Arc::from(leg.party.number.as_str()));
+        let row = (tenant, TextKey::from(leg.party.number.as_str()));
         let Some(legs) = self.calls.legs_per_number.get_mut(&row).filter(|_| leg.is_own_party()) else {
             return;
         };
@@ -230,6 +233,6 @@ fn calling_extensions(call: &Call) -> impl Iterator<Item = &str> {
 }
 
 /// The row of an inbound leg in the Call-ID index.
-fn call_id_key(leg: &LegRecord) -> Option<(Arc<str>, LegId)> {
-    (leg.direction == LegDirection::In).then(|| (Arc::from(leg.dialog.call_id.as_str()), leg.id))
+fn call_id_key(leg: &LegRecord) -> Option<(TextKey, LegId)> {
+    (leg.direction == LegDirection::In).then(|| (TextKey::from(leg.dialog.call_id.as_str()), leg.id))
 }
