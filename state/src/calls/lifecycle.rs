@@ -298,7 +298,7 @@ fn merge_attempts(call: &mut Call, attempts: &[Attempt], now: ClusterTime) {
         let carriers = carriers
             .map(|one| CarrierResponse { trunk: truncate(&one.trunk, NAME_MAX).to_owned(), ..one.clone() });
         let carriers = carriers.collect();
-        let attempt = Attempt { to, start, answer, end, trunk, by, charge, carriers, ..reported.clone() };
+        let attempt = Attempt { to, start, answer, end, trunk, by, charge, carriers, ..*reported };
         call.attempts.insert(attempt.number, attempt);
     }
     if call.answer.is_none() {

@@ -22,7 +22,9 @@ pub struct ConfigIndex {
 impl State {
     /// Looks up a tenant's resource by its key.
     pub fn find<T: ResourceTable>(&self, tenant: TenantId, key: &str) -> Option<&T> {
-        T::rows(&self.config).get(&(tenant, key.to_owned())).map(|one| &**one)
+        // Most tables are empty in most clusters, and a lookup allocates its key.
+        let rows = Some(T::rows(&self.config)).filter(|rows| !rows.is_empty())?;
+        rows.get(&(tenant, key.to_owned())).map(|one| &**one)
     }
 
     /// A tenant's resources of one type, in key order.
