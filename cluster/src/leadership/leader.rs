@@ -10,7 +10,7 @@ use std::time::Duration;
 use openraft::errors::ClientWriteError;
 use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
-use tandem_encoding::{Record, encode};
+use tandem_encoding::Record;
 use tandem_state::{Batch, ClusterTime, Command, NodeId, Principal, Proposal};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -26,6 +26,8 @@ use crate::version;
 /// Proposals from one node, waiting to be put into an entry.
 pub(crate) struct Submission {
     pub(crate) proposals: Vec<Proposal>,
+    /// Their approximate encoded size.
+    pub(crate) bytes: usize,
     /// Receives `Ok` once the proposals are applied on the leader, or else the current leader, if known.
     pub(crate) reply_to: oneshot::Sender<Result<(), NotLeader>>,
 }
@@ -122,7 +124,7 @@ impl EntryBuilder {
     }
 
     fn add(&mut self, submission: Submission) {
-        self.bytes += submission.proposals.iter().map(estimated_size).sum::<usize>();
+        self.bytes += submission.bytes;
         self.proposals.extend(submission.proposals);
         self.reply_to.push(submission.reply_to);
     }
@@ -186,14 +188,6 @@ async fn write_result(written: Written) -> Result<(), NotLeader> {
         }
         Ok(Err(_)) | Err(_) => Err(NotLeader { leader: None }),
     }
-}
-
-/// A proposal's approximate encoded size. The most frequent commands are small and are not measured.
-fn estimated_size(proposal: &Proposal) -> usize {
-    if matches!(proposal.command, Command::Renew { .. } | Command::Tick | Command::StepTime { .. }) {
-        return 64;
-    }
-    encode(proposal).len()
 }
 
 /// Called when cluster time lags this node's clock by more than `step_ms`. Returns a `StepTime` proposal if the median
@@ -290,7 +284,7 @@ mod tests {
         let (node_epoch, mark) = (NodeEpoch(1), DiskProgress::default());
         let command = Command::Renew { node_epoch, attempt: seq, lease_ms: 1_800, mark };
         let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
-        Submission { proposals: vec![proposal], reply_to: oneshot::channel().0 }
+        Submission { proposals: vec![proposal], bytes: 0, reply_to: oneshot::channel().0 }
     }
 
     #[tokio::test]

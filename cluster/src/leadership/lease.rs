@@ -20,6 +20,7 @@ use tokio::sync::{Notify, mpsc, oneshot};
 use crate::leadership::clock::boot_us;
 use crate::leadership::leader::{NotLeader, Submission};
 use crate::node::Node;
+use crate::proposals::pending::SMALL_PROPOSAL_BYTES;
 use crate::rpc::Method;
 use crate::version::{self, read_message};
 
@@ -189,7 +190,8 @@ impl Node {
     pub(crate) async fn submit_lease(&self, proposal: Proposal) -> Result<(), NotLeader> {
         let (result_sender, result) = oneshot::channel();
         let no_leader = NotLeader { leader: None };
-        let submission = Submission { proposals: vec![proposal], reply_to: result_sender };
+        let submission =
+            Submission { proposals: vec![proposal], bytes: SMALL_PROPOSAL_BYTES, reply_to: result_sender };
         self.lease_lane.try_send(submission).map_err(|_| {
             metrics::counter!("tandem_proposals_refused_total").increment(1);
             no_leader

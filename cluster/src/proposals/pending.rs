@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use tandem_encoding::{ApplyVersion, Record, Writer, decode};
 use tandem_state::command::IdempotencyKey;
+use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, Incarnation, NodeId, Origin, Outcome, Principal, Proposal};
 use tokio::sync::oneshot;
 
@@ -19,16 +21,46 @@ pub(crate) struct Pending {
 #[derive(Default)]
 struct Table {
     last_seq: u64,
-    waiting: BTreeMap<u64, Waiting>,
+    waiting: BTreeMap<u64, Box<Waiting>>,
 }
 
 struct Waiting {
     principal: Principal,
     idempotency: Option<IdempotencyKey>,
-    command: Command,
+    command: EncodedCommand,
     reply: oneshot::Sender<Committed>,
 }
 
+/// A command with its encoding. The first send takes the command itself, and only a resend decodes a copy.
+pub(crate) struct EncodedCommand {
+    unsent: Option<Command>,
+    bytes: Vec<u8>,
+}
+
+/// The initial size of a command's buffer. The commands of a call fit, with their INVITE and SDP.
+const COMMAND_CAPACITY: usize = 4096;
+
+impl From<Command> for EncodedCommand {
+    fn from(command: Command) -> Self {
+        let mut writer = Writer::appending_to(Vec::with_capacity(COMMAND_CAPACITY));
+        command.put(&mut writer);
+        EncodedCommand { unsent: Some(command), bytes: writer.into_bytes() }
+    }
+}
+
+impl EncodedCommand {
+    /// The encoded size in bytes.
+    pub(crate) fn size(&self) -> usize {
+        self.bytes.len()
+    }
+
+    fn for_sending(&mut self) -> Option<Command> {
+        self.unsent.take().or_else(|| decode(&self.bytes, ApplyVersion(NEWEST_APPLY_VERSION)).ok())
+    }
+}
+
+/// The approximate encoded size of a proposal whose command has next to no data.
+pub(crate) const SMALL_PROPOSAL_BYTES: usize = 64;
 /// Less than `tandem_state::bounds::OUTCOMES_MAX`.
 const SPREAD_MAX: u64 = 4000;
 
@@ -43,9 +75,10 @@ impl Pending {
         &self,
         principal: Principal,
         idempotency: Option<IdempotencyKey>,
-        command: Command,
+        command: impl Into<EncodedCommand>,
     ) -> Option<(u64, oneshot::Receiver<Committed>)> {
         let (reply, receiver) = oneshot::channel();
+        let waiting = Box::new(Waiting { principal, idempotency, command: command.into(), reply });
         let mut table = self.table();
         let oldest = table.waiting.first_key_value().map_or(table.last_seq, |(seq, _)| *seq);
         if table.last_seq - oldest >= SPREAD_MAX {
@@ -53,25 +86,33 @@ impl Pending {
         }
         table.last_seq += 1;
         let seq = table.last_seq;
-        table.waiting.insert(seq, Waiting { principal, idempotency, command, reply });
-
+        table.waiting.insert(seq, waiting);
         Some((seq, receiver))
     }
 
     /// Those of these proposals that are still pending, ready to send.
     pub(crate) fn proposals(&self, seqs: &[u64]) -> Vec<Proposal> {
-        let table = self.table();
+        let mut table = self.table();
         let low_water = table.waiting.first_key_value().map_or(table.last_seq + 1, |(seq, _)| *seq);
         let proposal = |seq: &u64| {
-            let waiting = table.waiting.get(seq)?;
+            let waiting = table.waiting.get_mut(seq)?;
             Some(Proposal {
                 origin: Origin { node: self.node, incarnation: self.incarnation, seq: *seq, low_water },
                 principal: waiting.principal.clone(),
                 idempotency: waiting.idempotency.clone(),
-                command: waiting.command.clone(),
+                command: waiting.command.for_sending()?,
             })
         };
-        seqs.iter().filter_map(proposal).collect()
+        let mut proposals = Vec::with_capacity(seqs.len());
+        proposals.extend(seqs.iter().filter_map(proposal));
+        proposals
+    }
+
+    /// The approximate encoded size of [`Pending::proposals`].
+    pub(crate) fn size(&self, seqs: &[u64]) -> usize {
+        let table = self.table();
+        let waiting = seqs.iter().filter_map(|seq| table.waiting.get(seq));
+        waiting.map(|waiting| SMALL_PROPOSAL_BYTES + waiting.command.size()).sum()
     }
 
     /// The request ID for a sequence number.
@@ -99,5 +140,23 @@ impl Pending {
 
     fn table(&self) -> MutexGuard<'_, Table> {
         self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_resent_proposal_equals_the_first() {
+        let pending = Pending::new(NodeId(1), Incarnation(1));
+        let command = Command::AdvanceFeed { feed: "billing".into(), next: 7 };
+        let (seq, _outcome) = pending.add(Principal::Node(NodeId(1)), None, command.clone()).unwrap();
+        let first = pending.proposals(&[seq]);
+        assert_eq!(first.first().map(|proposal| &proposal.command), Some(&command));
+        assert_eq!(pending.proposals(&[seq]), first);
+        assert!(pending.size(&[seq]) >= tandem_encoding::encode(&first).len());
+        pending.forget(seq);
+        assert!(pending.proposals(&[seq]).is_empty());
     }
 }

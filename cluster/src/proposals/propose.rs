@@ -15,6 +15,7 @@ use crate::leadership::leader::{NotLeader, Submission};
 use crate::node::Node;
 use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
 use crate::proposals::pacing::{Pacing, Urgency};
+use crate::proposals::pending::EncodedCommand;
 use crate::rpc::Method;
 use crate::version::{self, read_message};
 
@@ -30,6 +31,7 @@ const COMMAND_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub(crate) struct Proposer {
     permits: Arc<Semaphore>,
     queue: mpsc::UnboundedSender<Queued>,
+    commit_seconds: metrics::Histogram,
 }
 
 /// A proposal's sequence number, and how soon it must be sent.
@@ -44,7 +46,8 @@ impl Proposer {
     pub(crate) fn new(proposals_max: usize) -> (Proposer, mpsc::UnboundedReceiver<Queued>) {
         // The semaphore bounds this channel.
         let (queue, receiver) = mpsc::unbounded_channel();
-        (Proposer { permits: Arc::new(Semaphore::new(proposals_max)), queue }, receiver)
+        let commit_seconds = metrics::histogram!("tandem_commit_seconds");
+        (Proposer { permits: Arc::new(Semaphore::new(proposals_max)), queue, commit_seconds }, receiver)
     }
 
     fn send(&self, queued: Queued) {
@@ -75,7 +78,9 @@ impl Node {
             return Ok(Committed { position: view.position, outcome: Err(refusal) });
         }
         drop(view);
-        if encode(&command).len() > COMMAND_BYTES_MAX {
+        let urgency = Urgency::of(&command);
+        let command = EncodedCommand::from(command);
+        if command.size() > COMMAND_BYTES_MAX {
             return Err(ProposeError::TooLong);
         }
         let Ok(_permit) = self.proposer.permits.try_acquire() else {
@@ -86,7 +91,6 @@ impl Node {
             return Err(ProposeError::Stopped);
         }
         let started = Instant::now();
-        let urgency = Urgency::of(&command);
         let Some((seq, result)) = self.shared.pending.add(principal, idempotency, command) else {
             metrics::counter!("tandem_proposals_refused_total").increment(1);
             return Err(ProposeError::Overloaded);
@@ -95,8 +99,9 @@ impl Node {
         self.proposer.send(Queued { seq, urgency });
         let mut stop = self.stop.subscribe();
         tokio::select! {
+            biased;
             result = result => {
-                metrics::histogram!("tandem_commit_seconds").record(started.elapsed().as_secs_f64());
+                self.proposer.commit_seconds.record(started.elapsed().as_secs_f64());
                 result.map_err(|_| ProposeError::Stopped)
             }
             () = tokio::time::sleep(self.timing.propose_deadline) => {
@@ -124,11 +129,12 @@ impl Node {
         Ok(())
     }
 
-    /// On the leader, submits proposals to the batcher.
-    pub(crate) async fn submit(&self, proposals: Vec<Proposal>) -> Result<(), NotLeader> {
+    /// On the leader, submits proposals of about this encoded size to the batcher.
+    pub(crate) async fn submit(&self, proposals: Vec<Proposal>, bytes: usize) -> Result<(), NotLeader> {
         let (reply, result) = oneshot::channel();
         let no_leader = NotLeader { leader: None };
-        self.submissions.send(Submission { proposals, reply_to: reply }).await.map_err(|_| no_leader)?;
+        let submission = Submission { proposals, bytes, reply_to: reply };
+        self.submissions.send(submission).await.map_err(|_| no_leader)?;
         result.await.unwrap_or(Err(no_leader))
     }
 }
@@ -199,7 +205,7 @@ async fn deliver(node: &Arc<Node>, group: &[u64]) {
                 continue;
             }
         };
-        match send_to(node, leader, proposals).await {
+        match send_to(node, leader, proposals, node.shared.pending.size(group)).await {
             Ok(()) => return,
             Err(not_leader) => {
                 metrics::counter!("tandem_proposals_resent_total").increment(1);
@@ -212,10 +218,15 @@ async fn deliver(node: &Arc<Node>, group: &[u64]) {
     }
 }
 
-async fn send_to(node: &Arc<Node>, leader: NodeId, proposals: Vec<Proposal>) -> Result<(), NotLeader> {
+async fn send_to(
+    node: &Arc<Node>,
+    leader: NodeId,
+    proposals: Vec<Proposal>,
+    bytes: usize,
+) -> Result<(), NotLeader> {
     let no_leader = NotLeader { leader: None };
     if leader == node.id() {
-        return node.submit(proposals).await;
+        return node.submit(proposals, bytes).await;
     }
     let retry = node.timing.propose_retry;
     let answer = node

@@ -185,7 +185,7 @@ impl Service for Node {
                     encode(&Transferred::from(transferred.map_err(text)?))
                 }
                 Method::Snapshot => self.snapshot_part(decode(&payload)?).await,
-                Method::Propose => self.proposals(decode(&payload)?).await,
+                Method::Propose => self.proposals(decode(&payload)?, payload.len()).await,
                 Method::Lease => self.lease_proposal(from, decode(&payload)?).await,
                 Method::ReadIndex => encode(&self.leader_read_index().await),
                 Method::LeaderLost => {
@@ -262,8 +262,8 @@ impl Node {
         encode(&Appended::from(response))
     }
 
-    async fn proposals(&self, proposals: Vec<Proposal>) -> Result<Bytes, String> {
-        let result: Result<(), NotLeader> = self.submit(proposals).await;
+    async fn proposals(&self, proposals: Vec<Proposal>, bytes: usize) -> Result<Bytes, String> {
+        let result: Result<(), NotLeader> = self.submit(proposals, bytes).await;
         encode(&result)
     }
 
