@@ -32,6 +32,8 @@ pub(crate) struct Machine {
     shared: Arc<Shared>,
     fetch: Arc<dyn Fetch>,
     health: Arc<Health>,
+    applied_total: metrics::Counter,
+    apply_seconds: metrics::Histogram,
 }
 
 impl Machine {
@@ -52,6 +54,8 @@ impl Machine {
             shared,
             fetch,
             health,
+            applied_total: metrics::counter!("tandem_raft_applied_total"),
+            apply_seconds: metrics::histogram!("tandem_raft_apply_seconds"),
         };
         if let Some(found) = machine.snapshots.newest().map_err(io::Error::other)? {
             machine.state = found.snapshot.read().map_err(io::Error::other)?.1;
@@ -93,8 +97,8 @@ impl Machine {
         self.publish_entry(received_us);
         let own = (self.shared.node, self.shared.incarnation);
         self.shared.call_metrics.count(own, &self.state, batch, &applied);
-        metrics::counter!("tandem_raft_applied_total").increment(batch.proposals.len() as u64);
-        metrics::histogram!("tandem_raft_apply_seconds").record(started.elapsed().as_secs_f64());
+        self.applied_total.increment(batch.proposals.len() as u64);
+        self.apply_seconds.record(started.elapsed().as_secs_f64());
         self.shared.complete_proposals(position, batch, applied.outcomes);
         self.shared.feed(position, self.state.time, batch, applied.events);
         Ok(())

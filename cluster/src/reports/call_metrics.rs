@@ -24,7 +24,61 @@ const OUTBOUND: &str = "outbound";
 
 /// This process's call metrics.
 #[derive(Default)]
-pub(crate) struct CallMetrics(Mutex<Labels>);
+pub(crate) struct CallMetrics {
+    labels: Mutex<Labels>,
+    counters: Mutex<Counters>,
+}
+
+/// The counters that every call increments, kept to avoid the recorder's lookup by name and labels.
+#[derive(Default)]
+struct Counters {
+    by_result: BTreeMap<&'static str, Counter>,
+    /// By label value, so [`Labels`] bounds it.
+    by_tenant: BTreeMap<String, TenantCounters>,
+}
+
+impl Counters {
+    fn result(&mut self, result: &'static str) -> &Counter {
+        self.by_result.entry(result).or_insert_with(|| counter!("tandem_calls_total", "result" => result))
+    }
+
+    fn tenant(&mut self, tenant: &str) -> &TenantCounters {
+        self.by_tenant.entry(tenant.to_owned()).or_insert_with(|| TenantCounters::register(tenant))
+    }
+}
+
+struct TenantCounters {
+    by_outcome: BTreeMap<&'static str, Counter>,
+    answered_seconds: Counter,
+    mos_hundredths: Counter,
+    mos_calls: Counter,
+}
+
+impl TenantCounters {
+    /// Creates the series at zero, unless they exist.
+    fn register(tenant: &str) -> TenantCounters {
+        TenantCounters {
+            by_outcome: OUTCOMES
+                .into_iter()
+                .map(|outcome| (outcome, tenant_calls(tenant, outcome)))
+                .collect(),
+            answered_seconds: counter!("tandem_tenant_answered_seconds_total", "tenant" => tenant.to_owned()),
+            mos_hundredths: counter!("tandem_tenant_mos_hundredths_total", "tenant" => tenant.to_owned()),
+            mos_calls: counter!("tandem_tenant_mos_calls_total", "tenant" => tenant.to_owned()),
+        }
+    }
+
+    fn add(&self, outcome: &str, seconds: u64, mos_x100: Option<u16>) {
+        if let Some(calls) = self.by_outcome.get(outcome) {
+            calls.increment(1);
+        }
+        self.answered_seconds.increment(seconds);
+        if let Some(mos) = mos_x100 {
+            self.mos_hundredths.increment(mos.into());
+            self.mos_calls.increment(1);
+        }
+    }
+}
 
 impl CallMetrics {
     /// Counts those calls of an applied entry that are this process's to count.
@@ -35,7 +89,8 @@ impl CallMetrics {
         }
         for cdrs in ended_calls(applied).chunk_by(|one, next| one.call == next.call) {
             if cdrs.first().and_then(|cdr| counting_process(cdr.node, origins())) == Some(own) {
-                count_call(self.labels().follow(state), state, cdrs);
+                let mut counters = self.counters.lock().unwrap_or_else(PoisonError::into_inner);
+                count_call(self.labels().follow(state), &mut counters, state, cdrs);
             }
         }
     }
@@ -53,8 +108,7 @@ impl CallMetrics {
         }
         for (tenant, calls) in tenants {
             gauge!("tandem_tenant_calls_active", "tenant" => tenant.to_owned()).set(calls);
-            OUTCOMES.into_iter().for_each(|outcome| tenant_calls(tenant, outcome).increment(0));
-            add_to_tenant(tenant, 0, None);
+            TenantCounters::register(tenant);
         }
         for (trunk, channels) in trunks {
             gauge!("tandem_trunk_channels_active", "trunk" => trunk.to_owned()).set(channels);
@@ -66,7 +120,7 @@ impl CallMetrics {
     }
 
     fn labels(&self) -> MutexGuard<'_, Labels> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.labels.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -94,14 +148,13 @@ fn ended_calls(applied: &Applied) -> Vec<&Cdr> {
 }
 
 /// Counts one call, given all its CDRs. The last answered attempt, or else the last one, decides the outcome.
-fn count_call(labels: &Labels, state: &State, cdrs: &[&Cdr]) {
+fn count_call(labels: &Labels, counters: &mut Counters, state: &State, cdrs: &[&Cdr]) {
     let Some(last) = cdrs.iter().max_by_key(|cdr| cdr.answer.is_some()) else { return };
     let (outcome_of_call, seconds) = (outcome(last), answered_s(cdrs));
-    counter!("tandem_calls_total", "result" => response_for(last.cause).metric).increment(1);
+    counters.result(response_for(last.cause).metric).increment(1);
     let qualities = || cdrs.iter().filter(|cdr| cdr.answer.is_some()).filter_map(|cdr| cdr.quality.as_ref());
-    let tenant = labels.tenant(state, last.tenant);
-    tenant_calls(tenant, outcome_of_call).increment(1);
-    add_to_tenant(tenant, seconds, qualities().map(|one| one.mos_x100).filter(|mos| *mos > 0).min());
+    let worst_mos = qualities().map(|one| one.mos_x100).filter(|mos| *mos > 0).min();
+    counters.tenant(labels.tenant(state, last.tenant)).add(outcome_of_call, seconds, worst_mos);
     // A ring group has one CDR for each member, and all of them name the inbound trunk.
     if let Some(cdr) =
         cdrs.iter().find(|cdr| cdr.direction == CallDirection::Inbound && !cdr.trunk.is_empty())
@@ -176,13 +229,6 @@ fn tenant_calls(tenant: &str, outcome: &'static str) -> Counter {
 fn trunk_calls(trunk: &str, direction: &'static str, outcome: &'static str) -> Counter {
     let trunk = trunk.to_owned();
     counter!("tandem_trunk_calls_total", "trunk" => trunk, "direction" => direction, "outcome" => outcome)
-}
-
-fn add_to_tenant(tenant: &str, seconds: u64, mos_x100: Option<u16>) {
-    let (mos, samples) = mos_x100.map_or((0, 0), |mos| (mos.into(), 1));
-    counter!("tandem_tenant_answered_seconds_total", "tenant" => tenant.to_owned()).increment(seconds);
-    counter!("tandem_tenant_mos_hundredths_total", "tenant" => tenant.to_owned()).increment(mos);
-    counter!("tandem_tenant_mos_calls_total", "tenant" => tenant.to_owned()).increment(samples);
 }
 
 fn add_to_trunk(trunk: &str, direction: &'static str, seconds: u64, mos_x100: Option<u16>) {
