@@ -2,6 +2,7 @@
 
 pub(crate) mod handle;
 pub(crate) mod intensity;
+mod journal;
 pub(crate) mod machine_actor;
 pub(crate) mod registry;
 pub(crate) mod root;

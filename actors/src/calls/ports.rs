@@ -42,6 +42,8 @@ pub(crate) struct CallPorts {
 impl Ports for CallPorts {
     type Machine = Call;
     const KIND: &'static str = "call";
+    /// Enough for a plain call from its INVITE to its CDR.
+    const STEPS_PER_COPY: usize = 16;
 
     fn now(&self) -> Now {
         self.calls.node.now()

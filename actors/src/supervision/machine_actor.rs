@@ -1,4 +1,4 @@
-//! The loop that all machine actors share: take an input, run the machine, save it, execute its outputs.
+//! The loop that all machine actors share: take an input, run the machine, execute its outputs.
 //!
 //! A `Tenant` supervises each actor. A panic loses only the current step: the machine and its inbox live in a [`Slot`],
 //! from which a new actor resumes.
@@ -21,6 +21,9 @@ pub(crate) trait Ports: Send + Sync + Sized + 'static {
     type Machine: Machine;
     /// The `kind` label in metrics.
     const KIND: &'static str;
+    /// The number of steps that share one copy of the machine, from which it is restored after a panic. Above 1, the
+    /// copy and the inputs stay in memory between steps.
+    const STEPS_PER_COPY: usize = 1;
 
     /// The current monotonic time and cluster time.
     fn now(&self) -> Now;
@@ -64,8 +67,9 @@ impl<P: Ports> Actor for MachineActor<P> {
         myself: ActorRef<Wake>,
         Member { slot, ports }: Self::Arguments,
     ) -> Result<Self::State, ActorProcessingErr> {
-        slot.set_actor(myself.clone());
+        // The first wake-up must be this one, which executes the initial outputs and then empties the inbox.
         myself.cast(Wake::Timer)?;
+        slot.set_actor(myself.clone());
         // A stopped actor needs no waking.
         let alarm = Alarm::new(move || drop(myself.cast(Wake::Timer)));
         Ok(MachineActorState { slot, ports, alarm })
@@ -79,10 +83,11 @@ impl<P: Ports> Actor for MachineActor<P> {
     ) -> Result<(), ActorProcessingErr> {
         if wake == Wake::Timer {
             running.alarm.clear();
-            running.step(Machine::handle_timeout);
+            running.execute(running.slot.take_initial_outputs());
+            running.step(None);
         }
         while let Some(input) = running.slot.next() {
-            running.step(|machine, now| machine.handle_input(now, input));
+            running.step(Some(input));
         }
         let read_status = |machine: &P::Machine| (machine.is_finished(), machine.poll_timeout());
         let (is_finished, deadline) = running.slot.with(read_status);
@@ -96,12 +101,12 @@ impl<P: Ports> Actor for MachineActor<P> {
 }
 
 impl<P: Ports> MachineActorState<P> {
-    /// Runs one step on a copy of the machine, then saves the copy. Outputs are executed only after the save.
-    fn step(&self, act: impl FnOnce(&mut P::Machine, Now)) {
-        let mut machine = self.slot.machine();
-        act(&mut machine, self.ports.now());
-        let outputs: Vec<_> = std::iter::from_fn(|| machine.poll_output()).collect();
-        self.slot.save(machine);
+    /// Handles an input, or a timeout for `None`. Outputs are executed only after the step has completed.
+    fn step(&self, input: Option<<P::Machine as Machine>::Input>) {
+        self.execute(self.slot.step(self.ports.now(), input, P::STEPS_PER_COPY));
+    }
+
+    fn execute(&self, outputs: Vec<<P::Machine as Machine>::Output>) {
         for output in outputs {
             self.ports.execute(&self.slot, output);
         }

@@ -8,7 +8,9 @@ use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use ractor::ActorRef;
-use tandem_switching::Machine;
+use tandem_switching::{Machine, Now};
+
+use crate::supervision::journal::Journaled;
 
 /// The capacity of a machine's inbox.
 pub(crate) const INBOX_MAX: usize = 256;
@@ -30,8 +32,7 @@ pub(crate) struct InboxFull;
 /// A machine and its inbox.
 pub(crate) struct Slot<M: Machine> {
     inbox: Mutex<VecDeque<M::Input>>,
-    machine: Mutex<M>,
-    current_input: Mutex<Option<M::Input>>,
+    machine: Mutex<Journaled<M>>,
     actor: Mutex<Option<ActorRef<Wake>>>,
 }
 
@@ -39,31 +40,36 @@ impl<M: Machine> Slot<M> {
     pub(crate) fn new(machine: M) -> Self {
         Slot {
             inbox: Mutex::default(),
-            machine: Mutex::new(machine),
-            current_input: Mutex::default(),
+            machine: Mutex::new(Journaled::new(machine)),
             actor: Mutex::default(),
         }
     }
 
     /// Queues an input and wakes the actor. Fails if the inbox already has [`INBOX_MAX`] inputs.
     pub(crate) fn send(&self, input: M::Input) -> Result<(), InboxFull> {
-        {
-            let mut inbox = lock(&self.inbox);
-            if inbox.len() >= INBOX_MAX {
-                metrics::counter!("tandem_inbox_refused_total").increment(1);
-                return Err(InboxFull);
-            }
-            inbox.push_back(input);
+        let inbox = lock(&self.inbox);
+        if inbox.len() >= INBOX_MAX {
+            metrics::counter!("tandem_inbox_refused_total").increment(1);
+            return Err(InboxFull);
         }
-        self.wake();
+        self.push(inbox, input);
         Ok(())
     }
 
     /// Queues the result of one of the machine's own effects. This ignores the limit: the machine waits for the result,
     /// and the number of results is bounded by its effects.
     pub(crate) fn answer(&self, input: M::Input) {
-        lock(&self.inbox).push_back(input);
-        self.wake();
+        self.push(lock(&self.inbox), input);
+    }
+
+    /// Only the first input wakes the actor, which then empties the inbox.
+    fn push(&self, mut inbox: MutexGuard<'_, VecDeque<M::Input>>, input: M::Input) {
+        let is_first = inbox.is_empty();
+        inbox.push_back(input);
+        drop(inbox);
+        if is_first {
+            self.wake();
+        }
     }
 
     /// Replaces the whole inbox with this input, and returns the previous contents.
@@ -84,29 +90,32 @@ impl<M: Machine> Slot<M> {
 
     /// A copy of the machine as of its last completed step.
     pub(crate) fn machine(&self) -> M {
-        lock(&self.machine).clone()
+        self.with(M::clone)
     }
 
     /// Reads the machine as of its last completed step.
     pub(crate) fn with<T>(&self, read: impl FnOnce(&M) -> T) -> T {
-        read(&lock(&self.machine))
+        read(lock(&self.machine).machine())
     }
 
-    pub(crate) fn save(&self, machine: M) {
-        *lock(&self.machine) = machine;
-        *lock(&self.current_input) = None;
+    /// The outputs that the machine was created with, unless they have been taken.
+    pub(crate) fn take_initial_outputs(&self) -> Vec<M::Output> {
+        lock(&self.machine).take_initial_outputs()
     }
 
-    /// Dequeues the next input, and remembers it until its step completes.
+    /// Handles an input, or a timeout for `None`, and returns the outputs. A panic leaves the machine unchanged.
+    pub(crate) fn step(&self, now: Now, input: Option<M::Input>, steps_per_copy: usize) -> Vec<M::Output> {
+        lock(&self.machine).step(now, input, steps_per_copy)
+    }
+
+    /// Dequeues the next input.
     pub(crate) fn next(&self) -> Option<M::Input> {
-        let input = lock(&self.inbox).pop_front()?;
-        *lock(&self.current_input) = Some(input.clone());
-        Some(input)
+        lock(&self.inbox).pop_front()
     }
 
     /// The input whose step panicked.
     pub(crate) fn take_poison(&self) -> Option<M::Input> {
-        lock(&self.current_input).take()
+        lock(&self.machine).take_poison()
     }
 
     /// Whether the inbox is empty.
@@ -119,7 +128,7 @@ impl<M: Machine> Slot<M> {
     }
 }
 
-/// No step runs under these locks, so a poisoned lock still guards consistent data.
+/// A step that panics is undone before its lock is released, so a poisoned lock still guards consistent data.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -3,8 +3,8 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
-/// A value that is cloned only when it is changed. The actor copies the call before each step, so this suits the fields
-/// that own heap memory and that most steps only read.
+/// A value that is cloned only when it is changed. The actor keeps a copy of the call for panic recovery, so this suits
+/// the fields that own heap memory and that most steps only read.
 #[derive(Debug, Clone)]
 pub(super) struct CopyOnWrite<T>(Arc<T>);
 
