@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::task::{Context, Wake, Waker};
 use std::time::Duration;
 
-use tokio::time::Sleep;
+use tokio::time::{Instant, Sleep};
 
 /// A timer with a deadline in milliseconds of the monotonic clock. It may fire early, so its owner sets it again each
 /// time it fires.
@@ -34,8 +34,15 @@ impl Alarm {
         if self.deadline_ms() == Some(deadline_ms) {
             return;
         }
-        let mut sleep =
-            Box::pin(tokio::time::sleep(Duration::from_millis(deadline_ms.saturating_sub(now_ms))));
+        let wait = Duration::from_millis(deadline_ms.saturating_sub(now_ms));
+        let mut sleep = match self.armed.take().zip(Instant::now().checked_add(wait)) {
+            // Postponing a registered timer takes neither an allocation nor the runtime's lock.
+            Some(((_, mut sleep), deadline)) => {
+                sleep.as_mut().reset(deadline);
+                sleep
+            }
+            None => Box::pin(tokio::time::sleep(wait)),
+        };
         if sleep.as_mut().poll(&mut Context::from_waker(&self.waker)).is_ready() {
             self.waker.wake_by_ref();
         }
@@ -60,7 +67,7 @@ impl Alarm {
 #[cfg(test)]
 mod tests {
     use tokio::sync::mpsc;
-    use tokio::time::{Instant, timeout};
+    use tokio::time::timeout;
 
     use super::*;
 
