@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tandem_media::plan::EndId;
 use tandem_sip::dialog::{Dialog, DialogError};
-use tandem_sip::message::Message;
+use tandem_sip::message::{HEADERS_MAX, LINE_MAX, Message};
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{
@@ -287,10 +287,21 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     leg.enable_srtp_if_offered(&setup.settings.secret);
     leg.init_webrtc(&setup.settings);
     leg.stage = Stage::Invited { key: setup.key.clone(), invite: setup.invite.clone() };
+    if is_small_and_direct(&setup.invite, &leg.dialog) {
+        return Ok(leg);
+    }
     let product = &setup.settings.product;
     let answerable = leg.response(&setup.invite, 503, Some(u32::MAX), None, product).is_some();
     let reachable = leg.clone().request(&Method::Bye, None, None, product).is_some();
     if answerable && reachable { Ok(leg) } else { Err(DialogError::NoContact) }
+}
+
+/// Whether a response and a BYE can be built for certain. They repeat values that the parser has accepted, so only a
+/// size limit or an unusable route can prevent them.
+fn is_small_and_direct(invite: &Message, dialog: &Dialog) -> bool {
+    dialog.route_set.is_empty()
+        && invite.bytes().len() <= LINE_MAX / 2
+        && invite.all_headers().count() <= HEADERS_MAX / 2
 }
 
 /// Builds the leg for a target. `caller_identity` is the caller ID to present.
@@ -409,5 +420,26 @@ pub(super) fn leg_media(id: LegId, end: EndId, local_address: SocketAddr) -> Leg
         extra_streams: Vec::new(),
         key: None,
         webrtc: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_large_or_routed_invite_needs_trial_messages() {
+        let is_certain = |more: &str| {
+            let text = format!(
+                "INVITE sip:b@x SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK1\r\nFrom: <sip:a@x>;tag=1\r\n\
+                 To: <sip:b@x>\r\nCall-ID: 1\r\nCSeq: 1 INVITE\r\nContact: <sip:a@192.0.2.1>\r\n{more}\r\n"
+            );
+            let invite = Message::parse(text.into()).unwrap();
+            is_small_and_direct(&invite, &Dialog::uas(&invite, "2").unwrap())
+        };
+        assert!(is_certain(""));
+        assert!(!is_certain("Record-Route: nonsense\r\n"));
+        assert!(!is_certain(&"v: x\r\n".repeat(HEADERS_MAX / 2)));
+        assert!(!is_certain(&format!("Subject: {}\r\n", "x".repeat(LINE_MAX / 2))));
     }
 }
