@@ -90,11 +90,13 @@ impl Leg {
     pub(super) fn relay_answer(&mut self, far: &SdpText) -> Option<SdpText> {
         let remote = self.media.remote.clone();
         let mut offer = remote.as_ref().and_then(SdpText::parsed).map(Cow::Borrowed);
-        let mut far = far.parsed()?.clone();
+        let mut far = Cow::Borrowed(far.parsed()?);
         offer.iter_mut().for_each(|offer| self.choose_audio_line(offer, &mut far));
         // Many phones expect their own numbers in the answer. The media plan maps them to the other leg's.
-        let answered = relay::main_line(&far).and_then(|at| far.media.get_mut(at));
-        if let Some((answered, offered)) = answered.zip(offer.as_deref().and_then(Sdp::audio)) {
+        if let Some((at, offered)) = relay::main_line(&far).zip(offer.as_deref().and_then(Sdp::audio))
+            && far.media.get(at).is_some_and(|answered| has_other_payload_type(answered, offered))
+            && let Some(answered) = far.to_mut().media.get_mut(at)
+        {
             answered.adopt_payload_types(offered);
         }
         Some(self.build_relayed_sdp(&far, offer.as_deref()))
@@ -102,7 +104,7 @@ impl Leg {
 
     /// Where an offer has several audio lines, keeps the one that the other leg's `answer` accepts, if this leg can use
     /// it.
-    fn choose_audio_line(&mut self, offer: &mut Cow<'_, Sdp>, answer: &mut Sdp) {
+    fn choose_audio_line(&mut self, offer: &mut Cow<'_, Sdp>, answer: &mut Cow<'_, Sdp>) {
         let has_several = |sdp: &Sdp| sdp.media.iter().filter(|line| line.kind == "audio").count() > 1;
         let Some((first, accepted)) = relay::main_line(offer).zip(relay::main_line(answer)) else { return };
         if !has_several(offer) || offer.media.get(first).is_some_and(Media::is_fax) {
@@ -114,6 +116,7 @@ impl Leg {
                 && (line.crypto().is_none() || self.media.key.is_some())
         };
         let chosen = offer.media.get(accepted).filter(is_usable).map_or(first, |_| accepted);
+        let answer = answer.to_mut();
         relay::keep_audio_line(answer, accepted);
         if chosen < answer.media.len() {
             answer.media.swap(accepted, chosen);
@@ -298,7 +301,7 @@ impl Leg {
             self.media.version += 1;
             sdp.origin.version = self.media.version;
         }
-        let text = SdpText::from(sdp.to_string());
+        let text = SdpText::written(sdp);
         self.media.local = Some(text.clone());
         text
     }
@@ -353,7 +356,10 @@ impl Leg {
 
     /// Whether the peer has another payload type for a codec than our SDP has.
     fn has_renumbered_payload(&self) -> bool {
-        self.payloads().iter().any(|payload| payload.is_receive_only)
+        let remote = self.media.remote_sdp();
+        let ours = self.media.local_sdp().and_then(|local| local.audio_agreed_with(remote));
+        ours.zip(remote.and_then(Sdp::audio))
+            .is_some_and(|(ours, theirs)| has_other_payload_type(ours, theirs))
     }
 
     /// Whether our last SDP put this peer on hold.
@@ -399,12 +405,21 @@ impl Leg {
 
     pub(super) fn negotiated_payload(&self) -> Option<tandem_sip::sdp::Codec> {
         let remote = self.media.remote_sdp();
-        let mut line = self.media.local_sdp()?.audio_agreed_with(remote)?.clone();
-        if let Some(remote_line) = remote.and_then(Sdp::audio) {
-            line.retain_shared_with(remote_line);
-        }
-        line.primary_codec()
+        let line = self.media.local_sdp()?.audio_agreed_with(remote)?;
+        let shared = remote.and_then(Sdp::audio).and_then(|theirs| {
+            let mut codecs = line.codecs().into_iter();
+            codecs.find(|codec| !codec.is_auxiliary() && theirs.payload_type_for(codec).is_some())
+        });
+        shared.or_else(|| line.primary_codec())
     }
+}
+
+/// Whether `other` lists a codec of `line` under another payload type.
+fn has_other_payload_type(line: &Media, other: &Media) -> bool {
+    let codecs = line.codecs();
+    codecs
+        .iter()
+        .any(|codec| other.payload_type_for(codec).is_some_and(|number| number != codec.payload_type))
 }
 
 /// The address in the `o=` line of an SDP that Tandem generated.

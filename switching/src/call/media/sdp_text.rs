@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use tandem_sip::sdp::Sdp;
+use tandem_sip::sdp::{LINES_MAX, MEDIA_MAX, Sdp};
 
 /// The text of an SDP body. Its clones share the parsed form, which cannot become stale because the text is immutable.
 #[derive(Clone, Default)]
@@ -17,6 +17,14 @@ struct Inner {
 }
 
 impl SdpText {
+    /// Writes `sdp`, and keeps it as the parsed form. One that may exceed the parser's limits is left to the parser.
+    pub(in crate::call) fn written(sdp: Sdp) -> SdpText {
+        let text = sdp.to_string();
+        let is_within_limits = text.len() <= LINES_MAX * "a=\r\n".len() && sdp.media.len() <= MEDIA_MAX;
+        let parsed = if is_within_limits { OnceLock::from(Some(sdp)) } else { OnceLock::new() };
+        SdpText(Arc::new(Inner { text, parsed }))
+    }
+
     /// The parsed form, or `None` if the text is not valid SDP.
     pub(in crate::call) fn parsed(&self) -> Option<&Sdp> {
         self.0.parsed.get_or_init(|| Sdp::parse(&self.0.text).ok()).as_ref()
@@ -65,6 +73,15 @@ mod tests {
         assert!(std::ptr::eq(original.parsed().unwrap(), copy.parsed().unwrap()));
         assert_eq!(copy.parsed(), Sdp::parse(TEXT).ok().as_ref());
         assert_eq!(copy, SdpText::from(TEXT));
+    }
+
+    #[test]
+    fn a_written_sdp_has_the_parsed_form_of_its_text() {
+        let mut sdp = Sdp::parse(TEXT).unwrap();
+        let written = SdpText::written(sdp.clone());
+        assert_eq!((&*written, written.parsed()), (TEXT, Some(&sdp)));
+        sdp.media = vec![sdp.media[0].clone(); MEDIA_MAX + 1];
+        assert_eq!(SdpText::written(sdp).parsed(), None);
     }
 
     #[test]
