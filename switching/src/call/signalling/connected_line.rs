@@ -46,8 +46,9 @@ impl ConnectedLine {
 
     /// Compares users, not hosts: a phone may know its domain by an address.
     fn shows(&self, identity: &Identity) -> bool {
-        let user = |identity: &Identity| identity.uri.split('@').next().map(str::to_owned);
-        self.identity.as_ref().is_some_and(|shown| user(shown) == user(identity))
+        self.identity
+            .as_ref()
+            .is_some_and(|shown| shown.uri.split('@').next() == identity.uri.split('@').next())
     }
 }
 
@@ -74,6 +75,13 @@ impl Leg {
         Some(name_addr(&identity.name, &identity.uri, None))
     }
 
+    /// Whether the phone needs no word about `peer`. This builds no identity, and is false in doubt.
+    fn knows_peer(&self, peer: &Leg) -> bool {
+        let shown = self.connected.identity.as_ref().and_then(|shown| shown.uri.strip_prefix("sip:"));
+        let is_shown = shown.and_then(|uri| uri.split('@').next()) == Some(peer.party.number.as_str());
+        !self.is_told_connected_line() || (is_shown && !peer.is_private && !self.connected.is_due)
+    }
+
     fn is_told_connected_line(&self) -> bool {
         self.trunk_line.is_none() && !self.is_teams() && (!self.is_link() || self.is_transfer_link())
     }
@@ -88,7 +96,8 @@ impl Leg {
 impl Call {
     /// Tells each phone whose peer has changed.
     pub(in crate::call) fn update_connected_lines(&mut self, now: Now) {
-        if self.is_frozen() {
+        let is_known = |winner: &Leg| self.caller.knows_peer(winner) && winner.knows_peer(&self.caller);
+        if self.is_frozen() || self.winner().is_some_and(is_known) {
             return;
         }
         for (id, identity) in self.connected_identities() {

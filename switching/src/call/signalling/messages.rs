@@ -170,7 +170,7 @@ impl Leg {
         let branch = self.branch(self.dialog.local_cseq, "");
         let target_refresh = matches!(method, Method::Invite | Method::Update);
         let contact = target_refresh.then(|| self.contact());
-        let connected = self.connected_identity().filter(|_| target_refresh);
+        let connected = target_refresh.then(|| self.connected_identity()).flatten();
         connected.iter().for_each(|_| self.connected.mark_sent());
         let session = self.session_offer().filter(|_| target_refresh && self.session_timer.is_some());
         let request = request
@@ -272,9 +272,9 @@ impl Leg {
         let required = (status == 420).then(|| unsupported_option_tags(request).join(", "));
         let is_session =
             matches!(request.method(), Method::Invite | Method::Update) && (200..300).contains(&status);
-        let session = session_timer::answer(request).filter(|_| is_session);
+        let session = is_session.then(|| session_timer::answer(request)).flatten();
         let rseq = self.rseq(request, status);
-        let connected = self.connected_identity().filter(|_| is_session);
+        let connected = is_session.then(|| self.connected_identity()).flatten();
         // Some phones offer an attended transfer only to a peer that supports Replaces.
         let supported = (dialog_forming && self.trunk_line.is_none()).then_some("replaces");
         let response = ResponseBuilder::to(request, status, &self.id.to_string())
