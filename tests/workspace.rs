@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 20] = [
+const EDGES: [(&str, &[&str]); 21] = [
+    ("base2histogram", &[]),
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
