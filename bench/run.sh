@@ -144,13 +144,13 @@ bench_register() {
     for round in $(seq "$rounds"); do
         tandem_up
         say "REGISTER, Tandem, round $round"
-        first=$("$phones" register "${common[@]}" --fresh --target 127.0.40.1:5060 --pid "$n1")
-        sound Tandem "$first"
-        take "$first" register/new/tandem .peer_cpu_s_per_1000
-        one=$("$phones" register "${common[@]}" --target 127.0.40.1:5060 --pid "$n1")
+        one=$("$phones" register "${common[@]}" --target 127.0.40.1:5060 --pid "$n1" --unregister)
         sound Tandem "$one"
         take "$one" register/refresh/tandem .peer_cpu_s_per_1000
         take "$one" register/p99/tandem .latency_ms.p99
+        first=$("$phones" register "${common[@]}" --fresh --target 127.0.40.1:5060 --pid "$n1")
+        sound Tandem "$first"
+        take "$first" register/new/tandem .peer_cpu_s_per_1000
         registration_memory
         stop "$tandem"
     done
