@@ -1,5 +1,6 @@
 //! This node as a member of the cluster: its id, lease and clocks, and its proposals. Every service holds this handle.
 
+use std::cell::RefCell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -15,6 +16,8 @@ use crate::freezes::Stalls;
 
 /// The clock is read at least this often, so that an idle node does not look frozen.
 const CLOCK_INTERVAL: Duration = Duration::from_millis(250);
+/// How many random numbers a thread fetches from the kernel with one system call.
+const RANDOM_BATCH: usize = 64;
 
 pub(crate) struct LocalNode {
     pub(crate) cluster: Cluster,
@@ -107,5 +110,31 @@ pub(crate) async fn detect_freezes(node: Arc<LocalNode>) {
 
 /// An unpredictable number. Dialog ids are made of these, because knowing one is enough to send requests in it.
 pub(crate) fn random() -> u64 {
-    getrandom::u64().expect("the kernel has randomness once the machine is up")
+    thread_local! {
+        static UNUSED: RefCell<Vec<u64>> = const { RefCell::new(Vec::new()) };
+    }
+    UNUSED.with_borrow_mut(|unused| {
+        loop {
+            if let Some(number) = unused.pop() {
+                return number;
+            }
+            let mut batch = [[0; 8]; RANDOM_BATCH];
+            getrandom::fill(batch.as_flattened_mut())
+                .expect("the kernel has randomness once the machine is up");
+            unused.extend(batch.map(u64::from_ne_bytes));
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn random_numbers_do_not_repeat_across_batches() {
+        let numbers: BTreeSet<u64> = (0..3 * RANDOM_BATCH).map(|_| random()).collect();
+        assert_eq!(numbers.len(), 3 * RANDOM_BATCH);
+    }
 }
