@@ -71,6 +71,9 @@ impl Connectivity {
 
 /// The delay before an unbind with an unknown outcome is proposed again.
 const RETRY_MS: u64 = 1_000;
+/// Pings are due at multiples of this, so that one wake-up of a thread serves many bindings. A coarser grain would make
+/// larger bursts of pings and responses.
+const PING_GRAIN_MS: u64 = 50;
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BindingId {
@@ -257,7 +260,7 @@ impl Registration {
                 (self.ping_state, self.unreachable) = (PingState::Never, false)
             }
             PingState::Never => {
-                let at_ms = now.steady_ms + self.next_random() % connectivity.first_ping_window_ms();
+                let at_ms = self.ping_time(now.steady_ms, connectivity.first_ping_window_ms());
                 self.ping_state = PingState::Scheduled { at_ms };
             }
             PingState::Scheduled { .. } | PingState::Sent { .. } => {}
@@ -272,9 +275,15 @@ impl Registration {
     fn schedule_ping(&mut self, now: Now) {
         if self.ping_state != PingState::Never {
             let (after_ms, jitter_ms) = self.connectivity.ping_interval_ms();
-            let at_ms = now.steady_ms + after_ms + self.next_random() % jitter_ms;
+            let at_ms = self.ping_time(now.steady_ms + after_ms, jitter_ms);
             self.ping_state = PingState::Scheduled { at_ms };
         }
+    }
+
+    /// A random multiple of [`PING_GRAIN_MS`] in the window that starts at `from_ms`.
+    fn ping_time(&mut self, from_ms: u64, window_ms: u64) -> u64 {
+        let grains = self.next_random() % (window_ms / PING_GRAIN_MS);
+        from_ms.next_multiple_of(PING_GRAIN_MS) + grains * PING_GRAIN_MS
     }
 
     fn ping_or_give_up(&mut self, now: Now) {

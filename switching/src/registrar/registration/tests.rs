@@ -177,6 +177,14 @@ fn a_udp_phone_is_pinged_half_a_minute_after_its_last_message() {
 }
 
 #[test]
+fn pings_are_due_at_a_shared_grain_and_spread_over_the_whole_window() {
+    let mut binding = registration();
+    let times: std::collections::BTreeSet<u64> =
+        (0..1_000).map(|_| binding.ping_time(1_001, 1_000)).collect();
+    assert!(times.into_iter().eq((1_050..=2_000).step_by(50)));
+}
+
+#[test]
 fn a_phone_on_a_connection_is_never_pinged() {
     let mut binding = udp_registration();
     let moved = Input::Bound {
