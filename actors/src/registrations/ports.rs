@@ -102,10 +102,10 @@ impl RegistrationPorts {
             return false;
         };
         let (sent_by, token) = (routing::sent_by(&view, &binding.spec.flow), random());
-        let request = nat_keepalive::ping(binding, &sent_by, &registrations.client.product, token);
+        let request = nat_keepalive::ping_bytes(binding, &sent_by, &registrations.client.product, token);
         let Some(request) = request.filter(|_| registrations.pings.begin(now_ms, token, id)) else {
             return false;
         };
-        registrations.client.sockets.send_local(&binding.spec.flow, request.bytes().clone()).is_ok()
+        registrations.client.sockets.send_local(&binding.spec.flow, request).is_ok()
     }
 }

@@ -62,9 +62,9 @@ pub fn request_origin(message: &[u8]) -> Option<RequestOrigin> {
         return None;
     }
     let via = header(message, Header::Via)?;
-    let branch = parameter(via, "branch=")?;
+    let leg = DialogId::of_branch(parameter(via, "branch=")?)?.into();
     let number = header(message, Header::CSeq)?.split_whitespace().next()?.parse().ok()?;
-    Some(RequestOrigin { leg: DialogId::of_branch(branch)?.into(), epoch: call::epoch_of_cseq(number) })
+    Some(RequestOrigin { leg, epoch: call::epoch_of_cseq(number) })
 }
 
 /// The first value of a header that Tandem wrote itself, and that therefore has its full name and is on one line.

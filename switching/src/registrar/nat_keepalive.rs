@@ -4,6 +4,7 @@
 //! A ping has no transaction and is sent once. [`crate::registrar::registration`] schedules pings and retries, and any
 //! response counts. The branch consists of a prefix and the ping's token; unlike a leg's branch, it has no dash.
 
+use bytes::Bytes;
 use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -24,6 +25,32 @@ pub fn ping(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Opti
         .header(Header::UserAgent, product)
         .build()
         .ok()
+}
+
+/// The bytes of [`ping`]. The usual ping, which has no Path and only plain values, is written without being parsed.
+pub fn ping_bytes(binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Bytes> {
+    let (spec, contact) = (&binding.spec, binding.spec.contact.as_str());
+    let has_control = product.bytes().any(|byte| byte.is_ascii_control());
+    if !spec.path.is_empty() || !is_plain(contact) || !is_plain(sent_by) || has_control {
+        return ping(binding, sent_by, product, token).map(|ping| ping.bytes().clone());
+    }
+    let (transport, token) = (to_sip(spec.flow.transport).name(), format!("{token:016x}"));
+    let lines: [&[&str]; 7] = [
+        &["OPTIONS ", contact, " SIP/2.0\r\n"],
+        &["Via: SIP/2.0/", transport, " ", sent_by, ";branch=", MAGIC_COOKIE, BRANCH_PREFIX, &token],
+        &[";rport\r\nMax-Forwards: 70\r\n"],
+        &["From: <sip:", sent_by, ">;tag=", token.get(..8)?, "\r\nTo: <", contact, ">\r\n"],
+        &["Call-ID: ", &token, "@", sent_by, "\r\nCSeq: 1 OPTIONS\r\n"],
+        &["Accept: application/sdp\r\nUser-Agent: ", product, "\r\n"],
+        &["Content-Length: 0\r\n\r\n"],
+    ];
+    Some(Bytes::from(lines.concat().concat()))
+}
+
+/// Whether a URI or host is short, and has no character that could end a line or an address.
+fn is_plain(value: &str) -> bool {
+    (1..=256).contains(&value.len())
+        && value.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'<' | b'>' | b'"' | b','))
 }
 
 /// Starts a stateless out-of-dialog request to a binding. `mark` and `token` form its branch.
@@ -83,6 +110,20 @@ mod tests {
         assert_eq!(crate::endpoint::dialog::DialogId::of_branch(&ping_branch), None);
         let invite = ping.with_top_via(&format!("SIP/2.0/UDP h;branch={leg}")).unwrap();
         assert_eq!(token_of(&invite), None);
+    }
+
+    #[test]
+    fn a_ping_written_directly_equals_the_built_one() {
+        let direct = Binding { spec: fixture::binding(), ..binding() };
+        for mut binding in [direct, binding()] {
+            for contact in ["sip:101@192.0.2.1", "sip:a@[2001:db8::1]:5062;ob", "sip:a b", "sip:a\r\nX:y", ""]
+            {
+                binding.spec.contact = contact.into();
+                let (sent_by, token) = ("sip.example:5060", 0x0123_4567_89ab_cdef);
+                let built = ping(&binding, sent_by, "Tandem 1", token).map(|ping| ping.bytes().clone());
+                assert_eq!(ping_bytes(&binding, sent_by, "Tandem 1", token), built, "{contact}");
+            }
+        }
     }
 
     #[test]
