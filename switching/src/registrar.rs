@@ -7,8 +7,9 @@ pub mod registration;
 mod second_site;
 
 use std::borrow::Borrow;
+use std::fmt::Write;
 
-use tandem_sip::digest::Algorithm;
+use tandem_sip::digest::{Algorithm, Credentials};
 use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
 use tandem_sip::name_addr::NameAddr;
@@ -107,6 +108,19 @@ pub fn plan(
     source: &Source<'_>,
     request: &Message,
 ) -> Plan {
+    let login = Login::of(state, source.user, credentials(request).as_ref());
+    plan_with_login(state, now, limits, source, request, login)
+}
+
+/// [`plan`] for a caller that has parsed the credentials.
+pub(crate) fn plan_with_login(
+    state: &State,
+    now: Now,
+    limits: &RegistrarLimits,
+    source: &Source<'_>,
+    request: &Message,
+    login: Login<'_>,
+) -> Plan {
     let own = Uri::parse(request.to().uri).ok().and_then(|uri| uri.number());
     if own.as_deref() != Some(source.user.party.number.as_str()) {
         return refused(403);
@@ -114,25 +128,28 @@ pub fn plan(
     let bound: Vec<&Binding> = state.bindings_of(source.user.tenant, &source.user.party.number).collect();
     match request.contacts() {
         Contacts::Star => remove_all(state, &bound, source, request),
-        Contacts::List(contacts) => changes(state, &bound, now, limits, source, request, &contacts),
+        Contacts::List(contacts) => changes(state, &bound, now, limits, (source, login), request, &contacts),
     }
 }
 
 /// The facts about a REGISTER's credentials that a binding keeps.
 #[derive(Debug, Clone, Copy, Default)]
-struct Login<'a> {
+pub(crate) struct Login<'a> {
     /// The MAC address of a provisioned device. Empty for other phones.
     device: &'a str,
     uses_sha256: bool,
 }
 
-fn login<'a>(state: &'a State, user: &User, request: &Message) -> Login<'a> {
-    if state.apply_version < LOGIN_SINCE {
-        return Login::default();
+impl<'a> Login<'a> {
+    pub(crate) fn of(state: &'a State, user: &User, credentials: Option<&Credentials<'_>>) -> Login<'a> {
+        if state.apply_version < LOGIN_SINCE {
+            return Login::default();
+        }
+        let Some(credentials) = credentials else { return Login::default() };
+        let device =
+            device_of(state, user.tenant, credentials.username).map_or("", |device| device.mac.as_str());
+        Login { device, uses_sha256: credentials.algorithm != Algorithm::Md5 }
     }
-    let Some(credentials) = credentials(request) else { return Login::default() };
-    let device = device_of(state, user.tenant, credentials.username).map_or("", |device| device.mac.as_str());
-    Login { device, uses_sha256: credentials.algorithm != Algorithm::Md5 }
 }
 
 /// Whether a REGISTER would need a Raft log entry, assuming that its claimed identity is true. This can be checked
@@ -183,7 +200,7 @@ fn changes(
     bound: &[&Binding],
     now: Now,
     limits: &RegistrarLimits,
-    source: &Source<'_>,
+    (source, login): (&Source<'_>, Login<'_>),
     request: &Message,
     contacts: &[NameAddr<'_>],
 ) -> Plan {
@@ -193,10 +210,9 @@ fn changes(
     if let Some(refusal) = outbound::refusal(request, contacts) {
         return refusal;
     }
-    let login = login(state, source.user, request);
     let mut planned = Vec::with_capacity(contacts.len());
     // A duplicate contact is one binding; the first occurrence counts.
-    let mut seen = Vec::with_capacity(contacts.len());
+    let mut seen = Vec::new();
     for contact in contacts {
         let requested_s = contact.expires().or(request.expires()).unwrap_or(limits.expires_default_s);
         let Some(key) = key_of(request, contact).filter(|_| is_callable(contact.uri)) else {
@@ -205,7 +221,9 @@ fn changes(
         if seen.contains(&key) {
             continue;
         }
-        seen.push(key.clone());
+        if contacts.len() > 1 {
+            seen.push(key.clone());
+        }
         let (call_id, is_removal) = (request.call_id(), requested_s == 0);
         let key = Registration { key, call_id, flow: source.flow, is_removal }.resolve(state, bound);
         let existing = bound.iter().find(|binding| binding.spec.key == key).copied();
@@ -391,10 +409,21 @@ fn key_of(request: &Message, contact: &NameAddr<'_>) -> Option<BindingKey> {
 /// The parts of a contact URI that identify it (section 19.1.4, without the parameters that phones vary).
 fn canonical(uri: &Uri<'_>) -> String {
     let user = uri.user_text().unwrap_or_default();
-    let port = uri.port.map(|port| format!(":{port}")).unwrap_or_default();
-    let transport =
-        uri.transport().map(|t| format!(";transport={}", t.to_ascii_lowercase())).unwrap_or_default();
-    ["sip:", &user, "@", &uri.host.to_ascii_lowercase(), &port, &transport].concat()
+    let mut text = String::with_capacity(64);
+    text.extend(["sip:", &*user, "@"]);
+    let host_start = text.len();
+    text.push_str(uri.host);
+    if let Some(port) = uri.port {
+        // Writing to a string cannot fail.
+        let _ = write!(text, ":{port}");
+    }
+    if let Some(transport) = uri.transport() {
+        text.extend([";transport=", transport]);
+    }
+    if let Some(after_user) = text.get_mut(host_start..) {
+        after_user.make_ascii_lowercase();
+    }
+    text
 }
 
 /// Truncates at a character boundary.

@@ -214,6 +214,16 @@ impl RequestHandler {
 
     /// Authenticates the request. On failure, responds to it or drops it, and returns `None`.
     fn admit(&mut self, ctx: &NodeContext<'_>, request: Request) -> Option<(User, Request)> {
+        self.admit_with(ctx, request, |_, _| ()).map(|(user, request, ())| (user, request))
+    }
+
+    /// Like [`Self::admit`], and also returns what `read` takes from the verified claim.
+    fn admit_with<T>(
+        &mut self,
+        ctx: &NodeContext<'_>,
+        request: Request,
+        read: impl FnOnce(&User, &Claim<'_>) -> T,
+    ) -> Option<(User, Request, T)> {
         let from = request.flow.remote;
         let claim = Claim::of(ctx.view, &request.message);
         let account = claim.account();
@@ -240,7 +250,8 @@ impl RequestHandler {
                 if claim.uses_sha256() {
                     self.challenged.note_sha256(from.ip(), &request.message);
                 }
-                return Some((user, request));
+                let taken = read(&user, &claim);
+                return Some((user, request, taken));
             }
             AuthResult::Challenged { realm, stale } => {
                 if stale {

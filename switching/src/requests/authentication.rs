@@ -116,6 +116,10 @@ impl<'a> Claim<'a> {
         Some((self.tenant?.0, number))
     }
 
+    pub(crate) fn credentials(&self) -> Option<&Credentials<'a>> {
+        self.credentials.as_ref()
+    }
+
     /// Whether the credentials use SHA-256.
     pub(crate) fn uses_sha256(&self) -> bool {
         self.credentials.as_ref().is_some_and(|credentials| credentials.algorithm != Algorithm::Md5)

@@ -3,12 +3,12 @@
 
 use tandem_sip::header::Header;
 
-use super::register_task::{Granted, RegisterTask, accepted, granted, may_be_outdated, with_capabilities};
+use super::register_task::{Granted, RegisterTask, accepted, may_be_outdated, with_capabilities};
 use super::{Output, RequestHandler};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::metric::Count;
-use crate::registrar::{self, Change, Plan, Source, push};
+use crate::registrar::{self, Change, Login, Plan, Source, push};
 use crate::requests::register_pacing::PacerDecision;
 use crate::requests::response::Answer;
 
@@ -23,14 +23,17 @@ impl RequestHandler {
         if let Err(retry_after_s) = self.pace_before_authentication(ctx, &request) {
             return self.answer(request, Answer::retry_later(retry_after_s));
         }
-        let Some((user, request)) = self.admit(ctx, request) else { return };
+        let admitted =
+            self.admit_with(ctx, request, |user, claim| Login::of(ctx.view, user, claim.credentials()));
+        let Some((user, request, login)) = admitted else { return };
         let source = Source { user: &user, flow: &request.flow, node_epoch: ctx.epoch() };
-        let changes = match registrar::plan(
+        let changes = match registrar::plan_with_login(
             ctx.view,
             ctx.now,
             &self.config.registrar_limits,
             &source,
             &request.message,
+            login,
         ) {
             Plan::Changes(changes) => changes,
             Plan::Unsupported { tags } => {
@@ -53,7 +56,11 @@ impl RequestHandler {
         }
         let is_refresh = |change: &Change| matches!(change, Change::Refresh { .. });
         if !may_be_outdated(&request.message, &changes) && changes.iter().all(is_refresh) {
-            let granted: Vec<Granted> = granted(&changes);
+            let refreshed = changes.into_iter().filter_map(|change| match change {
+                Change::Refresh { id, expires_s } => Some((id, expires_s)),
+                Change::Bind { .. } | Change::Unbind { .. } | Change::Push { .. } => None,
+            });
+            let granted: Vec<Granted> = refreshed.collect();
             let answer = accepted(ctx, &user, &request, &granted);
             granted.into_iter().for_each(|(id, seconds)| self.emit(Output::Refreshed(id, seconds)));
             return self.answer(request, answer);
