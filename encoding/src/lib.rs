@@ -102,7 +102,7 @@ pub trait Record: Sized {
 
     /// Decodes list elements until the reader is exhausted.
     fn take_all(from: &mut Reader<'_>) -> Result<Vec<Self>, DecodeError> {
-        let mut list = Vec::new();
+        let mut list = Vec::with_capacity(from.count_values(Self::SHAPE, RESERVED_ELEMENTS_MAX));
         while !from.is_at_end() {
             list.push(Self::take(from)?);
         }
@@ -110,12 +110,21 @@ pub trait Record: Sized {
     }
 }
 
+/// The most list elements that are allocated before they are decoded. The limit keeps malformed input from reserving
+/// much memory.
+const RESERVED_ELEMENTS_MAX: usize = 16;
+
 /// The initial size of the output buffer. Most events and messages fit, so it rarely has to grow.
 const INITIAL_CAPACITY: usize = 256;
 
 /// Encodes a value.
 pub fn encode<T: Record>(value: &T) -> Vec<u8> {
-    let mut to = Writer::appending_to(Vec::with_capacity(INITIAL_CAPACITY));
+    encode_with_capacity(value, INITIAL_CAPACITY)
+}
+
+/// Encodes a value whose approximate size is known, so that the buffer need not grow.
+pub fn encode_with_capacity<T: Record>(value: &T, capacity: usize) -> Vec<u8> {
+    let mut to = Writer::appending_to(Vec::with_capacity(capacity));
     value.put(&mut to);
     to.into_bytes()
 }

@@ -74,6 +74,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a varint, which must be in its shortest form.
+    #[inline]
     pub fn number(&mut self) -> Result<u64, DecodeError> {
         // Fast path: nearly all varints are one byte.
         if let Some((digit @ 0..0x80, rest)) = self.bytes.split_first() {
@@ -105,6 +106,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads length-prefixed bytes.
+    #[inline]
     pub fn bytes(&mut self) -> Result<&'a [u8], DecodeError> {
         let length = usize::try_from(self.number()?).map_err(|_| DecodeError::Short)?;
         let (found, rest) = self.bytes.split_at_checked(length).ok_or(DecodeError::Short)?;
@@ -118,6 +120,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns a reader for the next length-prefixed value.
+    #[inline]
     pub fn inner(&mut self) -> Result<Reader<'a>, DecodeError> {
         Ok(Reader { bytes: self.bytes()?, last_field: 0, ..*self })
     }
@@ -135,6 +138,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads the next field's key. Returns `None` at the end of the record.
+    #[inline]
     pub fn field(&mut self) -> Result<Option<Field>, DecodeError> {
         if self.is_at_end() {
             return Ok(None);
@@ -168,7 +172,17 @@ impl<'a> Reader<'a> {
         if !self.skips_unknown {
             return Err(DecodeError::UnknownField { of, number: field.number });
         }
-        match field.shape {
+        self.skip(field.shape)
+    }
+
+    /// The number of values of this shape that follow, up to `max`. Counting stops at malformed input.
+    pub(crate) fn count_values(&self, shape: Shape, max: usize) -> usize {
+        let mut ahead = self.clone();
+        (0..max).take_while(|_| !ahead.is_at_end() && ahead.skip(shape).is_ok()).count()
+    }
+
+    fn skip(&mut self, shape: Shape) -> Result<(), DecodeError> {
+        match shape {
             Shape::Number => self.number().map(drop),
             Shape::Bytes => self.bytes().map(drop),
             Shape::Variant => self.variant().map(drop),

@@ -201,3 +201,13 @@ proptest! {
         let _ = decode_skipping::<Marked>(&bytes, VERSION_2);
     }
 }
+
+#[test]
+fn a_short_list_is_decoded_without_spare_capacity() {
+    for length in 0..2 * RESERVED_ELEMENTS_MAX {
+        let list = vec![Label::Stamped(7, "x".repeat(200)); length];
+        let decoded: Vec<Label> = decode(&encode_with_capacity(&list, 0), ApplyVersion(2)).unwrap();
+        assert_eq!(decoded, list);
+        assert!(length > RESERVED_ELEMENTS_MAX || decoded.capacity() == length);
+    }
+}

@@ -31,6 +31,7 @@ impl Writer {
     }
 
     /// Writes a varint (LEB128): seven bits per byte, least significant first.
+    #[inline]
     pub fn number(&mut self, mut number: u64) {
         while number >= 0x80 {
             self.bytes.push(number as u8 | 0x80);
@@ -40,6 +41,7 @@ impl Writer {
     }
 
     /// Writes a field's key: its number and wire type.
+    #[inline]
     pub fn key(&mut self, number: u32, shape: Shape) {
         let shape = match shape {
             Shape::Number => 0,
@@ -56,11 +58,13 @@ impl Writer {
     }
 
     /// Writes bytes without a length prefix.
+    #[inline]
     pub fn raw(&mut self, bytes: &[u8]) {
         self.bytes.extend_from_slice(bytes);
     }
 
     /// Starts a length-prefixed value, which [`Writer::end`] completes.
+    #[inline]
     pub fn begin(&mut self) -> Mark {
         let mark = Mark(self.bytes.len());
         self.bytes.push(0);
@@ -68,9 +72,17 @@ impl Writer {
     }
 
     /// Fills in the length prefix of the value that started at the mark.
+    #[inline]
     pub fn end(&mut self, Mark(at): Mark) {
         let length = self.bytes.len().saturating_sub(at + 1);
-        // One byte was reserved for the length. A longer varint shifts the body.
+        match self.bytes.get_mut(at) {
+            Some(slot) if length < 0x80 => *slot = length as u8,
+            _ => self.end_long(at, length),
+        }
+    }
+
+    /// One byte was reserved for the length, so a longer varint shifts the body.
+    fn end_long(&mut self, at: usize, length: usize) {
         let more = varint_len(length as u64) - 1;
         if more > 0 {
             let body = at + 1..self.bytes.len();
