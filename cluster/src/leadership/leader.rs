@@ -91,10 +91,10 @@ async fn or_lease_commands<T>(
 async fn write(
     node: &Node,
     permit: Option<GroupPermit>,
-    EntryBuilder { proposals, reply_to, .. }: EntryBuilder,
+    EntryBuilder { proposals, reply_to, bytes }: EntryBuilder,
 ) {
     metrics::histogram!("tandem_raft_entry_proposals").record(proposals.len() as f64);
-    let batch = LogBatch::from(Batch { stamp: node.shared.stamp(), proposals });
+    let batch = LogBatch::new(Batch { stamp: node.shared.stamp(), proposals }, bytes);
     let (responder, written) = ProgressResponder::complete_only();
     let sent = node.raft().client_write_ff(batch, Some(responder)).await;
     tokio::spawn(async move {
@@ -125,7 +125,11 @@ impl EntryBuilder {
 
     fn add(&mut self, submission: Submission) {
         self.bytes += submission.bytes;
-        self.proposals.extend(submission.proposals);
+        if self.proposals.is_empty() {
+            self.proposals = submission.proposals;
+        } else {
+            self.proposals.extend(submission.proposals);
+        }
         self.reply_to.push(submission.reply_to);
     }
 

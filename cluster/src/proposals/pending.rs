@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use tandem_encoding::{ApplyVersion, Record, Writer, decode};
+use tandem_encoding::{ApplyVersion, decode, encode_with_capacity};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, Incarnation, NodeId, Origin, Outcome, Principal, Proposal};
@@ -42,9 +42,8 @@ const COMMAND_CAPACITY: usize = 4096;
 
 impl From<Command> for EncodedCommand {
     fn from(command: Command) -> Self {
-        let mut writer = Writer::appending_to(Vec::with_capacity(COMMAND_CAPACITY));
-        command.put(&mut writer);
-        EncodedCommand { unsent: Some(command), bytes: writer.into_bytes() }
+        let bytes = encode_with_capacity(&command, COMMAND_CAPACITY);
+        EncodedCommand { unsent: Some(command), bytes }
     }
 }
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tandem_encoding::encode;
+use tandem_encoding::encode_with_capacity;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::{Command, NodeId, Principal, Proposal, Refusal};
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -231,7 +231,7 @@ async fn send_to(
     let retry = node.timing.propose_retry;
     let answer = node
         .peers
-        .call(leader, Method::Propose, encode(&proposals).into(), retry)
+        .call(leader, Method::Propose, encode_with_capacity(&proposals, bytes).into(), retry)
         .await
         .map_err(|_| no_leader)?;
     read_message::<Result<(), NotLeader>>(&answer).unwrap_or(Err(no_leader))

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use openraft::storage::IOFlushed;
-use tandem_encoding::{Record, encode};
+use tandem_encoding::{Record, encode, encode_with_capacity};
 use tokio::sync::oneshot;
 
 use super::index::LogIndex;
@@ -289,13 +289,14 @@ impl LogIo {
     }
 
     fn put_entry(&mut self, entry: &Entry, is_encrypted: bool) -> Result<Location, SegmentError> {
-        let record = LogRecord::Entry(entry.into());
+        let entry = EntryRecord::from(entry);
+        let capacity = entry.size_hint();
+        let record = encode_with_capacity(&LogRecord::Entry(entry), capacity);
         let Some(key) = self.encryption.writing_key().filter(|_| is_encrypted) else {
-            return self.put(&record);
+            return self.segments.append(&record);
         };
-        let message =
-            key.encrypt(CONTEXT, &encode(&record)).map_err(|e| SegmentError::Stopped(e.to_string()))?;
-        self.put(&LogRecord::Encrypted(message.into()))
+        let message = key.encrypt(CONTEXT, &record).map_err(|e| SegmentError::Stopped(e.to_string()))?;
+        self.segments.append(&encode_with_capacity(&LogRecord::Encrypted(message.into()), capacity))
     }
 
     /// Rolls over only between rounds, so that a record's segment is known when it is appended.

@@ -7,7 +7,7 @@ use openraft::raft::{
 use tandem_encoding::Record;
 
 use super::Types;
-use super::records::{EntryRecord, LogIdRecord, VoteRecord};
+use super::records::{ENVELOPE_BYTES, EntryRecord, LogIdRecord, VoteRecord};
 
 /// [`AppendEntriesRequest`].
 #[derive(Debug, Record)]
@@ -87,6 +87,13 @@ pub(crate) enum Transferred {
         #[n(2)]
         actual: Option<LogIdRecord>,
     },
+}
+
+impl Append {
+    /// The buffer size for encoding this request.
+    pub(super) fn size_hint(&self) -> usize {
+        ENVELOPE_BYTES + self.entries.iter().map(EntryRecord::size_hint).sum::<usize>()
+    }
 }
 
 impl From<&AppendEntriesRequest<Types>> for Append {

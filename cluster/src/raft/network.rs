@@ -12,7 +12,7 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend};
-use tandem_encoding::{Record, encode};
+use tandem_encoding::{Record, encode, encode_with_capacity};
 use tandem_state::NodeId;
 
 use super::messages::{Append, Appended, RequestVote, Transfer, Transferred, Voted};
@@ -94,7 +94,15 @@ impl NetworkClient {
         request: &Q,
         timeout: Duration,
     ) -> Result<A, RPCError<Types>> {
-        let request = encode(request).into();
+        self.call_encoded(method, encode(request).into(), timeout).await
+    }
+
+    async fn call_encoded<A: Record>(
+        &self,
+        method: Method,
+        request: Bytes,
+        timeout: Duration,
+    ) -> Result<A, RPCError<Types>> {
         let answer = self.peers.call(self.target, method, request, timeout).await.map_err(rpc_error)?;
         Ok(read_message(&answer).map_err(|e| NetworkError::new(&e))?)
     }
@@ -117,7 +125,9 @@ impl RaftNetworkV2<Types> for NetworkClient {
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
         let timeout = option.hard_ttl().max(self.disk_wait);
-        let answer = self.call::<_, Appended>(Method::Append, &Append::from(&rpc), timeout).await?.into();
+        let append = Append::from(&rpc);
+        let request = encode_with_capacity(&append, append.size_hint()).into();
+        let answer = self.call_encoded::<Appended>(Method::Append, request, timeout).await?.into();
         if let (AppendEntriesResponse::Success, Some(last)) = (&answer, rpc.entries.last()) {
             self.peers.acknowledged(self.target, rpc.vote.leader_id.term, last.log_id.index);
         }

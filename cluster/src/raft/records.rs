@@ -10,12 +10,15 @@ use std::sync::Arc;
 use bytes::Bytes;
 use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, EntryPayload, Membership};
-use tandem_encoding::{DecodeError, Record, encode};
+use tandem_encoding::{DecodeError, Record, encode_with_capacity};
 use tandem_state::Batch;
 
 use super::{Entry, LogId, SnapshotMeta, StoredMembership, Vote};
 use crate::leadership::clock::boot_us;
 use crate::version;
+
+/// An upper bound on the bytes that a batch, an entry or an append adds around its contents.
+pub(super) const ENVELOPE_BYTES: usize = 128;
 
 /// A log entry's payload. Clones share it.
 #[derive(Debug, Clone)]
@@ -35,6 +38,12 @@ impl PartialEq for LogBatch {
 impl Eq for LogBatch {}
 
 impl LogBatch {
+    /// Encodes a batch whose proposals take about `proposal_bytes`.
+    pub(crate) fn new(batch: Batch, proposal_bytes: usize) -> LogBatch {
+        let bytes = encode_with_capacity(&batch, ENVELOPE_BYTES + proposal_bytes).into();
+        LogBatch { bytes, read: Ok(Arc::new(batch)), received_us: boot_us() }
+    }
+
     /// Decodes the bytes. If a later release wrote them, the error surfaces when the entry is applied.
     pub(crate) fn of_bytes(bytes: Bytes) -> LogBatch {
         let read = version::read_stored(&bytes).map(Arc::new);
@@ -49,7 +58,7 @@ impl LogBatch {
 
 impl From<Batch> for LogBatch {
     fn from(batch: Batch) -> Self {
-        LogBatch { bytes: encode(&batch).into(), read: Ok(Arc::new(batch)), received_us: boot_us() }
+        LogBatch::new(batch, 0)
     }
 }
 
@@ -146,6 +155,16 @@ impl From<Vote> for VoteRecord {
 impl From<VoteRecord> for Vote {
     fn from(VoteRecord { term, node, committed }: VoteRecord) -> Self {
         Vote { leader_id: RaftLeaderId::new(term, node), committed }
+    }
+}
+
+impl EntryRecord {
+    /// The buffer size for encoding this entry. Only a membership may need more.
+    pub(super) fn size_hint(&self) -> usize {
+        match &self.payload {
+            PayloadRecord::Batch(bytes) => ENVELOPE_BYTES + bytes.len(),
+            PayloadRecord::Blank | PayloadRecord::Membership(_) => ENVELOPE_BYTES,
+        }
     }
 }
 
