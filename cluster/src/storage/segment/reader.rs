@@ -167,19 +167,18 @@ impl Reader {
     fn bytes(&self, segment: u64, offset: u64, size: usize) -> Result<Vec<u8>, SegmentError> {
         let path = scan::file_path(&self.directory, segment);
         let file = self.file(segment, &path)?;
-        let mut bytes = vec![0; size.min(CHUNK)];
+        // Most reads are near the end of the file, and need far less than `size`.
+        let left = file.metadata().map_err(|e| SegmentError::io(&path, e))?.len().saturating_sub(offset);
+        let mut bytes = vec![0; size.min(usize::try_from(left).unwrap_or(usize::MAX))];
         let mut length = 0;
-        loop {
+        while length < bytes.len() {
             let at = offset.saturating_add(length as u64);
             let unfilled = bytes.get_mut(length..).unwrap_or_default();
             let read = file.read_at(unfilled, at).map_err(|e| SegmentError::io(&path, e))?;
-            length += read;
-            if read == 0 || length >= size {
+            if read == 0 {
                 break;
             }
-            if length == bytes.len() {
-                bytes.resize(size.min(length.saturating_mul(2)), 0);
-            }
+            length += read;
         }
         bytes.truncate(length);
         Ok(bytes)
