@@ -65,11 +65,10 @@ impl State {
     /// The bindings of an extension, in key order.
     pub fn bindings_of(&self, tenant: TenantId, number: &str) -> impl Iterator<Item = &Binding> {
         let from = (tenant, number.to_owned(), BindingKey::Instance(String::new(), 0));
-        let number = number.to_owned();
         self.registrations
             .bindings
             .range(from..)
-            .take_while(move |((t, n, _), _)| *t == tenant && *n == number)
+            .take_while(move |((t, n, _), _)| *t == tenant && n == number)
             .map(|(_, binding)| binding)
     }
 

@@ -176,7 +176,7 @@ impl State {
     ) -> Result<ChangedCall, Refusal> {
         check::attempts(&change.attempts)?;
         let (former, mut call) = (call, call.clone());
-        let mut legs = Vec::new();
+        let mut legs = Vec::with_capacity(change.legs.len().min(LEGS_MAX));
         for leg in &change.legs {
             check::leg(leg, call.id)?;
             if self.calls.legs.get(&leg.id).is_some_and(|known| known.call != call.id) {

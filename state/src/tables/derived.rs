@@ -111,10 +111,11 @@ impl State {
     }
 
     fn uncount_leg(&mut self, tenant: TenantId, leg: &LegRecord) {
-        let row = (tenant, TextKey::from(leg.party.number.as_str()));
-        let Some(legs) = self.calls.legs_per_number.get_mut(&row).filter(|_| leg.is_own_party()) else {
+        if !leg.is_own_party() {
             return;
-        };
+        }
+        let row = (tenant, TextKey::from(leg.party.number.as_str()));
+        let Some(legs) = self.calls.legs_per_number.get_mut(&row) else { return };
         *legs = legs.saturating_sub(1);
         if *legs == 0 {
             self.calls.legs_per_number.remove(&row);
@@ -129,8 +130,11 @@ impl State {
                 && former.dialog.call_id == leg.dialog.call_id
                 && former.party.number == leg.party.number
         };
-        if !self.calls.legs.get(&leg.id).is_some_and(is_same) {
+        let same_as_former = self.calls.legs.get(&leg.id).map(is_same);
+        if same_as_former == Some(false) {
             self.take_leg(tenant, leg.id);
+        }
+        if same_as_former != Some(true) {
             self.count_leg(tenant, &leg);
             if let Some(row) = call_id_key(&leg) {
                 self.calls.by_sip_call_id.insert(row, ());
