@@ -8,6 +8,7 @@ use bytes::Bytes;
 
 use crate::header::Header;
 use crate::message::{Message, ParseError, WrittenLines};
+use crate::text::Decimal;
 
 pub use request::{RequestBuilder, ack_for, cancel_for};
 pub use response::ResponseBuilder;
@@ -59,7 +60,8 @@ impl MessageWriter {
 
     /// `model` is a message from which headers were copied.
     fn finish(mut self, body: &[u8], model: Option<&Message>) -> Result<Message, BuildError> {
-        self.header(Header::ContentLength, &[&body.len().to_string()]);
+        let length = Decimal::new(u32::try_from(body.len()).unwrap_or(u32::MAX));
+        self.header(Header::ContentLength, &[length.as_str()]);
         if self.injected {
             return Err(BuildError::Injection);
         }

@@ -13,6 +13,8 @@ mod used;
 use md5::{Digest, Md5};
 use sha2::Sha256;
 
+use crate::text::hex;
+
 pub use client::{ChallengeError, ClientCredentials, ServerChallenge};
 pub use credentials::{Credentials, CredentialsError, DigestResult, StoredHa1};
 pub use nonce::{NonceKey, NonceState};
@@ -87,13 +89,6 @@ fn hash_parts<D: Digest>(parts: &[&str]) -> String {
         hash.update(part.as_bytes());
     }
     hex(&hash.finalize())
-}
-
-fn hex(bytes: &[u8]) -> String {
-    let digit = |nibble: u8| char::from_digit(u32::from(nibble), 16).unwrap_or('0');
-    let mut text = String::with_capacity(bytes.len().saturating_mul(2));
-    text.extend(bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]));
-    text
 }
 
 /// RFC 7616 section 3.4.1 with qop=auth.

@@ -28,6 +28,7 @@ pub mod quality_report;
 pub mod register;
 pub mod sdp;
 pub mod status;
+mod text;
 pub mod transaction;
 pub mod transport;
 pub mod uri;

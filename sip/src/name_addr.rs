@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use crate::params::{Params, closing_quote, find_unquoted};
+use crate::text::{split_once, trim};
 use crate::uri::{Uri, UriError};
 
 /// An address with an optional display name and header parameters, borrowed from its header value.
@@ -25,15 +26,15 @@ pub struct NameAddrError;
 impl<'a> NameAddr<'a> {
     /// Parses one value of a From-like header.
     pub fn parse(value: &'a str) -> Result<Self, NameAddrError> {
-        let value = value.trim();
+        let value = trim(value);
         match value.as_bytes().first() {
             Some(b'"') => Self::quoted(value),
-            Some(_) => match value.split_once('<') {
+            Some(_) => match split_once(value, b'<') {
                 Some((display, rest)) if !display.contains(';') => {
                     if display.contains('"') || display.contains(',') {
                         return Err(NameAddrError);
                     }
-                    Self::bracketed(display.trim(), rest)
+                    Self::bracketed(trim(display), rest)
                 }
                 _ => Self::bare(value),
             },
@@ -50,19 +51,19 @@ impl<'a> NameAddr<'a> {
     }
 
     fn bracketed(display: &'a str, rest: &'a str) -> Result<Self, NameAddrError> {
-        let (uri, params) = rest.split_once('>').ok_or(NameAddrError)?;
-        let params = params.trim();
+        let (uri, params) = split_once(rest, b'>').ok_or(NameAddrError)?;
+        let params = trim(params);
         if !(params.is_empty() || params.starts_with(';')) {
             return Err(NameAddrError);
         }
-        Self::checked(display, uri.trim(), params)
+        Self::checked(display, trim(uri), params)
     }
 
     /// Without brackets every `;` belongs to the header, not to the URI (RFC 3261 section 20.10).
     fn bare(value: &'a str) -> Result<Self, NameAddrError> {
         let end = find_unquoted(value, b';').unwrap_or(value.len());
         let (uri, params) = value.split_at_checked(end).ok_or(NameAddrError)?;
-        Self::checked("", uri.trim(), params)
+        Self::checked("", trim(uri), params)
     }
 
     fn checked(display: &'a str, uri: &'a str, params: &'a str) -> Result<Self, NameAddrError> {
@@ -142,7 +143,7 @@ pub fn quote_display(name: &str) -> String {
 
 /// Parses delta-seconds: digits only, saturating at 32 bits (RFC 4475 section 3.1.2.4).
 pub(crate) fn seconds(text: &str) -> Option<u32> {
-    let text = text.trim();
+    let text = trim(text);
     if text.is_empty() || !text.bytes().all(|b| b.is_ascii_digit()) {
         return None;
     }

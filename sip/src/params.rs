@@ -2,6 +2,8 @@
 
 use memchr::{memchr, memchr2, memchr3};
 
+use crate::text::{split_once, trim};
+
 /// An unparsed list of `;name=value` parameters. It is cheap to copy; each lookup scans the text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Params<'a> {
@@ -37,8 +39,8 @@ impl<'a> Params<'a> {
     /// All parameters in order: name, and the value where there is one (without quotes).
     pub fn iter(&self) -> impl Iterator<Item = (&'a str, Option<&'a str>)> + use<'a> {
         Split::new(self.text, b';').filter_map(|item| {
-            let (name, value) = match item.split_once('=') {
-                Some((name, value)) => (name.trim(), Some(unquote(value.trim()))),
+            let (name, value) = match split_once(item, b'=') {
+                Some((name, value)) => (trim(name), Some(unquote(trim(value)))),
                 None => (item, None),
             };
             (!name.is_empty()).then_some((name, value))
@@ -76,7 +78,7 @@ impl<'a> Iterator for Split<'a> {
                 None => (self.rest, ""),
             };
             self.rest = rest;
-            let item = item.trim();
+            let item = trim(item);
             if !item.is_empty() {
                 return Some(item);
             }

@@ -5,6 +5,7 @@ use std::fmt;
 use std::net::{IpAddr, Ipv6Addr};
 
 use crate::params::Params;
+use crate::text::{split_before, split_once, trim};
 
 /// Longest URI that is parsed, in bytes.
 pub const URI_MAX: usize = 2048;
@@ -64,7 +65,7 @@ impl<'a> Uri<'a> {
         if text.len() > URI_MAX {
             return Err(UriError::TooLong);
         }
-        let (scheme, rest) = text.split_once(':').ok_or(UriError::Scheme)?;
+        let (scheme, rest) = split_once(text, b':').ok_or(UriError::Scheme)?;
         let scheme = scheme_of(scheme).ok_or(UriError::Scheme)?;
         if rest.bytes().any(|b| b <= b' ' || b == 0x7f || matches!(b, b'<' | b'>' | b'"'))
             || !has_valid_escapes(rest)
@@ -78,7 +79,7 @@ impl<'a> Uri<'a> {
     }
 
     fn tel(rest: &'a str) -> Result<Self, UriError> {
-        let (number, params) = split_at(rest, ';');
+        let (number, params) = split_before(rest, b';');
         let digits = number.strip_prefix('+').unwrap_or(number);
         let valid = |b: u8| b.is_ascii_hexdigit() || b"-.()*#".contains(&b);
         if digits.is_empty() || !digits.bytes().all(valid) {
@@ -90,11 +91,11 @@ impl<'a> Uri<'a> {
     }
 
     fn sip(scheme: Scheme, rest: &'a str) -> Result<Self, UriError> {
-        let (userinfo, rest) = match rest.split_once('@') {
+        let (userinfo, rest) = match split_once(rest, b'@') {
             Some((userinfo, rest)) => (Some(userinfo), rest),
             None => (None, rest),
         };
-        let (user, password) = match userinfo.map(|u| u.split_once(':').unwrap_or((u, ""))) {
+        let (user, password) = match userinfo.map(|u| split_once(u, b':').unwrap_or((u, ""))) {
             Some((user, "")) => (Some(user), None),
             Some((user, password)) => (Some(user), Some(password)),
             None => (None, None),
@@ -102,8 +103,8 @@ impl<'a> Uri<'a> {
         if user == Some("") {
             return Err(UriError::Host);
         }
-        let (rest, headers) = split_at(rest, '?');
-        let (host, params) = split_at(rest, ';');
+        let (rest, headers) = split_before(rest, b'?');
+        let (host, params) = split_before(rest, b';');
         let (host, port) = host_port(host).ok_or(UriError::Host)?;
         let headers = headers.strip_prefix('?').unwrap_or(headers);
         Ok(Self { scheme, user, password, host, port, params: Params::new(params), headers })
@@ -118,7 +119,7 @@ impl<'a> Uri<'a> {
     /// separators are removed from a telephone number (RFC 3966 section 3: `+44-20-7586` becomes `+44207586`), as are
     /// the spaces and the national prefix `(0)` that address books add.
     pub fn number(&self) -> Option<Cow<'a, str>> {
-        let user = unescape(split_at(self.user?, ';').0);
+        let user = unescape(split_before(self.user?, b';').0);
         let is_separator = |c: char| matches!(c, '-' | '.' | '(' | ')' | ' ' | '/');
         let is_of_number = |c: char| c.is_ascii_digit() || matches!(c, '+' | '*' | '#') || is_separator(c);
         let is_spelled = user.contains(is_separator) && user.contains(|c: char| c.is_ascii_digit());
@@ -249,12 +250,12 @@ pub(crate) fn host_port(text: &str) -> Option<(&str, Option<u16>)> {
             let end = rest.find(']')?.checked_add(2)?;
             text.split_at_checked(end)?
         }
-        None => text.split_at_checked(text.find(':').unwrap_or(text.len()))?,
+        None => split_before(text, b':'),
     };
-    let host = host.trim();
-    let port = match port.trim() {
+    let host = trim(host);
+    let port = match trim(port) {
         "" => None,
-        port => Some(number(port.strip_prefix(':')?.trim())?),
+        port => Some(number(trim(port.strip_prefix(':')?))?),
     };
     is_host(host).then_some((host, port))
 }
@@ -281,16 +282,12 @@ fn scheme_of(text: &str) -> Option<Scheme> {
         .find_map(|(name, scheme)| text.eq_ignore_ascii_case(name).then_some(scheme))
 }
 
-/// The part before `separator`, and the part from it on.
-fn split_at(text: &str, separator: char) -> (&str, &str) {
-    text.split_at_checked(text.find(separator).unwrap_or(text.len())).unwrap_or((text, ""))
-}
-
 fn has_valid_escapes(text: &str) -> bool {
-    text.split('%').skip(1).all(|after| {
-        let mut two = after.bytes().take(2);
-        two.next().and_then(hex).is_some() && two.next().and_then(hex).is_some()
-    })
+    !text.contains('%')
+        || text.split('%').skip(1).all(|after| {
+            let mut two = after.bytes().take(2);
+            two.next().and_then(hex).is_some() && two.next().and_then(hex).is_some()
+        })
 }
 
 fn hex(byte: u8) -> Option<u8> {

@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use crate::message::is_token;
 use crate::params::{Params, find_unquoted};
+use crate::text::{split_at_blank, split_once, trim};
 use crate::uri::{host_port, unbracketed};
 
 /// One hop that a request took.
@@ -106,15 +107,13 @@ impl<'a> Via<'a> {
 
 /// `SIP / 2.0 / UDP host:port` with white space where RFC 3261 allows it.
 fn protocol(head: &str) -> Result<(&str, &str), ViaError> {
-    let (name, rest) = head.split_once('/').ok_or(ViaError)?;
-    let (version, rest) = rest.split_once('/').ok_or(ViaError)?;
-    if !name.trim().eq_ignore_ascii_case("SIP") || version.trim() != "2.0" {
+    let (name, rest) = split_once(head, b'/').ok_or(ViaError)?;
+    let (version, rest) = split_once(rest, b'/').ok_or(ViaError)?;
+    if !trim(name).eq_ignore_ascii_case("SIP") || trim(version) != "2.0" {
         return Err(ViaError);
     }
-    let rest = rest.trim();
-    let end = rest.find([' ', '\t']).ok_or(ViaError)?;
-    let (transport, sent_by) = rest.split_at_checked(end).ok_or(ViaError)?;
-    if transport.bytes().all(is_token) { Ok((transport, sent_by.trim())) } else { Err(ViaError) }
+    let (transport, sent_by) = split_at_blank(trim(rest)).ok_or(ViaError)?;
+    if transport.bytes().all(is_token) { Ok((transport, trim(sent_by))) } else { Err(ViaError) }
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use super::{BuildError, MessageWriter};
 use crate::header::Header;
 use crate::message::Message;
 use crate::method::Method;
+use crate::text::Decimal;
 
 /// Builds a request. Headers appear in the order in which they are added; CSeq gets the method automatically.
 #[derive(Clone, Debug)]
@@ -35,13 +36,13 @@ impl RequestBuilder {
         self.writer.header(Header::From, &[from]);
         self.writer.header(Header::To, &[to]);
         self.writer.header(Header::CallId, &[call_id]);
-        self.writer.header(Header::CSeq, &[&cseq.to_string(), " ", self.method.as_str()]);
+        self.writer.header(Header::CSeq, &[Decimal::new(cseq).as_str(), " ", self.method.as_str()]);
         self
     }
 
     /// Adds Max-Forwards. The default is 70.
     pub fn max_forwards(mut self, hops: u8) -> Self {
-        self.writer.header(Header::MaxForwards, &[&hops.to_string()]);
+        self.writer.header(Header::MaxForwards, &[Decimal::new(hops).as_str()]);
         self.max_forwards = true;
         self
     }

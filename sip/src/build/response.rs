@@ -7,6 +7,7 @@ use crate::header::Header;
 use crate::message::Message;
 use crate::method::Method;
 use crate::status::reason_phrase;
+use crate::text::Decimal;
 
 /// Builds a response. Copies the request's Via, From, To, Call-ID and CSeq, and its Record-Route if the response can
 /// create a dialog (RFC 3261 sections 8.2.6.2 and 12.1.1).
@@ -26,7 +27,7 @@ impl ResponseBuilder {
 
     /// Like [`ResponseBuilder::to`], with a custom reason phrase.
     pub fn with_reason(request: &Message, status: u16, reason: &str, to_tag: &str) -> Self {
-        let mut writer = MessageWriter::new(&["SIP/2.0 ", &status.to_string(), " ", reason]);
+        let mut writer = MessageWriter::new(&["SIP/2.0 ", Decimal::new(status).as_str(), " ", reason]);
         for via in request.headers(Header::Via) {
             writer.header(Header::Via, &[via]);
         }

@@ -4,6 +4,7 @@ use subtle::ConstantTimeEq;
 
 use super::{Algorithm, response};
 use crate::params::{Split, unquote};
+use crate::text::{split_at_blank, split_once, trim};
 
 /// The maximum length of the header value, in bytes.
 const VALUE_MAX: usize = 4096;
@@ -111,13 +112,13 @@ pub(super) struct Fields<'a> {
 
 impl<'a> Fields<'a> {
     pub(super) fn parse(value: &'a str) -> Option<Self> {
-        let (scheme, text) = value.trim().split_once([' ', '\t'])?;
+        let (scheme, text) = split_at_blank(trim(value))?;
         if !scheme.eq_ignore_ascii_case("Digest") || value.len() > VALUE_MAX {
             return None;
         }
-        let fields = Split::new(text, b',').filter_map(|field| field.split_once('='));
+        let fields = Split::new(text, b',').filter_map(|field| split_once(field, b'='));
         let mut pairs = Vec::with_capacity(USUAL_FIELDS);
-        pairs.extend(fields.map(|(name, value)| (name.trim(), unquote(value.trim()))));
+        pairs.extend(fields.map(|(name, value)| (trim(name), unquote(trim(value)))));
         Some(Self { pairs })
     }
 

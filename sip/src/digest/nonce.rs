@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
-use super::hex;
+use crate::text::{hex, push_hex};
 
 const TIME_DIGITS: usize = 16;
 const SALT_DIGITS: usize = 16;
@@ -41,9 +41,11 @@ impl NonceKey {
     /// Issues a nonce for this realm and host. `now_ms` is from any clock that the verifying nodes share; `salt` must
     /// differ each time.
     pub fn issue(&self, to: (&str, IpAddr), now_ms: u64, salt: u64) -> String {
-        let payload = format!("{now_ms:0TIME_DIGITS$x}{salt:0SALT_DIGITS$x}");
-        let signature = self.sign(to, &payload);
-        payload + signature.as_str()
+        let mut nonce = String::with_capacity(TIME_DIGITS + SALT_DIGITS + MAC_DIGITS);
+        push_hex(&mut nonce, &now_ms.to_be_bytes());
+        push_hex(&mut nonce, &salt.to_be_bytes());
+        let signature = self.sign(to, &nonce);
+        nonce + signature.as_str()
     }
 
     /// The salt in a nonce that Tandem issued.

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use memchr::memchr;
 
 use super::parts::{AddrParts, ViaParts};
@@ -10,6 +10,7 @@ use super::{CSeq, HEADERS_MAX, Inner, LINE_MAX, Line, MESSAGE_MAX, Message, Span
 use crate::header::Id;
 use crate::method::Method;
 use crate::params::Split;
+use crate::text::{split_at_blank, split_once, trim};
 
 /// Room for the header lines of a usual message.
 pub(super) const USUAL_LINES: usize = 24;
@@ -52,15 +53,16 @@ pub enum ParseError {
     Invalid(&'static str),
 }
 
-pub(super) fn scan(bytes: Bytes) -> Result<Inner, ParseError> {
+pub(super) fn scan(mut bytes: Bytes) -> Result<Inner, ParseError> {
     if bytes.len() > MESSAGE_MAX {
         return Err(ParseError::TooLong);
     }
     let first = bytes.iter().position(|b| !matches!(b, b'\r' | b'\n')).ok_or(ParseError::Empty)?;
-    let bytes = bytes.slice(first..);
+    bytes.advance(first);
     let head = Head::walk(&bytes)?;
-    let bytes = normalise(&bytes, &head)?;
-    finish(bytes, &head, None)
+    let end = message_end(&bytes, &head)?;
+    bytes.truncate(end);
+    finish(as_text(bytes, &head), &head, None)
 }
 
 /// The result of the first pass: the header lines, and the folds that require a copy.
@@ -156,11 +158,6 @@ pub(super) fn trimmed(start: usize, text: &[u8]) -> Span {
     Span::new(start, start.saturating_add(text.trim_ascii().len()))
 }
 
-/// Truncates the bytes at Content-Length, and normalises the headers with `as_text`.
-fn normalise(bytes: &Bytes, head: &Head) -> Result<Bytes, ParseError> {
-    Ok(as_text(bytes.slice(..message_end(bytes, head)?), head))
-}
-
 /// If lines are folded or the headers have a NUL or are not UTF-8, returns a copy of the same length with the lines
 /// unfolded and invalid bytes replaced.
 pub(super) fn as_text(bytes: Bytes, head: &Head) -> Bytes {
@@ -238,7 +235,7 @@ fn status_line(rest: &str, at: usize) -> Result<Start, ParseError> {
 }
 
 fn request_line(text: &str, at: usize) -> Result<(Method, Start), ParseError> {
-    let (method, rest) = text.split_once(' ').ok_or(ParseError::StartLine)?;
+    let (method, rest) = split_once(text, b' ').ok_or(ParseError::StartLine)?;
     let (uri, version) = rest.trim_end().rsplit_once(' ').ok_or(ParseError::StartLine)?;
     if method.is_empty() || !method.bytes().all(is_token) {
         return Err(ParseError::StartLine);
@@ -325,8 +322,8 @@ fn single_header(head: &Head, id: Id, name: &'static str) -> Result<Span, ParseE
 
 /// RFC 3261 section 8.1.1.5: below 2^31, then the method.
 fn parse_cseq(value: &str) -> Option<CSeq> {
-    let (number, method) = value.split_once([' ', '\t'])?;
-    let method = method.trim();
+    let (number, method) = split_at_blank(value)?;
+    let method = trim(method);
     if !number.bytes().all(|b| b.is_ascii_digit()) || method.is_empty() || !method.bytes().all(is_token) {
         return None;
     }

@@ -1,11 +1,11 @@
 //! Transaction matching keys (RFC 3261 sections 17.1.3 and 17.2.3).
 
 use std::fmt;
-use std::fmt::Write;
 use std::sync::Arc;
 
 use crate::message::Message;
 use crate::method::Method;
+use crate::text::Decimal;
 
 /// Room for the text of a usual key.
 pub(super) const USUAL_KEY_LEN: usize = 128;
@@ -97,12 +97,11 @@ pub(super) fn write_server(text: &mut String, request: &Message, method: &Method
     text.push_str("s ");
     text.push_str(method.as_str());
     let via = request.via_top();
-    let written = if via.has_magic_cookie() {
-        let (host, port) = (via.host, via.port.unwrap_or(5060));
-        write!(text, " {host}:{port} {}", via.branch.unwrap_or(""))
+    if via.has_magic_cookie() {
+        let port = Decimal::new(via.port.unwrap_or(5060));
+        text.extend([" ", via.host, ":", port.as_str(), " ", via.branch.unwrap_or("")]);
     } else {
-        let tag = request.from().tag().unwrap_or("");
-        write!(text, " {} {} {tag} {}", request.call_id(), request.cseq().number, request.via_top_text())
-    };
-    written.expect("writing to a String can't fail");
+        let (cseq, tag) = (Decimal::new(request.cseq().number), request.from().tag().unwrap_or(""));
+        text.extend([" ", request.call_id(), " ", cseq.as_str(), " ", tag, " ", request.via_top_text()]);
+    }
 }

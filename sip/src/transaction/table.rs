@@ -17,6 +17,7 @@ use crate::build::{ResponseBuilder, cancel_for};
 use crate::header::Header;
 use crate::message::Message;
 use crate::method::Method;
+use crate::text::hex;
 
 /// An output of the table. Outputs must be handled in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -368,7 +369,7 @@ impl<P: Peer> Table<P> {
     /// A To tag that is the same for every retransmission of a request (RFC 3261 section 8.2.7).
     pub fn stateless_tag(&self, request: &Message) -> String {
         let names = (request.call_id(), request.via_top().branch, request.from().tag());
-        format!("{:016x}", self.seed.hash_one(names))
+        hex(&self.seed.hash_one(names).to_be_bytes())
     }
 
     fn receive_response(&mut self, now_ms: u64, peer: P, response: Message) {
