@@ -55,6 +55,17 @@ impl ViaParts {
         })
     }
 
+    /// The parts of a value with the same protocol and sent-by, and other parameters.
+    pub(super) fn with_params(
+        self,
+        params: Span,
+        branch: Option<Span>,
+        received: Span,
+        rport: Rport,
+    ) -> Self {
+        Self { branch, received: Some(received), rport, params, ..self }
+    }
+
     /// `value` must be the text that was parsed.
     pub(super) fn view<'a>(&self, value: &'a str) -> Via<'a> {
         let text = |span| part_of(value, span);
