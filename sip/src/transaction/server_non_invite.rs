@@ -1,5 +1,7 @@
 //! The non-INVITE server transaction (RFC 3261 section 17.2.2).
 
+use bytes::Bytes;
+
 use super::machine::{Outbox, Output, ServerInput, Timers};
 use crate::message::Message;
 
@@ -7,7 +9,8 @@ use crate::message::Message;
 #[derive(Clone, Debug)]
 pub struct ServerNonInvite {
     state: State,
-    response: Option<Message>,
+    /// The last response, without its index: it is kept until timer J fires, and is rarely sent again.
+    response: Option<Bytes>,
     timers: Timers,
     reliable: bool,
     /// Timer J.
@@ -52,14 +55,9 @@ impl ServerNonInvite {
         self.deadline
     }
 
-    /// The last response that was sent.
-    pub fn last_response(&self) -> Option<&Message> {
-        self.response.as_ref()
-    }
-
     fn resend(&mut self) {
-        if let Some(response) = &self.response {
-            self.outbox.push(Output::Send(response.clone()));
+        if let Some(Ok(response)) = self.response.clone().map(Message::parse) {
+            self.outbox.push(Output::Send(response));
         }
     }
 
@@ -68,8 +66,8 @@ impl ServerNonInvite {
             return;
         }
         let provisional = response.status().is_some_and(|status| status < 200);
-        self.response = Some(response);
-        self.resend();
+        self.response = Some(response.bytes().clone());
+        self.outbox.push(Output::Send(response));
         if provisional {
             self.state = State::Proceeding;
             return;

@@ -33,16 +33,23 @@ pub(super) struct Slot<P> {
     pub(super) machine: Machine,
     pub(super) peer: P,
     deadline: Option<u64>,
+    /// The neighbours in the list of this peer's transactions.
+    newer: Option<usize>,
+    older: Option<usize>,
 }
 
 #[derive(Debug)]
 pub(super) struct Slots<P> {
-    slots: Vec<Option<Slot<P>>>,
+    /// Boxed, so that growth copies only pointers and a vacant slot takes no memory.
+    slots: Vec<Option<Box<Slot<P>>>>,
     free: Vec<usize>,
     by_key: HashMap<Arc<str>, usize, SeededHasher>,
     deadlines: BTreeSet<(u64, usize)>,
-    /// Avoids a scan for each failed peer; tens of thousands can fail at once.
-    by_peer: HashMap<P, BTreeSet<usize>, SeededHasher>,
+    /// The newest transaction of each peer, which heads a doubly linked list. Avoids a scan for each failed peer; tens
+    /// of thousands can fail at once.
+    by_peer: HashMap<P, usize, SeededHasher>,
+    /// The slot that was filled last. Most requests are answered at once, so `find` tries it before hashing the key.
+    newest: usize,
     pub(super) clients: usize,
 }
 
@@ -68,6 +75,7 @@ impl<P: Peer> Slots<P> {
             by_key: HashMap::with_hasher(SeededHasher(seed)),
             deadlines: BTreeSet::new(),
             by_peer: HashMap::with_hasher(SeededHasher(seed)),
+            newest: 0,
             clients: 0,
         }
     }
@@ -77,15 +85,18 @@ impl<P: Peer> Slots<P> {
     }
 
     pub(super) fn find(&self, key: &str) -> Option<usize> {
+        if self.get(self.newest).is_some_and(|slot| *slot.key == *key) {
+            return Some(self.newest);
+        }
         self.by_key.get(key).copied()
     }
 
     pub(super) fn get(&self, at: usize) -> Option<&Slot<P>> {
-        self.slots.get(at)?.as_ref()
+        self.slots.get(at)?.as_deref()
     }
 
     pub(super) fn get_mut(&mut self, at: usize) -> Option<&mut Slot<P>> {
-        self.slots.get_mut(at)?.as_mut()
+        self.slots.get_mut(at)?.as_deref_mut()
     }
 
     pub(super) fn insert(&mut self, key: Arc<str>, machine: Machine, peer: P) -> usize {
@@ -95,9 +106,13 @@ impl<P: Peer> Slots<P> {
         }
         self.clients = self.clients.saturating_add(usize::from(machine.is_client()));
         self.by_key.insert(key.clone(), at);
-        self.by_peer.entry(peer.clone()).or_default().insert(at);
+        let older = self.by_peer.insert(peer.clone(), at);
+        if let Some(older) = older.and_then(|older| self.get_mut(older)) {
+            older.newer = Some(at);
+        }
+        self.newest = at;
         if let Some(slot) = self.slots.get_mut(at) {
-            *slot = Some(Slot { key, machine, peer, deadline: None });
+            *slot = Some(Box::new(Slot { key, machine, peer, deadline: None, newer: None, older }));
         }
         at
     }
@@ -109,7 +124,7 @@ impl<P: Peer> Slots<P> {
         }
         self.clients = self.clients.saturating_sub(usize::from(slot.machine.is_client()));
         self.by_key.remove(&slot.key);
-        self.remove_from_peer(at, &slot.peer);
+        self.remove_from_peer(&slot);
         self.free.push(at);
     }
 
@@ -138,17 +153,25 @@ impl<P: Peer> Slots<P> {
         self.deadlines.first().filter(|(wake, _)| *wake <= now_ms).map(|(_, at)| *at)
     }
 
-    fn remove_from_peer(&mut self, at: usize, peer: &P) {
-        let Some(slots) = self.by_peer.get_mut(peer) else { return };
-        slots.remove(&at);
-        if slots.is_empty() {
-            self.by_peer.remove(peer);
+    fn remove_from_peer(&mut self, slot: &Slot<P>) {
+        if let Some(older) = slot.older.and_then(|at| self.get_mut(at)) {
+            older.newer = slot.newer;
+        }
+        if let Some(newer) = slot.newer.and_then(|at| self.get_mut(at)) {
+            newer.older = slot.older;
+        } else if let Some(older) = slot.older {
+            self.by_peer.insert(slot.peer.clone(), older);
+        } else {
+            self.by_peer.remove(&slot.peer);
         }
     }
 
     /// The slots of this peer's transactions, in slot order.
     pub(super) fn of_peer(&self, peer: &P) -> Vec<usize> {
-        self.by_peer.get(peer).into_iter().flatten().copied().collect()
+        let newest = self.by_peer.get(peer).copied();
+        let mut slots: Vec<usize> = std::iter::successors(newest, |at| self.get(*at)?.older).collect();
+        slots.sort_unstable();
+        slots
     }
 
     /// The client transactions whose branch matches, in slot order.
@@ -245,5 +268,39 @@ impl Machine {
             Self::ServerInvite(machine) => machine.poll_timeout(),
             Self::ServerNonInvite(machine) => machine.poll_timeout(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::transaction::Timers;
+    use crate::transaction::samples::request;
+
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    struct Host(usize);
+
+    impl Peer for Host {
+        fn is_reliable(&self) -> bool {
+            false
+        }
+    }
+
+    #[test]
+    fn the_indexes_follow_removals_in_any_order() {
+        let machine = ServerNonInvite::new(request("REGISTER", "z9hG4bK1"), false, Timers::default());
+        let mut slots = Slots::new(1);
+        for at in 0..8_usize {
+            slots.insert(at.to_string().into(), Machine::ServerNonInvite(machine.clone()), Host(at % 2));
+        }
+        for (at, left) in [(2, vec![0, 4, 6]), (6, vec![0, 4]), (0, vec![4]), (4, vec![])] {
+            slots.remove(at);
+            assert_eq!(slots.of_peer(&Host(0)), left);
+            assert_eq!(slots.find(&at.to_string()), None);
+        }
+        assert_eq!(slots.insert("new".into(), Machine::ServerNonInvite(machine), Host(1)), 4);
+        assert_eq!(slots.of_peer(&Host(1)), [1, 3, 4, 5, 7]);
+        assert_eq!((slots.find("new"), slots.find("7"), slots.find("4")), (Some(4), Some(7), None));
+        assert_eq!(slots.by_peer.len(), 1);
     }
 }
