@@ -16,6 +16,7 @@ mod requests;
 pub mod transport;
 mod unclaimed;
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
@@ -185,6 +186,18 @@ pub struct Endpoint {
 /// How often the lease is checked while BYEs wait for it.
 const LEASE_POLL_MS: u64 = 200;
 
+/// A status code as a metric label. The codes of a usual call or registration need no allocation.
+fn code_label(status: u16) -> Cow<'static, str> {
+    Cow::Borrowed(match status {
+        100 => "100",
+        180 => "180",
+        200 => "200",
+        401 => "401",
+        407 => "407",
+        _ => return Cow::Owned(status.to_string()),
+    })
+}
+
 impl Endpoint {
     /// Creates one of the node's `endpoints`, which share the transaction limits. `seed` must be random and secret, so
     /// that attackers cannot choose colliding branches.
@@ -316,7 +329,7 @@ impl Endpoint {
         take: impl FnOnce(&mut Table<FlowPeer>, Message) -> Result<(), NoTransaction>,
     ) {
         if let Some(status) = message.status() {
-            self.count(Count::of("tandem_sip_responses_total").by("code", status.to_string()));
+            self.count(Count::of("tandem_sip_responses_total").by("code", code_label(status)));
             if status >= 200 {
                 self.invites.remove(key);
             }

@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
+use tandem_sip::via::Rport;
 use tandem_state::Flow;
 
 /// The default for a URI or `Via` without a port.
@@ -16,7 +17,7 @@ pub(crate) const DEFAULT_PORT: u16 = 5060;
 /// The flow for responses to a request (RFC 3261 section 18.2.2, RFC 3581 section 4).
 pub(crate) fn response_flow(flow: Flow, request: &Message) -> Flow {
     let via = request.via_top();
-    if flow.is_connection() || !via.is_from(flow.remote.ip()) {
+    if flow.is_connection() || via.rport != Rport::Absent || !via.is_from(flow.remote.ip()) {
         return flow;
     }
     Flow { remote: via.response_address(flow.remote), ..flow }

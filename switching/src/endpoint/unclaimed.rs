@@ -35,9 +35,10 @@ fn could_have_invited(ctx: &NodeContext<'_>, host: IpAddr, answer: &Message) -> 
 /// Whether the message is a 2xx to the INVITE of an orphaned call.
 pub(super) fn is_unclaimed(ctx: &NodeContext<'_>, host: IpAddr, message: &Message) -> bool {
     let is_answer = message.status().is_some_and(|status| (200..300).contains(&status));
-    let dialog =
-        DialogId::of_incoming(message).filter(|_| is_answer && message.cseq().method == Method::Invite);
-    dialog.is_some_and(|dialog| {
+    if !is_answer || message.cseq().method != Method::Invite {
+        return false;
+    }
+    DialogId::of_incoming(message).is_some_and(|dialog| {
         let rang = dialog.origin_node();
         let is_gone = rang == ctx.node() || ctx.view.is_down(rang);
         let is_orphaned =
