@@ -93,6 +93,11 @@ impl Sdp {
         parse::parse(text)
     }
 
+    /// Whether `text` is valid SDP with a [main line](relay::main_line). This is cheaper than parsing all of it.
+    pub fn has_main_line(text: &str) -> bool {
+        parse::outline(text).is_ok_and(|sdp| relay::main_line(&sdp).is_some())
+    }
+
     /// Creates an SDP without m-lines.
     pub fn new(session_id: u64, version: u64, address: &str) -> Self {
         Self {
@@ -165,7 +170,15 @@ fn write_connection(f: &mut fmt::Formatter<'_>, connection: Option<&Connection>)
 }
 
 fn write_all<T: fmt::Display>(f: &mut fmt::Formatter<'_>, letter: &str, values: &[T]) -> fmt::Result {
-    values.iter().try_for_each(|value| write!(f, "{letter}={value}\r\n"))
+    values.iter().try_for_each(|value| {
+        write_parts(f, &[letter, "="])?;
+        fmt::Display::fmt(value, f)?;
+        f.write_str("\r\n")
+    })
+}
+
+fn write_parts(f: &mut fmt::Formatter<'_>, parts: &[&str]) -> fmt::Result {
+    parts.iter().try_for_each(|part| f.write_str(part))
 }
 
 fn family(address: &str) -> &'static str {

@@ -1,8 +1,9 @@
 //! An SDP media description: one m-line with its attributes, codecs and direction.
 
+use std::borrow::Cow;
 use std::fmt;
 
-use super::{Connection, write_all, write_connection};
+use super::{Connection, write_all, write_connection, write_parts};
 
 /// An m-line and the lines below it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +28,7 @@ pub struct Media {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attribute {
     /// The name, as written.
-    pub name: String,
+    pub name: Cow<'static, str>,
     /// The text after the colon.
     pub value: Option<String>,
 }
@@ -55,6 +56,32 @@ pub struct Codec {
     pub channels: u8,
     /// The value of its `fmtp` line.
     pub fmtp: Option<String>,
+}
+
+/// What a payload type stands for: the part of a [`Codec`] that identifies it, borrowed from its m-line.
+#[derive(Clone, Copy)]
+struct Encoding<'a> {
+    name: &'a str,
+    clock_rate: u32,
+    channels: u8,
+}
+
+impl Encoding<'_> {
+    /// Whether the two have the same [`Codec::label`].
+    fn is_same(self, other: Encoding<'_>) -> bool {
+        self.name.eq_ignore_ascii_case(other.name)
+            && self.clock_rate == other.clock_rate
+            && self.channels.max(1) == other.channels.max(1)
+    }
+
+    fn is_telephone_event(self) -> bool {
+        self.name.eq_ignore_ascii_case("telephone-event")
+    }
+
+    fn is_auxiliary(self) -> bool {
+        let auxiliary = ["telephone-event", "CN", "red", "ulpfec", "flexfec", "rtx"];
+        auxiliary.iter().any(|name| self.name.eq_ignore_ascii_case(name))
+    }
 }
 
 impl Direction {
@@ -88,21 +115,28 @@ impl Direction {
 impl Attribute {
     /// `a=name`
     pub fn flag(name: &str) -> Self {
-        Self { name: name.to_owned(), value: None }
+        Self { name: attribute_name(name), value: None }
     }
 
     /// `a=name:value`
     pub fn new(name: &str, value: impl Into<String>) -> Self {
-        Self { name: name.to_owned(), value: Some(value.into()) }
+        Self { name: attribute_name(name), value: Some(value.into()) }
     }
+}
+
+/// The names that most SDPs have take no allocation.
+fn attribute_name(name: &str) -> Cow<'static, str> {
+    const COMMON: [&str; 7] = ["rtpmap", "fmtp", "ptime", "sendrecv", "maxptime", "rtcp", "rtcp-fb"];
+    COMMON
+        .into_iter()
+        .find(|common| *common == name)
+        .map_or_else(|| Cow::Owned(name.to_owned()), Cow::Borrowed)
 }
 
 impl fmt::Display for Attribute {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.value {
-            Some(value) => write!(f, "{}:{value}", self.name),
-            None => f.write_str(&self.name),
-        }
+        f.write_str(&self.name)?;
+        self.value.iter().try_for_each(|value| write_parts(f, &[":", value.as_str()]))
     }
 }
 
@@ -147,7 +181,7 @@ impl Media {
     pub fn retain_formats(&mut self, is_wanted: impl Fn(&str) -> bool) {
         let mut kept = self.clone();
         kept.formats.retain(|format| is_wanted(format));
-        let of_format = |a: &Attribute| matches!(a.name.as_str(), "rtpmap" | "fmtp" | "rtcp-fb");
+        let of_format = |a: &Attribute| matches!(&*a.name, "rtpmap" | "fmtp" | "rtcp-fb");
         let formats = &kept.formats;
         kept.attributes.retain(|a| {
             let named = a.value.as_deref().and_then(|value| value.split_whitespace().next());
@@ -209,23 +243,62 @@ impl Media {
         self.formats.iter().filter_map(|format| self.codec(format.parse().ok()?))
     }
 
-    /// The meaning of one payload type in this line.
-    pub fn codec(&self, payload_type: u8) -> Option<Codec> {
+    fn encodings(&self) -> impl Iterator<Item = (u8, Encoding<'_>)> {
+        let numbers = self.formats.iter().filter_map(|format| format.parse::<u8>().ok());
+        numbers.filter_map(move |number| Some((number, self.encoding(number)?)))
+    }
+
+    fn encoding(&self, payload_type: u8) -> Option<Encoding<'_>> {
         let map = self.payload_attribute("rtpmap", payload_type).and_then(rtpmap);
         let (name, clock_rate, channels) = map.or_else(|| static_codec(payload_type))?;
+        Some(Encoding { name, clock_rate, channels })
+    }
+
+    /// The meaning of one payload type in this line.
+    pub fn codec(&self, payload_type: u8) -> Option<Codec> {
+        let Encoding { name, clock_rate, channels } = self.encoding(payload_type)?;
         let fmtp = self.payload_attribute("fmtp", payload_type).map(str::to_owned);
         Some(Codec { payload_type, name: name.to_owned(), clock_rate, channels, fmtp })
+    }
+
+    /// The clock rate of one payload type in this line, in Hz.
+    pub fn clock_rate(&self, payload_type: u8) -> Option<u32> {
+        Some(self.encoding(payload_type)?.clock_rate)
     }
 
     /// This line's payload type for the other side's codec. An answer should keep the offer's numbers, but may give a
     /// dynamic one another (RFC 3264 section 6.1).
     pub fn payload_type_for(&self, codec: &Codec) -> Option<u8> {
-        let is_same = |own: &Codec| own.has_label_of(codec);
-        let has_number = self.formats.iter().any(|format| format.parse() == Ok(codec.payload_type));
-        match has_number && self.codec(codec.payload_type).as_ref().is_none_or(is_same) {
-            true => Some(codec.payload_type),
-            false => self.iter_codecs().find(is_same).map(|own| own.payload_type),
+        self.number_for(codec.payload_type, codec.encoding())
+    }
+
+    fn number_for(&self, their_number: u8, theirs: Encoding<'_>) -> Option<u8> {
+        let has_number = self.formats.iter().any(|format| format.parse() == Ok(their_number));
+        match has_number && self.encoding(their_number).is_none_or(|own| own.is_same(theirs)) {
+            true => Some(their_number),
+            false => self.encodings().find(|(_, own)| own.is_same(theirs)).map(|(number, _)| number),
         }
+    }
+
+    /// Whether `other` lists a codec of this line under another payload type.
+    pub fn is_renumbered_in(&self, other: &Media) -> bool {
+        // Fast path: a relayed line has the attributes of its source, which give each number the same meaning.
+        if self.formats == other.formats && self.rtpmaps().eq(other.rtpmaps()) {
+            return false;
+        }
+        self.encodings()
+            .any(|(number, own)| other.number_for(number, own).is_some_and(|theirs| theirs != number))
+    }
+
+    fn rtpmaps(&self) -> impl Iterator<Item = &Attribute> {
+        self.attributes.iter().filter(|a| a.name == "rtpmap")
+    }
+
+    /// The first primary codec of this line that `other` lists too.
+    pub fn first_codec_shared_with(&self, other: &Media) -> Option<Codec> {
+        let mut primary = self.encodings().filter(|(_, own)| !own.is_auxiliary());
+        let (number, _) = primary.find(|(number, own)| other.number_for(*number, *own).is_some())?;
+        self.codec(number)
     }
 
     /// Gives each dynamic payload type of this answer the number that its codec has in `offer`. The line stays as it is
@@ -277,8 +350,8 @@ impl Media {
 
     /// The payload type of telephone-event at 8 kHz (RFC 4733), or else at any rate.
     pub fn telephone_event(&self) -> Option<u8> {
-        let events = self.iter_codecs().filter(Codec::is_telephone_event);
-        events.min_by_key(|codec| codec.clock_rate != 8000).map(|codec| codec.payload_type)
+        let events = self.encodings().filter(|(_, encoding)| encoding.is_telephone_event());
+        events.min_by_key(|(_, event)| event.clock_rate != 8000).map(|(number, _)| number)
     }
 
     fn payload_attribute(&self, name: &str, payload_type: u8) -> Option<&str> {
@@ -291,25 +364,23 @@ impl Media {
 impl Codec {
     /// An uppercase label such as `PCMA/8000`, which is the same for a codec in every SDP.
     pub fn label(&self) -> String {
-        self.to_string().to_ascii_uppercase()
+        let mut label = self.to_string();
+        label.make_ascii_uppercase();
+        label
     }
 
-    /// Whether the two have the same [`Codec::label`], without building it.
-    fn has_label_of(&self, other: &Codec) -> bool {
-        self.name.eq_ignore_ascii_case(&other.name)
-            && self.clock_rate == other.clock_rate
-            && self.channels.max(1) == other.channels.max(1)
+    fn encoding(&self) -> Encoding<'_> {
+        Encoding { name: &self.name, clock_rate: self.clock_rate, channels: self.channels }
     }
 
     /// True for telephone-event.
     pub fn is_telephone_event(&self) -> bool {
-        self.name.eq_ignore_ascii_case("telephone-event")
+        self.encoding().is_telephone_event()
     }
 
     /// True for comfort noise, telephone-event and redundancy formats, which need a primary codec.
     pub fn is_auxiliary(&self) -> bool {
-        let auxiliary = ["telephone-event", "CN", "red", "ulpfec", "flexfec", "rtx"];
-        auxiliary.iter().any(|name| self.name.eq_ignore_ascii_case(name))
+        self.encoding().is_auxiliary()
     }
 }
 
@@ -323,7 +394,7 @@ impl fmt::Display for Codec {
 impl fmt::Display for Media {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "m={} {} {}", self.kind, self.port, self.protocol)?;
-        self.formats.iter().try_for_each(|format| write!(f, " {format}"))?;
+        self.formats.iter().try_for_each(|format| write_parts(f, &[" ", format.as_str()]))?;
         f.write_str("\r\n")?;
         write_connection(f, self.connection.as_ref())?;
         write_all(f, "b", &self.bandwidths)?;

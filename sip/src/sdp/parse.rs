@@ -4,7 +4,24 @@ use super::media::{Attribute, Media};
 use super::{Connection, LINES_MAX, MEDIA_MAX, Origin, SDP_MAX, Sdp, SdpError};
 
 pub(super) fn parse(text: &str) -> Result<Sdp, SdpError> {
-    if text.len() > SDP_MAX || text.lines().count() > LINES_MAX {
+    let mut sdp = parse_lines(text, true)?;
+    if sdp.times.is_empty() {
+        sdp.times.push(super::UNBOUNDED.to_owned());
+    }
+    if sdp.session_name.is_empty() {
+        // An empty session name is invalid (RFC 8866 section 5.3).
+        sdp.session_name.push('-');
+    }
+    Ok(sdp)
+}
+
+/// Accepts the same texts as [`parse`], but keeps only the `o=`, `c=` and `m=` lines.
+pub(super) fn outline(text: &str) -> Result<Sdp, SdpError> {
+    parse_lines(text, false)
+}
+
+fn parse_lines(text: &str, keeps_all: bool) -> Result<Sdp, SdpError> {
+    if text.len() > SDP_MAX || (text.len() > LINES_MAX && text.lines().count() > LINES_MAX) {
         return Err(SdpError::TooLong);
     }
     let mut sdp = blank();
@@ -17,20 +34,15 @@ pub(super) fn parse(text: &str) -> Result<Sdp, SdpError> {
         if memchr::memchr2(b'\r', 0, line.as_bytes()).is_some() {
             return Err(SdpError::Line);
         }
-        let (letter, value) = line.split_once('=').filter(|(l, _)| l.len() == 1).ok_or(SdpError::Line)?;
+        let (letter, rest) = line.split_at_checked(1).filter(|(l, _)| *l != "=").ok_or(SdpError::Line)?;
+        let value = rest.strip_prefix('=').ok_or(SdpError::Line)?;
         match letter {
             "o" if origin.is_none() => origin = Some(parse_origin(value).ok_or(SdpError::Origin)?),
             "m" if sdp.media.len() >= MEDIA_MAX => return Err(SdpError::TooLong),
             "m" => sdp.media.push(parse_media(value).ok_or(SdpError::Media)?),
-            _ => add_line(&mut sdp, letter, value)?,
+            _ if keeps_all || letter == "c" => add_line(&mut sdp, letter, value)?,
+            _ => {}
         }
-    }
-    if sdp.times.is_empty() {
-        sdp.times.push(super::UNBOUNDED.to_owned());
-    }
-    if sdp.session_name.is_empty() {
-        // An empty session name is invalid (RFC 8866 section 5.3).
-        sdp.session_name.push('-');
     }
     sdp.origin = origin.ok_or(SdpError::Origin)?;
     Ok(sdp)

@@ -194,3 +194,39 @@ fn an_answer_adopts_the_offers_dynamic_payload_types_unless_they_collide() {
     assert_eq!((line.telephone_event(), line.attribute("fmtp")), (Some(101), Some("101 0-15")));
     assert_eq!(adopted("8 96 101").formats, ["8", "96", "101"]);
 }
+
+fn session_with(lines: &str) -> String {
+    format!("v=0\r\no=- 1 1 IN IP4 192.0.2.1\r\ns=-\r\nt=0 0\r\n{lines}")
+}
+
+#[test]
+fn the_check_for_a_main_line_agrees_with_the_parser() {
+    for (lines, expected) in [
+        ("m=audio 4000 RTP/AVP 0\r\na=sendrecv\r\n", true),
+        ("m=image 4000 udptl t38\r\n", true),
+        ("m=audio 0 RTP/AVP 0\r\n", false),
+        ("m=video 4000 RTP/AVP 31\r\n", false),
+        ("m=audio 4000 RTP/AVP 0\r\nc=nonsense\r\n", false),
+        ("m=audio 4000 RTP/AVP 0\r\nab=c\r\n", false),
+        ("m=audio 4000 RTP/AVP 0\r\n==c\r\n", false),
+    ] {
+        let text = session_with(lines);
+        assert_eq!(Sdp::has_main_line(&text), expected, "{lines}");
+        assert_eq!(Sdp::parse(&text).is_ok_and(|sdp| super::relay::main_line(&sdp).is_some()), expected);
+    }
+}
+
+#[test]
+fn codecs_are_matched_by_encoding_under_any_payload_type() {
+    let line = |formats: &str, opus: u8| {
+        let lines = format!("m=audio 4000 RTP/AVP {formats}\r\na=rtpmap:{opus} opus/48000/2\r\n");
+        Sdp::parse(&session_with(&lines)).unwrap().media.remove(0)
+    };
+    let ours = line("13 0 96", 96);
+    assert!(!ours.is_renumbered_in(&ours));
+    assert!(!ours.is_renumbered_in(&line("96", 96)));
+    assert!(ours.is_renumbered_in(&line("13 111", 111)));
+    assert_eq!(ours.first_codec_shared_with(&line("13 111", 111)), ours.codec(96));
+    assert_eq!(ours.first_codec_shared_with(&line("13 8", 111)), None);
+    assert_eq!([0, 96, 97].map(|number| ours.clock_rate(number)), [Some(8000), Some(48000), None]);
+}

@@ -153,7 +153,7 @@ mod tests {
         let line = sdp.audio().unwrap();
         assert!(line.is_plain_rtp() && line.is_webrtc() && !sdp.is_hold());
         assert_eq!(line.ice_ufrag(), Some("theirs"));
-        let names: Vec<&str> = line.attributes.iter().map(|a| a.name.as_str()).collect();
+        let names: Vec<&str> = line.attributes.iter().map(|a| &*a.name).collect();
         let kept =
             ["ice-ufrag", "ice-pwd", "fingerprint", "setup", "mid", "sendrecv", "rtpmap", "rtpmap", "rtpmap"];
         assert_eq!(names, kept);

@@ -36,7 +36,7 @@ impl Leg {
         let numbers = formats.filter_map(|format| format.parse::<u32>().ok());
         // The static payload types in use all have a clock of 8000 Hz.
         let dynamic = theirs.formats.iter().filter_map(|format| format.parse().ok()).filter(|n| *n >= 35);
-        let rates = dynamic.filter_map(|number| Some((number, theirs.codec(number)?.clock_rate)));
+        let rates = dynamic.filter_map(|number| Some((number, theirs.clock_rate(number)?)));
         Expected {
             party: self.evidence_key(),
             payload_types: numbers.fold(0, |all, number| all | 1_u128.checked_shl(number).unwrap_or(0)),

@@ -34,8 +34,8 @@ use crate::routing::trunks::TrunkLine;
 
 /// Whether an INVITE can be relayed: it has no SDP, or its SDP has an audio or T.38 stream that Tandem supports.
 pub fn is_relayable(invite: &Message) -> bool {
-    match messages::sdp_body(invite) {
-        Some(text) => Sdp::parse(&text).is_ok_and(|sdp| relay::main_line(&sdp).is_some()),
+    match messages::sdp_text(invite) {
+        Some(text) => Sdp::has_main_line(&text),
         None => !has_unreadable_body(invite),
     }
 }
@@ -94,7 +94,7 @@ impl Leg {
         offer.iter_mut().for_each(|offer| self.choose_audio_line(offer, &mut far));
         // Many phones expect their own numbers in the answer. The media plan maps them to the other leg's.
         if let Some((at, offered)) = relay::main_line(&far).zip(offer.as_deref().and_then(Sdp::audio))
-            && far.media.get(at).is_some_and(|answered| has_other_payload_type(answered, offered))
+            && far.media.get(at).is_some_and(|answered| answered.is_renumbered_in(offered))
             && let Some(answered) = far.to_mut().media.get_mut(at)
         {
             answered.adopt_payload_types(offered);
@@ -358,8 +358,7 @@ impl Leg {
     fn has_renumbered_payload(&self) -> bool {
         let remote = self.media.remote_sdp();
         let ours = self.media.local_sdp().and_then(|local| local.audio_agreed_with(remote));
-        ours.zip(remote.and_then(Sdp::audio))
-            .is_some_and(|(ours, theirs)| has_other_payload_type(ours, theirs))
+        ours.zip(remote.and_then(Sdp::audio)).is_some_and(|(ours, theirs)| ours.is_renumbered_in(theirs))
     }
 
     /// Whether our last SDP put this peer on hold.
@@ -406,20 +405,9 @@ impl Leg {
     pub(super) fn negotiated_payload(&self) -> Option<tandem_sip::sdp::Codec> {
         let remote = self.media.remote_sdp();
         let line = self.media.local_sdp()?.audio_agreed_with(remote)?;
-        let shared = remote.and_then(Sdp::audio).and_then(|theirs| {
-            let mut codecs = line.codecs().into_iter();
-            codecs.find(|codec| !codec.is_auxiliary() && theirs.payload_type_for(codec).is_some())
-        });
+        let shared = remote.and_then(Sdp::audio).and_then(|theirs| line.first_codec_shared_with(theirs));
         shared.or_else(|| line.primary_codec())
     }
-}
-
-/// Whether `other` lists a codec of `line` under another payload type.
-fn has_other_payload_type(line: &Media, other: &Media) -> bool {
-    let codecs = line.codecs();
-    codecs
-        .iter()
-        .any(|codec| other.payload_type_for(codec).is_some_and(|number| number != codec.payload_type))
 }
 
 /// The address in the `o=` line of an SDP that Tandem generated.

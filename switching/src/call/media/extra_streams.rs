@@ -29,7 +29,7 @@ pub(in crate::call) struct ExtraStream {
 
 /// The number of relayable extra streams in this message's SDP.
 pub fn count_extra_streams(message: &Message) -> usize {
-    messages::sdp_body(message).map_or(0, |remote| extra_streams_of(&remote).len())
+    messages::sdp_text(message).map_or(0, |remote| extra_streams_of(&remote).len())
 }
 
 /// The relayable extra streams in an SDP.
@@ -51,7 +51,7 @@ impl Call {
             {
                 self.peer_of(*leg).map_or(0, |peer| {
                     let lines =
-                        messages::sdp_body(message).map_or_else(Vec::new, |remote| extra_streams_of(&remote));
+                        messages::sdp_text(message).map_or_else(Vec::new, |remote| extra_streams_of(&remote));
                     self.missing_ends(*leg, &lines) + self.missing_ends(peer, &lines)
                 })
             }

@@ -1,10 +1,13 @@
 //! An SDP body that is parsed at most once.
 
-use std::fmt;
+use std::fmt::{self, Write};
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use tandem_sip::sdp::{LINES_MAX, MEDIA_MAX, Sdp};
+
+/// Enough for an audio line with a few codecs, in bytes.
+const USUAL_LEN: usize = 320;
 
 /// The text of an SDP body. Its clones share the parsed form, which cannot become stale because the text is immutable.
 #[derive(Clone, Default)]
@@ -19,7 +22,9 @@ struct Inner {
 impl SdpText {
     /// Writes `sdp`, and keeps it as the parsed form. One that may exceed the parser's limits is left to the parser.
     pub(in crate::call) fn written(sdp: Sdp) -> SdpText {
-        let text = sdp.to_string();
+        let mut text = String::with_capacity(USUAL_LEN);
+        // Writing to a string cannot fail.
+        let _ = write!(text, "{sdp}");
         let is_within_limits = text.len() <= LINES_MAX * "a=\r\n".len() && sdp.media.len() <= MEDIA_MAX;
         let parsed = if is_within_limits { OnceLock::from(Some(sdp)) } else { OnceLock::new() };
         SdpText(Arc::new(Inner { text, parsed }))

@@ -371,6 +371,11 @@ pub(in crate::call) fn name_addr(name: &str, uri: &str, tag: Option<LegId>) -> S
 
 /// The message's SDP, which may be one part of a multipart body.
 pub(in crate::call) fn sdp_body(message: &Message) -> Option<SdpText> {
+    sdp_text(message).map(SdpText::from)
+}
+
+/// Like [`sdp_body`], for a caller that does not keep the SDP.
+pub(in crate::call) fn sdp_text(message: &Message) -> Option<std::borrow::Cow<'_, str>> {
     let text = std::str::from_utf8(message.body_of("application/sdp")?).ok()?;
-    Some(SdpText::from(crypto::to_internal(text)))
+    Some(crypto::to_internal(text))
 }
