@@ -1,10 +1,12 @@
 //! The handle that starts an actor for a new machine, and that lets supervisors find all machines after a restart.
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use ractor::ActorRef;
+use tandem_state::TenantId;
 
 use crate::node::LocalNode;
 use crate::supervision::machine_actor::Ports;
@@ -13,7 +15,7 @@ use crate::supervision::registry::{Child, Children, Member};
 /// The maximum number of panicking inputs saved, so that a flood of them cannot fill the disk.
 const FIXTURES_MAX: u64 = 100;
 
-/// Asks `Tenants`, and then a `Tenant`, to start an actor for this machine.
+/// Asks a `Tenant` to start an actor for this machine. It goes through `Tenants` if that `Tenant` is not running.
 pub(crate) struct Adopt(pub(crate) Arc<dyn Child>);
 
 pub(crate) struct Supervision {
@@ -21,6 +23,8 @@ pub(crate) struct Supervision {
     /// One for each kind of machine.
     pub(crate) registries: Vec<Arc<dyn Children>>,
     tenants: RwLock<Option<ActorRef<Adopt>>>,
+    /// The latest supervisor of each tenant, which may have stopped.
+    by_tenant: RwLock<HashMap<TenantId, ActorRef<Adopt>>>,
     fixtures: PathBuf,
     fixtures_saved: AtomicU64,
 }
@@ -36,6 +40,7 @@ impl Supervision {
             node,
             registries,
             tenants: RwLock::default(),
+            by_tenant: RwLock::default(),
             fixtures,
             fixtures_saved: AtomicU64::new(0),
         }
@@ -43,10 +48,24 @@ impl Supervision {
 
     pub(crate) fn set_tenants(&self, actor: ActorRef<Adopt>) {
         *self.tenants.write().unwrap_or_else(PoisonError::into_inner) = Some(actor);
+        self.by_tenant.write().unwrap_or_else(PoisonError::into_inner).clear();
     }
 
-    /// Starts an actor for a member of a registry.
+    pub(crate) fn set_tenant(&self, tenant: TenantId, actor: ActorRef<Adopt>) {
+        self.by_tenant.write().unwrap_or_else(PoisonError::into_inner).insert(tenant, actor);
+    }
+
+    pub(crate) fn remove_tenant(&self, tenant: TenantId) {
+        self.by_tenant.write().unwrap_or_else(PoisonError::into_inner).remove(&tenant);
+    }
+
+    /// Starts an actor for a member of a registry. If its supervisor has failed, the replacement finds it there.
     pub(crate) fn adopt<P: Ports>(&self, member: Member<P>) {
+        let tenant = member.ports.tenant();
+        if let Some(supervisor) = self.by_tenant.read().unwrap_or_else(PoisonError::into_inner).get(&tenant) {
+            let _ = supervisor.cast(Adopt(Arc::new(member)));
+            return;
+        }
         if let Some(tenants) = self.tenants.read().unwrap_or_else(PoisonError::into_inner).as_ref() {
             let _ = tenants.cast(Adopt(Arc::new(member)));
         }

@@ -56,6 +56,7 @@ impl Actor for Tenants {
                 let args = (tenant, Arc::clone(&state.supervision));
                 let (actor, _) = Actor::spawn_linked(None, Tenant, args, myself.get_cell()).await?;
                 state.by_id.insert(tenant, actor.clone());
+                state.supervision.set_tenant(tenant, actor.clone());
                 actor
             }
         };
@@ -82,6 +83,8 @@ impl Actor for Tenants {
             state.by_id.iter().filter(|(_, actor)| actor.get_id() == gone).map(|(id, _)| *id).collect();
         for tenant in lost {
             state.by_id.remove(&tenant);
+            // This comes before the search, which must find every machine that was sent to the failed supervisor.
+            state.supervision.remove_tenant(tenant);
             for child in state.supervision.all_children().into_iter().filter(|child| child.tenant() == tenant)
             {
                 myself.cast(Adopt(child))?;
