@@ -93,6 +93,7 @@ impl<P: Ports> Actor for MachineActor<P> {
         let (is_finished, deadline) = running.slot.with(read_status);
         match deadline {
             _ if is_finished => myself.stop(None),
+            _ if deadline == running.alarm.deadline_ms() => {}
             Some(deadline_ms) => running.alarm.set(running.ports.now().steady_ms, deadline_ms),
             None => running.alarm.clear(),
         }

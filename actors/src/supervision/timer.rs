@@ -59,7 +59,8 @@ impl Alarm {
         self.armed = None;
     }
 
-    fn deadline_ms(&self) -> Option<u64> {
+    /// The deadline that is set.
+    pub(super) fn deadline_ms(&self) -> Option<u64> {
         self.armed.as_ref().map(|(deadline_ms, _)| *deadline_ms)
     }
 }
