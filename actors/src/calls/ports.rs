@@ -110,7 +110,7 @@ impl CallPorts {
                 // If an ACK is lost, the peer retransmits its 2xx, which triggers another ACK.
                 let _ = self.calls.sockets.send(&flow, message.bytes().clone());
             }
-            Effect::Propose { kind, command } => self.propose(slot, kind, *command),
+            Effect::Propose { kind, command } => self.propose(slot, kind, command),
             Effect::OpenEnds(count) => {
                 let ends = (0..count).map_while(|_| open_end(&self.media)).collect();
                 slot.answer(call::Input::EndsOpened(ends));
@@ -233,11 +233,13 @@ impl CallPorts {
         });
     }
 
-    fn propose(&self, slot: &Arc<Slot<Call>>, kind: call::Proposal, command: Command) {
+    fn propose(&self, slot: &Arc<Slot<Call>>, kind: call::Proposal, command: Box<Command>) {
         let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
-        tokio::spawn(async move {
+        // The future is large, and spawning would move it several times.
+        tokio::spawn(Box::pin(async move {
             let faults = super::media_faults::codes(&command);
-            let outcome = calls.env.backlog.during(calls.node.propose(command)).await;
+            let proposal = std::pin::pin!(calls.node.propose(*command));
+            let outcome = calls.env.backlog.during(proposal).await;
             if matches!(outcome, Some(Ok(_))) {
                 faults.into_iter().for_each(super::media_faults::count);
             }
@@ -245,7 +247,7 @@ impl CallPorts {
                 tracing::info!(%call, ?kind, %refusal, "a call's proposal was refused");
             }
             slot.answer(call::Input::Proposed { kind, outcome });
-        });
+        }));
     }
 
     /// Ends another call, at any node.
