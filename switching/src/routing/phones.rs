@@ -45,19 +45,20 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
     let mut bindings: Vec<&Binding> =
         desks.iter().copied().flat_map(|desk| state.bindings_of(tenant, desk)).collect();
     bindings.sort_by_key(|b| Reverse((state.is_flow_up(&b.spec.flow), b.spec.q_milli, b.revision)));
-    let mut phones: Vec<(&Binding, Target)> = Vec::new();
+    let mut phones: Vec<Target> = Vec::with_capacity(bindings.len());
+    let mut first_bindings: Vec<&Binding> = Vec::new();
     for binding in bindings {
-        let Some(target) = target(state, here, binding) else { continue };
-        let is_same = |(other, phone): &(&Binding, Target)| {
-            other.is_same_phone(binding) || share_a_socket(phone, &target)
-        };
-        let same_phone = phones.iter_mut().find(|phone| is_same(phone));
-        match same_phone {
+        let Some(mut target) = target(state, here, binding) else { continue };
+        let mut known = first_bindings.iter().zip(&mut phones);
+        match known.find(|(first, phone)| first.is_same_phone(binding) || share_a_socket(phone, &target)) {
             Some((_, phone)) => phone.fallbacks.push(target),
-            None => phones.push((binding, Target { push: push::of_binding(state, binding), ..target })),
+            None => {
+                target.push = push::of_binding(state, binding);
+                phones.push(target);
+                first_bindings.push(binding);
+            }
         }
     }
-    let mut phones: Vec<Target> = phones.into_iter().map(|(_, phone)| phone).collect();
     for desk in desks {
         push::add_sleeping(state, here, tenant, desk, &mut phones);
     }
