@@ -95,6 +95,7 @@ impl Actor for Follower {
                 }
                 events.iter().for_each(|event| log_ban(&event.kind));
                 let view = handles.client.node.cluster.view();
+                handles.client.sockets.trace.forget_erased(&view);
                 let orders = follower::follow(
                     handles.client.env.context(&view),
                     events.iter().map(|event| &event.kind),

@@ -36,7 +36,7 @@ impl PeerHandler for Peers {
                 CallPeerResponse::PhoneStatus(ids.map(|id| self.client.env.phone_status(&id)).collect())
             }
             Some(CallPeerRequest::Trace { filter }) => {
-                CallPeerResponse::Trace(self.client.sockets.trace.find(self.client.node.id, &filter))
+                CallPeerResponse::Trace(self.client.sockets.trace.query(&self.client.node, &filter))
             }
             Some(CallPeerRequest::AwaitApplied { position }) => return self.await_applied(position),
             None => CallPeerResponse::Refused,

@@ -161,6 +161,9 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
     let before = demo.items(1, CDRS);
     assert!(json!(before).to_string().contains("2079460321"), "a preview changes nothing");
 
+    let sip_trace = || demo.cli(1, &["sip", "trace", "--number", &ben.number, "--full"]).1;
+    assert!(sip_trace().contains("2079460321"), "{}", sip_trace());
+
     stop(&demo, 3);
     eventually(LONG, "a leader", || demo.leader(1).filter(|leader| *leader != 3));
     for number in [zelda.number.as_str(), "020 7946 0321"] {
@@ -177,6 +180,7 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
             .filter(|one| one["nodes"][0]["cleaned"].is_string() && one["nodes"][1]["cleaned"].is_string())
     });
     assert!(open["completed"].is_null() && !files_with(&demo, "n3/data", &TRACES).is_empty(), "{open}");
+    assert!(!sip_trace().contains("2079460321"), "{}", sip_trace());
     demo.restart(3);
     eventually(LONG, "the completion", || latest(1).filter(|one| one["completed"].is_string()));
     for node in 1..=3 {

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use tandem_encoding::Record;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
-use tandem_state::{CallId, ClusterTime, Flow, NodeId};
+use tandem_state::{CallId, ClusterTime, Flow, NodeId, State};
 use tandem_switching::endpoint::dialog::DialogId;
 use tokio::task::JoinSet;
 
@@ -117,11 +117,31 @@ impl Trace {
         buffer.calls.push_back((id, dialogs));
     }
 
+    /// Drops the messages from before the latest erasure, because they may name the erased person.
+    pub(crate) fn forget_erased(&self, view: &State) {
+        if let Some((_, erasure)) = view.privacy.erasures.get_max() {
+            self.forget_until(erasure.at);
+        }
+    }
+
+    fn forget_until(&self, until: ClusterTime) {
+        let mut buffer = self.lock();
+        let count = buffer.messages.iter().take_while(|message| message.at <= until).count();
+        let len: usize = buffer.messages.drain(..count).map(|message| message.len).sum();
+        buffer.octets.drain(..len);
+    }
+
     fn lock(&self) -> MutexGuard<'_, TraceBuffer> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn find(&self, node: NodeId, filter: &TraceFilter) -> TraceResult {
+    /// This node's matching messages.
+    pub(crate) fn query(&self, local: &LocalNode, filter: &TraceFilter) -> TraceResult {
+        self.forget_erased(&local.cluster.view());
+        self.find(local.id, filter)
+    }
+
+    fn find(&self, node: NodeId, filter: &TraceFilter) -> TraceResult {
         let (mut octets, messages, calls) = {
             let buffer = self.lock();
             let (older, newer) = buffer.octets.as_slices();
@@ -260,7 +280,7 @@ async fn query_all_nodes(local: &Arc<LocalNode>, own: &Trace, filter: &TraceFilt
             }
         });
     }
-    let mut found = vec![own.find(local.id, filter)];
+    let mut found = vec![own.query(local, filter)];
     while let Some(response) = requests.join_next().await {
         found.extend(response.ok().flatten());
     }
@@ -307,6 +327,19 @@ mod tests {
         assert!(found.messages[0].text.contains("response=\"***\", nc=1"), "{}", found.messages[0].text);
         let by_call = trace.find(NodeId(1), &TraceFilter { call: Some(CallId(7)), ..TraceFilter::default() });
         assert_eq!(by_call.call_ids, found.call_ids);
+    }
+
+    #[test]
+    fn an_erasure_drops_the_messages_before_it() {
+        let trace = Trace::default();
+        for (at, call_id) in [(1, "before"), (2, "during"), (3, "after")] {
+            trace.capture(ClusterTime(at), false, &flow(), &message(call_id, "101", "a", ""));
+        }
+        trace.forget_until(ClusterTime(2));
+        let found =
+            trace.find(NodeId(1), &TraceFilter { number: Some("101".into()), ..TraceFilter::default() });
+        assert_eq!(found.call_ids, ["after"]);
+        assert_eq!(found.messages[0].text.as_bytes(), message("after", "101", "a", ""));
     }
 
     #[test]
