@@ -58,7 +58,7 @@ pub struct Codec {
     pub fmtp: Option<String>,
 }
 
-/// What a payload type stands for: the part of a [`Codec`] that identifies it, borrowed from its m-line.
+/// The encoding of a payload type: the part of a [`Codec`] that identifies it, borrowed from its m-line.
 #[derive(Clone, Copy)]
 struct Encoding<'a> {
     name: &'a str,

@@ -72,7 +72,7 @@ pub fn salt(node: NodeId, random: u64) -> u64 {
 /// The number of random bits in a salt.
 const NODE_BITS: u32 = 48;
 
-/// Who a request claims to be from, before authentication. The credentials are parsed and looked up once, for all the
+/// The claimed sender of a request, before authentication. The credentials are parsed and looked up once, for all the
 /// checks that admit or challenge the request.
 pub struct Claim<'a> {
     request: &'a Message,
