@@ -11,6 +11,7 @@ pub(crate) mod endpoint;
 pub(crate) mod flow;
 pub(crate) mod gate;
 pub(crate) mod mailboxes;
+pub(crate) mod overload_alarm;
 pub(crate) mod receive;
 pub(crate) mod service_addresses;
 pub(crate) mod sockets;

@@ -47,6 +47,7 @@ use response::Answer;
 use task::RequestTask;
 
 pub use invite::{JoinRequest, NewCall};
+pub use overload::ShedCalls;
 pub use register_task::RegisterTask;
 
 /// The handler for one method.
@@ -178,6 +179,11 @@ impl RequestHandler {
             return self.answer(request, not_ready_response(ctx));
         }
         (row.handle)(self, ctx, request);
+    }
+
+    /// The calls that overload control has refused since the last call of this function.
+    pub fn take_shed_calls(&mut self) -> ShedCalls {
+        std::mem::take(&mut self.overload.shed)
     }
 
     pub fn poll_output(&mut self) -> Option<Output> {

@@ -127,6 +127,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "recordings",
         "hep",
         "audio-alarm",
+        "overload-alarm",
         "mail",
         "invoices",
         "billing-periods",

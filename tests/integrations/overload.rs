@@ -56,7 +56,8 @@ fn an_overloaded_node_refuses_new_calls_and_keeps_its_lease_and_its_calls() {
     let mut established = ConnectedCall::begin(&demo, (1, 1));
     let epoch = demo.metric(1, "tandem_node_epoch");
 
-    let report = calls::run(&flood(&demo)).unwrap();
+    let flood = flood(&demo);
+    let report = calls::run(&flood).unwrap();
     println!("{report}");
 
     let (ok, refused) =
@@ -68,6 +69,13 @@ fn an_overloaded_node_refuses_new_calls_and_keeps_its_lease_and_its_calls() {
         "each call is either completed or refused: {report}"
     );
     assert!(demo.metric(1, "tandem_calls_shed_total").is_some_and(|shed| shed > 0.0));
+    let (level, what) = eventually(SOON, "doctor's warning", || demo.doctor_finding(2, 1, "overload"));
+    assert!(
+        level == "warning" && what.contains(&format!("from {}", flood.callers.local.ip())),
+        "{level}: {what}"
+    );
+    assert_eq!(demo.doctor_finding(2, 2, "overload"), None);
+    assert!(demo.logs().contains("this node is overloaded"));
     assert_eq!(demo.metric(1, "tandem_node_epoch"), epoch);
     established.hang_up();
     eventually(SOON, "no call remains", || demo.items(2, "/v1/calls").is_empty().then_some(()));

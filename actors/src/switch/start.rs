@@ -311,6 +311,8 @@ fn start_services(services: &Services, dispatch: &Dispatch) {
     services.spawn("hep", with(&dispatch.calls, crate::hep::export::serve));
     let watched = (node.cluster.clone(), media.engine.clone());
     services.spawn("audio-alarm", with(&watched, crate::media::alarm::serve));
+    let watched = (node.cluster.clone(), dispatch.admission.clone());
+    services.spawn("overload-alarm", with(&watched, crate::sip::overload_alarm::serve));
     services.spawn(
         "rate-decks",
         with(&(node.clone(), env.rate_decks.clone()), |(node, decks)| rate_decks::serve(node, decks)),

@@ -14,6 +14,7 @@ use tandem_state::{
     Call as CallRecord, CallDirection, CallId, Cause, LegId, Party, RefusedCall, State, TenantId,
 };
 
+use super::overload::Verdict;
 use super::{Output, RequestHandler};
 use crate::call::{self, Call, EndId, FlowPosition, Pickup, Setup, SetupTarget};
 use crate::context::NodeContext;
@@ -98,8 +99,11 @@ fn dialled(message: &Message) -> Option<Dialled<'_>> {
 
 impl RequestHandler {
     pub(super) fn on_invite(&mut self, ctx: &NodeContext<'_>, request: Request) {
-        if self.overload.sheds(ctx, &request) {
+        let verdict = self.overload.decide(ctx, &request);
+        if verdict == Verdict::Refuse {
             self.count(Count::of("tandem_calls_shed_total"));
+        }
+        if verdict != Verdict::Admit {
             return self.answer(request, Answer::of(503).stateless());
         }
         if request.message.max_forwards() == Some(0) {

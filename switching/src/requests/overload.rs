@@ -5,7 +5,8 @@
 //! would make the refusal costly. It has no `Retry-After` either, because a carrier would then avoid the whole node for
 //! that time, and return with all its load (RFC 5390 section 4.3).
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::net::IpAddr;
 
 use tandem_sip::header::Header;
 use tandem_sip::uri::Uri;
@@ -24,6 +25,35 @@ const FLOOR_SPAN_MS: u64 = 1_000;
 /// The number of refusals that are remembered. A phone's first retransmissions follow within a few seconds.
 const REFUSED_MAX: usize = 16_384;
 
+/// The number of source addresses that are counted separately. A busy source is almost certainly among the first.
+const SOURCES_MAX: usize = 256;
+
+/// The calls that overload control refused in some period.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ShedCalls {
+    pub total: u64,
+    /// The calls by source address. With very many sources, some are missing.
+    pub by_source: BTreeMap<IpAddr, u64>,
+}
+
+impl ShedCalls {
+    fn add(&mut self, source: IpAddr) {
+        self.total += 1;
+        if self.by_source.len() < SOURCES_MAX || self.by_source.contains_key(&source) {
+            *self.by_source.entry(source).or_default() += 1;
+        }
+    }
+}
+
+/// The decision on an INVITE.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Verdict {
+    Admit,
+    Refuse,
+    /// The INVITE is a retransmission of a refused one.
+    RefuseAgain,
+}
+
 /// The recent decisions of overload control.
 #[derive(Debug, Default)]
 pub(super) struct Overload {
@@ -32,6 +62,8 @@ pub(super) struct Overload {
     /// The hashes of refused transactions. A retransmission that crosses its 503 must not start a call that has no caller.
     refused: BTreeSet<u64>,
     refused_in_order: VecDeque<u64>,
+    /// The refusals that have not been reported yet.
+    pub(super) shed: ShedCalls,
 }
 
 impl Overload {
@@ -42,19 +74,20 @@ impl Overload {
         self.admitted.push_back(now_ms);
     }
 
-    /// Whether this INVITE is refused.
-    pub(super) fn sheds(&mut self, ctx: &NodeContext<'_>, request: &Request) -> bool {
+    pub(super) fn decide(&mut self, ctx: &NodeContext<'_>, request: &Request) -> Verdict {
         if !self.refused.is_empty() && self.refused.contains(&hash_of(&request.key)) {
-            return true;
+            return Verdict::RefuseAgain;
         }
         let sheds = self.has_reached_floor(ctx.now.steady_ms)
             && is_behind(ctx, request)
             && !continues_a_call(request)
             && !may_be_emergency(ctx, request);
-        if sheds {
-            self.remember(hash_of(&request.key));
+        if !sheds {
+            return Verdict::Admit;
         }
-        sheds
+        self.remember(hash_of(&request.key));
+        self.shed.add(request.flow.remote.ip());
+        Verdict::Refuse
     }
 
     fn has_reached_floor(&self, now_ms: u64) -> bool {

@@ -41,6 +41,37 @@ fn a_retransmission_of_a_refused_invite_is_refused_after_the_load_has_fallen() {
 }
 
 #[test]
+fn a_refused_call_is_counted_once_and_by_its_source() {
+    let mut harness = loaded(Load::Extreme, 20, 1_500);
+    let message = invite("+442079460000", "");
+    for _ in 0..3 {
+        let request = Request { key: ServerKey::of(&message), message: message.clone(), flow: flow(0) };
+        harness.handler.receive(&harness.node.context(&harness.state, 2_000), request);
+    }
+    let outputs = std::iter::from_fn(|| harness.handler.poll_output());
+    let shed = Count::of("tandem_calls_shed_total");
+    assert_eq!(outputs.filter(|output| matches!(output, Output::Count(count) if *count == shed)).count(), 1);
+    let by_source = [(flow(0).remote.ip(), 1)].into();
+    assert_eq!(harness.handler.take_shed_calls(), ShedCalls { total: 1, by_source });
+    assert_eq!(harness.handler.take_shed_calls(), ShedCalls::default());
+}
+
+#[test]
+fn a_flood_from_many_addresses_is_counted_in_bounded_memory() {
+    let mut harness = loaded(Load::Extreme, 20, 1_500);
+    for n in 0..1_000_u32 {
+        let text =
+            String::from_utf8_lossy(invite("102", "").bytes()).replace("z9hG4bKi", &format!("z9hG4bK{n}"));
+        let (message, mut flow) = (Message::parse(text.into()).unwrap(), flow(0));
+        flow.remote.set_ip(std::net::Ipv4Addr::from(0xc612_0000 + n).into());
+        let request = Request { key: ServerKey::of(&message), message, flow };
+        harness.handler.receive(&harness.node.context(&harness.state, 2_000), request);
+    }
+    let shed = harness.handler.take_shed_calls();
+    assert_eq!((shed.total, shed.by_source.len()), (1_000, 256));
+}
+
+#[test]
 fn a_challenged_call_is_refused_only_under_extreme_load() {
     assert!(begins(&loaded(Load::High, 20, 1_500).calls("+442079460000")));
     assert_eq!(status(&loaded(Load::Extreme, 20, 1_500).calls("+442079460000")), Some(503));
