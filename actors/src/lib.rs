@@ -44,7 +44,7 @@ pub use calls::control::CallControlError;
 pub use calls::hangup::CallHangupError;
 pub use media::fax::has_fax_program;
 pub use sip::service_addresses::ServiceAddresses;
-pub use sip::trace::{TraceEntry, TraceFilter};
+pub use sip::trace::{TRACE_MESSAGES_MAX, TraceEntry, TraceFilter};
 pub use supervision::services::Services;
 pub use switch::{Config, StartError, Switch, start};
 pub use tandem_switching::registrar::RegistrarLimits;

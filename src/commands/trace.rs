@@ -1,9 +1,11 @@
 //! `tandem sip trace`: prints SIP messages as a ladder diagram, or writes them to a pcap file.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::{IpAddr, SocketAddr};
 
 use anyhow::Context;
+use tandem_actors::TRACE_MESSAGES_MAX;
 use tandem_api::List;
 use tandem_api::time::parse_rfc3339;
 use tandem_api::views::SipMessageView;
@@ -23,16 +25,33 @@ pub(super) async fn trace(client: Client, args: &TraceArgs) -> anyhow::Result<()
     if let Some(path) = &args.pcap {
         std::fs::write(path, capture(&found.items)).with_context(|| path.display().to_string())?;
         progress(&format!("{}: {} messages", path.display(), found.items.len()));
-        return Ok(());
+    } else {
+        show(args.remote.format(), &found, |found| match found.items.is_empty() {
+            true => no_messages(args.call.is_some()),
+            false => ladder(&found.items, args.full),
+        })?;
     }
-    show(args.remote.format(), &found, |found| {
-        match found.items.is_empty() {
-        true => "no matching messages: each node keeps only its last 8 MB, and --call does not find a call that was \
-                 refused at once (use --number)\n"
-            .to_owned(),
-        false => ladder(&found.items, args.full),
-    }
-    })
+    limit_notes(&found.items).iter().for_each(|note| progress(note));
+    Ok(())
+}
+
+fn no_messages(is_by_call: bool) -> String {
+    let advice = if is_by_call { "; for a call that was refused at once, use --number" } else { "" };
+    format!("no matching messages: each node keeps only its last 8 MB, and an erasure clears them{advice}\n")
+}
+
+/// A note for each node that returned as many messages as it may.
+fn limit_notes(messages: &[SipMessageView]) -> Vec<String> {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    messages.iter().for_each(|message| *counts.entry(&message.node).or_default() += 1);
+    let at_limit = counts.into_iter().filter(|(_, count)| *count >= TRACE_MESSAGES_MAX);
+    at_limit
+        .map(|(node, count)| {
+            format!(
+                "note: {node} returned only its newest {count} matching messages; --call selects one call"
+            )
+        })
+        .collect()
 }
 
 /// Draws one column for each remote address, in order of appearance. The cluster is the second column.
@@ -149,6 +168,24 @@ mod tests {
             remote: remote.into(),
             text: text.into(),
         }
+    }
+
+    #[test]
+    fn a_trace_that_reaches_the_limit_of_a_node_says_so() {
+        let mut messages = vec![message("in", "192.0.2.7:5060", ""); TRACE_MESSAGES_MAX];
+        let notes = limit_notes(&messages);
+        assert!(
+            matches!(&notes[..], [note] if note.contains("n1 returned only its newest 400")),
+            "{notes:?}"
+        );
+        messages[0].node = "n2".into();
+        assert!(limit_notes(&messages).is_empty());
+    }
+
+    #[test]
+    fn an_empty_trace_names_erasure_and_advises_only_another_filter() {
+        assert!(no_messages(false).contains("erasure") && !no_messages(false).contains("--number"));
+        assert!(no_messages(true).contains("--number"));
     }
 
     #[test]

@@ -180,7 +180,8 @@ fn a_person_leaves_the_api_at_once_and_every_disk_even_that_of_a_node_that_was_d
             .filter(|one| one["nodes"][0]["cleaned"].is_string() && one["nodes"][1]["cleaned"].is_string())
     });
     assert!(open["completed"].is_null() && !files_with(&demo, "n3/data", &TRACES).is_empty(), "{open}");
-    assert!(!sip_trace().contains("2079460321"), "{}", sip_trace());
+    let trace = sip_trace();
+    assert!(!trace.contains("2079460321") && !trace.contains(CHAT_TEXT), "{trace}");
     demo.restart(3);
     eventually(LONG, "the completion", || latest(1).filter(|one| one["completed"].is_string()));
     for node in 1..=3 {

@@ -1,7 +1,8 @@
 //! The SIP trace: a bounded buffer of this node's recent messages, for troubleshooting. Digest responses and DTMF are
 //! masked on output.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::hash::{DefaultHasher, Hasher};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -22,7 +23,9 @@ const OCTETS_MAX: usize = 8 << 20;
 /// The number of recent calls whose legs can be correlated.
 const CALLS_MAX: usize = 5_000;
 /// The maximum number of messages that one node returns. The newest are kept.
-const SHOWN_MAX: usize = 400;
+pub const TRACE_MESSAGES_MAX: usize = 400;
+/// A SIP message is retransmitted for at most this long (64 times T1).
+const RETRANSMISSIONS_MS: u64 = 32_000;
 /// The timeout for another node's response.
 const NODE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -84,6 +87,8 @@ struct TraceBuffer {
     /// in the CPU cache.
     octets: VecDeque<u8>,
     calls: VecDeque<(CallId, BTreeSet<DialogId>)>,
+    /// The hashes and times of the last messages before an erasure. Their retransmissions are not shown.
+    erased: BTreeMap<u64, ClusterTime>,
 }
 
 #[derive(Clone)]
@@ -127,8 +132,17 @@ impl Trace {
     fn forget_until(&self, until: ClusterTime) {
         let mut buffer = self.lock();
         let count = buffer.messages.iter().take_while(|message| message.at <= until).count();
-        let len: usize = buffer.messages.drain(..count).map(|message| message.len).sum();
-        buffer.octets.drain(..len);
+        let may_recur = |at: ClusterTime| at.plus_ms(RETRANSMISSIONS_MS) >= until;
+        let TraceBuffer { messages, octets, erased, .. } = &mut *buffer;
+        if count > 0 {
+            erased.retain(|_, at| may_recur(*at));
+        }
+        for message in messages.drain(..count) {
+            let text = octets.drain(..message.len);
+            if may_recur(message.at) {
+                erased.insert(hash_of(&text.collect::<Vec<u8>>()), message.at);
+            }
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, TraceBuffer> {
@@ -142,19 +156,21 @@ impl Trace {
     }
 
     fn find(&self, node: NodeId, filter: &TraceFilter) -> TraceResult {
-        let (mut octets, messages, calls) = {
+        let (mut octets, messages, calls, erased) = {
             let buffer = self.lock();
             let (older, newer) = buffer.octets.as_slices();
             (
                 Bytes::from([older, newer].concat()),
                 buffer.messages.iter().cloned().collect::<Vec<CapturedMessage>>(),
                 buffer.calls.iter().cloned().collect::<Vec<_>>(),
+                buffer.erased.clone(),
             )
         };
         let texts: Vec<Bytes> = messages.iter().map(|passed| octets.split_to(passed.len)).collect();
         let read = messages
             .iter()
             .zip(&texts)
+            .filter(|(_, text)| erased.is_empty() || !erased.contains_key(&hash_of(text)))
             .filter_map(|(passed, text)| Some((passed, text, Message::parse(text.clone()).ok()?)));
         let read: Vec<(&CapturedMessage, &Bytes, Message)> = read.collect();
         let mut call_ids: BTreeSet<&str> = filter.call_ids.iter().map(String::as_str).collect();
@@ -181,7 +197,7 @@ impl Trace {
             }
         }
         let shown = read.iter().rev().filter(|(_, _, message)| call_ids.contains(message.call_id()));
-        let shown = shown.take(SHOWN_MAX).map(|(passed, text, _)| TraceEntry {
+        let shown = shown.take(TRACE_MESSAGES_MAX).map(|(passed, text, _)| TraceEntry {
             at: passed.at,
             node,
             is_sent: passed.is_sent,
@@ -192,6 +208,12 @@ impl Trace {
         messages.reverse();
         TraceResult { messages, call_ids: call_ids.into_iter().map(str::to_owned).collect() }
     }
+}
+
+fn hash_of(text: &[u8]) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    hasher.write(text);
+    hasher.finish()
 }
 
 fn matches_filter(filter: &TraceFilter, passed: &CapturedMessage, message: &Message) -> bool {
@@ -261,7 +283,7 @@ pub(crate) async fn trace(local: &Arc<LocalNode>, own: &Trace, mut filter: Trace
         if call_ids.len() == filter.call_ids.len() {
             break;
         }
-        filter.call_ids = call_ids.into_iter().take(SHOWN_MAX).collect();
+        filter.call_ids = call_ids.into_iter().take(TRACE_MESSAGES_MAX).collect();
     }
     all.sort_by_key(|entry| entry.at);
     all
@@ -343,6 +365,23 @@ mod tests {
     }
 
     #[test]
+    fn a_retransmission_of_an_erased_message_is_not_shown() {
+        let trace = Trace::default();
+        let capture =
+            |at, call_id| trace.capture(ClusterTime(at), true, &flow(), &message(call_id, "101", "a", ""));
+        capture(1, "first");
+        trace.forget_until(ClusterTime(2));
+        capture(3, "second");
+        capture(5, "second");
+        trace.forget_until(ClusterTime(4));
+        capture(6, "first");
+        capture(7, "new");
+        let found =
+            trace.find(NodeId(1), &TraceFilter { number: Some("101".into()), ..TraceFilter::default() });
+        assert_eq!(found.call_ids, ["new"]);
+    }
+
+    #[test]
     fn dtmf_in_an_info_body_is_masked() {
         let info =
             "INFO sip:a SIP/2.0\r\nContent-Type: application/dtmf-relay\r\n\r\nSignal=7\r\nDuration=160\r\n";
@@ -374,6 +413,6 @@ mod tests {
         let found =
             trace.find(NodeId(1), &TraceFilter { number: Some("101".into()), ..TraceFilter::default() });
         let texts = found.messages.iter().map(|entry| entry.text.as_bytes());
-        assert!(texts.eq(sent[sent.len() - SHOWN_MAX..].iter().map(|bytes| &bytes[..])));
+        assert!(texts.eq(sent[sent.len() - TRACE_MESSAGES_MAX..].iter().map(|bytes| &bytes[..])));
     }
 }
