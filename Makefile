@@ -31,10 +31,17 @@ demo-build:
 	@$(FAST_CARGO) build --features dev --bin tandem
 	@fax/build.sh $(DEBUG)
 
-build: ## the release binary, with the console in it
+build: ## the release binary, with the console in it (BOLT=no: without reordering its code)
 	@deploy/install/build.sh
 	@console/build.sh
+ifeq ($(BOLT),no)
 	$(CARGO) build --release --bin tandem
+else
+	@deploy/install/bolt.sh
+	$(CARGO) rustc --release --bin tandem -- -C link-arg=-Wl,--emit-relocs
+	$(CARGO) build --release -p tandem -p tandem-phones --bin tandem-phones
+	@deploy/bolt.sh $(RELEASE)
+endif
 	@fax/build.sh $(RELEASE)
 
 # Under sudo it installs what `make build` left, because root usually has no Rust toolchain.
@@ -87,12 +94,10 @@ fuzz: ## fuzz the SIP, SDP, RTCP and UDPTL parsers (FUZZ_SECONDS=60 for each)
 	@deploy/install/fuzz.sh
 	@fuzz/run
 
-bench: ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
-	@deploy/install/build.sh
+bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
 	@deploy/install/bench.sh
 	@deploy/install/browser.sh
-	@console/build.sh
-	$(CARGO) build --release -p tandem -p tandem-phones --bins
+	$(CARGO) build --release -p tandem -p tandem-phones --bin tandem-phones
 	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --features tandem-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions --example streams
 	$(CARGO) build --release -p tandem-api --example reports
 	@bench/run.sh

@@ -411,10 +411,9 @@ idle_memory() {
 
 # How large the program is, and how long a node that is started again takes until its API answers and until it may take calls.
 bench_binary() {
-    local stripped=$work/stripped begun
+    local begun
     idle_memory
-    strip -o "$stripped" "$bin/tandem"
-    note binary/mb "$(awk -v b="$(stat -c %s "$stripped")" 'BEGIN { print b / 1e6 }')"
+    note binary/mb "$(awk -v b="$(stat -c %s "$bin/tandem")" 'BEGIN { print b / 1e6 }')"
     tandem_up
     for _ in $(seq "$rounds"); do
         kill -9 "$n3"
@@ -566,7 +565,7 @@ table() { # table PART
         done
         ;;
     binary)
-        row 'Stripped binary, MB' binary/mb - ''
+        row 'Binary, MB' binary/mb - ''
         row 'Idle node, resident MB' binary/rss - ''
         row '... without the pages of the program file' binary/heap - ''
         row 'Restart until the API answers, ms' binary/healthz - ''
@@ -614,6 +613,7 @@ section() { # section PART
     {
         printf '### `%s`\n\n`%sBENCH_ONLY=%s make bench`: ' "$1" "${BENCH_QUICK:+BENCH_QUICK=1 }" "$1"
         if [ "$rounds" = 1 ]; then echo "one short run."; else echo "full run."; fi
+        readelf --section-headers --wide "$bin/tandem" | grep -F .bolt.org.text >/dev/null || echo "The binary was not reordered by BOLT."
         echo "$(nproc) cores ($(sed -n 's/^model name\s*: //p' /proc/cpuinfo | head -1)), $(uname -sr)."
         echo "Kamailio $(kamailio -v | awk 'NR==1 {print $3}'), rtpengine $(rtpengine --version 2>&1 | awk 'NR==1 {print $2}')," \
             "etcd $(etcd --version | awk 'NR==1 {print $3}')."

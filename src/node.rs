@@ -45,6 +45,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
     huge_pages::forbid();
     let Some(watchdog_pid) = guarded_by else { return watchdog::run(config, log_json) };
     watchdog::bind_to_watchdog(watchdog_pid)?;
+    check_unwinding();
     let config = Config::load(config)?;
     logs::start(log_json);
     let files = limits::raise_open_files();
@@ -60,6 +61,12 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
     let done = runtime.block_on(serve(&config, FileBudget::of(files)));
     runtime.shutdown_timeout(Duration::from_secs(1));
     done
+}
+
+/// Supervision depends on catching panics. A binary whose unwind tables were damaged after linking aborts here, and
+/// not at the first panic in a call.
+fn check_unwinding() {
+    let _ = std::panic::catch_unwind(|| std::panic::resume_unwind(Box::new(())));
 }
 
 /// The histogram buckets for durations in seconds, from a disk flush to a slow request.
