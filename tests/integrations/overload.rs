@@ -71,7 +71,7 @@ fn an_overloaded_node_refuses_new_calls_and_keeps_its_lease_and_its_calls() {
     assert!(demo.metric(1, "tandem_calls_shed_total").is_some_and(|shed| shed > 0.0));
     let (level, what) = eventually(SOON, "doctor's warning", || demo.doctor_finding(2, 1, "overload"));
     assert!(
-        level == "warning" && what.contains(&format!("from {}", flood.callers.local.ip())),
+        level == "warning" && what.contains(&format!("from {}", flood.callees.local.ip())),
         "{level}: {what}"
     );
     assert_eq!(demo.doctor_finding(2, 2, "overload"), None);
