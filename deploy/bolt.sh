@@ -75,9 +75,11 @@ collect_profile() {
 
 reorder() {
     echo "bolt: reordering"
-    # -lite rewrites only the functions that the workload ran.
-    llvm-bolt-22 "$folder/tandem" -o "$work/tandem" -data "$work/profile" -lite=1 -reorder-blocks=ext-tsp \
-        -reorder-functions=cdsort -split-functions -split-all-cold -split-eh >"$work/reorder.log" 2>&1 ||
+    # -lite rewrites only the functions that the workload ran. Of those, only Rust's (_Z, _R) and the allocator's (mi_,
+    # _mi_) are rewritten: the ciphers' assembly picks its path by CPU model, so that one machine cannot check it.
+    llvm-bolt-22 "$folder/tandem" -o "$work/tandem" -data "$work/profile" -lite=1 \
+        -skip-funcs='[^_m].*,m[^i].*,_[^ZRm].*,_m[^i].*' -reorder-blocks=ext-tsp -reorder-functions=cdsort \
+        -split-functions -split-all-cold -split-eh >"$work/reorder.log" 2>&1 ||
         give_up "see $work/reorder.log"
     echo "bolt: checking the result"
     start_demo "$work/tandem" || give_up "the reordered binary did not start; see $work/demo.log"
