@@ -35,7 +35,17 @@ start_demo() {
     return 1
 }
 
-# An instrumented process writes its profile when it exits.
+# An instrumented worker writes its profile as it exits, which can take longer than the demo would wait for it.
+# Succeeds if every worker has written one.
+stop_instrumented_workers() {
+    local workers pid
+    mapfile -t workers < <(awk 1 "$work"/cluster/n*/tandem.pid)
+    [ ${#workers[@]} = 3 ] && kill "${workers[@]}" || return
+    for pid in "${workers[@]}"; do
+        timeout 300 tail --pid "$pid" -f /dev/null && [ -s "$work/profiles/node.$pid.fdata" ] || return
+    done
+}
+
 stop_demo() {
     [ -n "$demo" ] || return 0
     kill "$demo" 2>/dev/null
@@ -68,6 +78,7 @@ collect_profile() {
     echo "bolt: running the workload"
     start_demo "$work/instrumented/tandem" || give_up "the demo did not start; see $work/demo.log"
     workload || give_up "the workload failed; see $work/phones.log"
+    stop_instrumented_workers || give_up "a node wrote no profile into $work/profiles"
     stop_demo
     merge-fdata-22 "$work"/profiles/* >"$work/profile" 2>"$work/merge.log" || give_up "see $work/merge.log"
     rm -rf "$work/instrumented" "$work/profiles"
