@@ -4,19 +4,24 @@
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
-use crate::support::{SOON, eventually, web};
+use crate::support::web::{self, ReceivedRequest};
+use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
+use std::sync::mpsc::channel;
 
 #[test]
 fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
     let demo = Demo::start();
     let is_down = Arc::new(AtomicBool::new(false));
     let down = Arc::clone(&is_down);
-    let (at, requests) =
-        web::serve(move |_| (if down.load(Ordering::SeqCst) { 503 } else { 200 }, "{}".to_owned()));
+    let (accept, accepted) = channel();
+    let (at, _all_requests) = web::serve(move |request| {
+        let is_accepted = !down.load(Ordering::SeqCst) && accept.send(request.clone()).is_ok();
+        (if is_accepted { 200 } else { 503 }, "{}".to_owned())
+    });
     let account = demo.account();
     let mut phones = [1, 2, 3].map(|node| Phone::registered(&demo, &account, node));
     let mut calls = |nodes: &[usize]| {
@@ -26,14 +31,20 @@ fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
             phones[node - 1].expect(&mut call, 404);
         }
     };
+    // A caller gets its 404 before the CDR is committed.
+    let await_cdrs = |node: u8, count: usize| {
+        let cdrs = || Some(demo.items(node, "/v1/cdrs")).filter(|cdrs| cdrs.len() == count);
+        ids_of(&eventually(SOON, &format!("{count} CDRs"), cdrs))
+    };
     calls(&[1]);
+    let before_the_feed = await_cdrs(1, 1);
     let feed = json!({"cdr_feeds": [{"name": "billing", "url": format!("http://{at}/cdrs"),
         "secret": "a-secret-of-the-provider"}]});
     let (code, text) = demo.request(1, "POST", "/v1/config", &feed.to_string()).expect("the node answers");
     assert_eq!(code, 200, "{text}");
 
     calls(&[1, 2, 3]);
-    let first = requests.recv_timeout(SOON).expect("the first CDRs");
+    let first = accepted.recv_timeout(SOON).expect("the first CDRs");
     assert_eq!(first.header("x-tandem-feed"), Some("billing"));
     let signed = format!("{}.{}", first.header("x-tandem-time").expect("a time"), first.body);
     let signature = first.header("x-tandem-signature").expect("a signature");
@@ -44,6 +55,7 @@ fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
 
     is_down.store(true, Ordering::SeqCst);
     calls(&[1, 2]);
+    await_cdrs(1, 6);
     let leader = demo.leader(1).expect("a leader");
     let warning =
         eventually(3 * SOON, "the doctor's warning", || demo.doctor_finding(leader, leader, "CDR feeds"));
@@ -54,24 +66,21 @@ fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
     calls(&others);
     is_down.store(false, Ordering::SeqCst);
 
-    let expected_ids = || {
-        let cdrs = demo.items(others[0] as u8, "/v1/cdrs");
-        let id = |cdr: &Value| cdr["id"].as_str().expect("an id").to_owned();
-        // Skip the oldest CDR, which predates the feed.
-        cdrs.iter().rev().skip(1).map(id).collect::<BTreeSet<String>>()
+    let expected = &await_cdrs(others[0] as u8, 8) - &before_the_feed;
+    let ids_in = |request: &ReceivedRequest| {
+        let body: Value = serde_json::from_str(&request.body).expect("JSON");
+        ids_of(body["items"].as_array().expect("CDRs"))
     };
-    let mut delivered = BTreeSet::new();
-    let mut take = |body: &str| {
-        let body: Value = serde_json::from_str(body).expect("JSON");
-        let ids = body["items"].as_array().expect("CDRs").iter().filter_map(|cdr| cdr["id"].as_str());
-        delivered.extend(ids.map(str::to_owned));
-        delivered.clone()
-    };
-    take(&first.body);
-    eventually(6 * SOON, "all CDRs are delivered", || {
-        let delivery = requests.recv_timeout(SOON).ok()?;
-        (take(&delivery.body) == expected_ids()).then_some(())
-    });
+    let mut delivered = ids_in(&first);
+    while !delivered.is_superset(&expected) {
+        let Ok(request) = accepted.recv_timeout(6 * SOON) else { break };
+        delivered.extend(ids_in(&request));
+    }
+    assert_eq!(delivered, expected);
+}
+
+fn ids_of(cdrs: &[Value]) -> BTreeSet<String> {
+    cdrs.iter().map(|cdr| cdr["id"].as_str().expect("an id").to_owned()).collect()
 }
 
 #[test]

@@ -12,18 +12,18 @@ pub struct ReceivedRequest {
 }
 
 impl ReceivedRequest {
-    fn read(stream: &mut TcpStream) -> ReceivedRequest {
+    /// Returns `None` if the client disconnects first, as a killed node does.
+    fn read(stream: &mut TcpStream) -> Option<ReceivedRequest> {
         let mut read = Vec::new();
         loop {
             let mut part = [0; 4096];
-            let length = stream.read(&mut part).expect("a request");
-            assert!(length > 0, "truncated request: {}", String::from_utf8_lossy(&read));
+            let length = stream.read(&mut part).ok().filter(|length| *length > 0)?;
             read.extend_from_slice(&part[..length]);
             let text = String::from_utf8_lossy(&read).into_owned();
             let Some((head, body)) = text.split_once("\r\n\r\n") else { continue };
             let received = ReceivedRequest { head: head.to_owned(), body: body.to_owned() };
             if received.header("content-length").is_none_or(|length| length.parse() == Ok(body.len())) {
-                return received;
+                return Some(received);
             }
         }
     }
@@ -49,7 +49,7 @@ pub fn serve(
     std::thread::spawn(move || {
         for stream in listener.incoming() {
             let Ok(mut stream) = stream else { return };
-            let request = ReceivedRequest::read(&mut stream);
+            let Some(request) = ReceivedRequest::read(&mut stream) else { continue };
             let (status, body) = handler(&request);
             let head = format!(
                 "HTTP/1.1 {status} So\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
@@ -58,7 +58,7 @@ pub fn serve(
             let location = if status / 100 == 3 { format!("Location: {body}\r\n") } else { String::new() };
             // One write, because a client may close the connection as soon as it has the head.
             let response = format!("{head}{location}Connection: close\r\n\r\n{body}");
-            stream.write_all(response.as_bytes()).expect("the response is sent");
+            let _ = stream.write_all(response.as_bytes());
             if sender.send(request).is_err() {
                 return;
             }
