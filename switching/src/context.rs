@@ -71,6 +71,8 @@ pub trait DecisionContext {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Load {
     Normal,
+    /// A backlog that a short stall also causes, and that the node then works off.
+    Raised,
     /// More calls would delay the set-up of the others.
     High,
     /// The backlog grew further, although new calls were refused.

@@ -7,10 +7,10 @@ use tandem_switching::context::Load;
 
 use crate::sip::mailboxes::Endpoints;
 
-/// The load is high with this many messages for each endpoint. A set-up passes that queue several times.
-const MESSAGES_HIGH: u64 = 150;
-/// The load is high with this many proposals. Twice as many still leave room for those of established calls.
-const PROPOSALS_HIGH: u64 = 400;
+/// The load is raised with this many messages for each endpoint. A set-up passes that queue several times.
+const MESSAGES_RAISED: u64 = 150;
+/// The load is raised with this many proposals. Twice as many still leave room for those of established calls.
+const PROPOSALS_RAISED: u64 = 400;
 
 /// The SIP messages that wait for an endpoint, and the proposals of calls that wait for their commit. Messages from
 /// unauthenticated sources do not count, so that their flood does not make the node refuse calls.
@@ -42,10 +42,11 @@ impl Backlog {
     pub(crate) fn load(&self) -> Load {
         let messages = self.endpoints.authenticated_backlog();
         let proposals = self.proposals.load(Ordering::Relaxed);
-        let percent = messages * 100 / MESSAGES_HIGH + proposals * 100 / PROPOSALS_HIGH;
-        match percent / 100 {
-            0 => Load::Normal,
-            1 => Load::High,
+        let percent = messages * 100 / MESSAGES_RAISED + proposals * 100 / PROPOSALS_RAISED;
+        match percent {
+            0..100 => Load::Normal,
+            100..150 => Load::Raised,
+            150..200 => Load::High,
             _ => Load::Extreme,
         }
     }

@@ -22,6 +22,10 @@ use crate::routing::{self, pbx};
 const FLOOR: usize = 20;
 const FLOOR_SPAN_MS: u64 = 1_000;
 
+/// For this long after a refusal, a raised load counts as high. Lasting overload then keeps a shorter backlog than a
+/// stall may leave.
+const OVERLOAD_HOLD_MS: u64 = 1_000;
+
 /// The number of refusals that are remembered. A phone's first retransmissions follow within a few seconds.
 const REFUSED_MAX: usize = 16_384;
 
@@ -62,6 +66,7 @@ pub(super) struct Overload {
     /// The hashes of refused transactions. A retransmission that crosses its 503 must not start a call that has no caller.
     refused: BTreeSet<u64>,
     refused_in_order: VecDeque<u64>,
+    last_refused_ms: Option<u64>,
     /// The refusals that have not been reported yet.
     pub(super) shed: ShedCalls,
 }
@@ -79,13 +84,14 @@ impl Overload {
             return Verdict::RefuseAgain;
         }
         let sheds = self.has_reached_floor(ctx.now.steady_ms)
-            && is_behind(ctx, request)
+            && self.is_behind(ctx, request)
             && !continues_a_call(request)
             && !may_be_emergency(ctx, request);
         if !sheds {
             return Verdict::Admit;
         }
         self.remember(hash_of(&request.key));
+        self.last_refused_ms = Some(ctx.now.steady_ms);
         self.shed.add(request.flow.remote.ip());
         Verdict::Refuse
     }
@@ -93,6 +99,17 @@ impl Overload {
     fn has_reached_floor(&self, now_ms: u64) -> bool {
         let is_recent = |at_ms: &u64| now_ms.saturating_sub(*at_ms) < FLOOR_SPAN_MS;
         self.admitted.len() == FLOOR && self.admitted.front().is_some_and(is_recent)
+    }
+
+    fn is_behind(&self, ctx: &NodeContext<'_>, request: &Request) -> bool {
+        let is_recent = |at_ms| ctx.now.steady_ms.saturating_sub(at_ms) < OVERLOAD_HOLD_MS;
+        match ctx.local.load() {
+            Load::Normal => false,
+            Load::Raised if !self.last_refused_ms.is_some_and(is_recent) => false,
+            // An answer to a challenge belongs to a call that the node has already worked on.
+            Load::Raised | Load::High => request.message.header(Header::Authorization).is_none(),
+            Load::Extreme => true,
+        }
     }
 
     fn remember(&mut self, key: u64) {
@@ -103,15 +120,6 @@ impl Overload {
         }
         self.refused.insert(key);
         self.refused_in_order.push_back(key);
-    }
-}
-
-fn is_behind(ctx: &NodeContext<'_>, request: &Request) -> bool {
-    match ctx.local.load() {
-        Load::Normal => false,
-        // An answer to a challenge belongs to a call that the node has already worked on.
-        Load::High => request.message.header(Header::Authorization).is_none(),
-        Load::Extreme => true,
     }
 }
 

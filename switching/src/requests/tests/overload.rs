@@ -33,6 +33,32 @@ fn a_node_that_is_behind_refuses_a_new_call_without_state_or_cdr() {
 }
 
 #[test]
+fn a_raised_load_refuses_calls_only_within_a_second_of_a_refusal() {
+    let mut harness = Harness::with_a_carrier();
+    let steps = [
+        (2_000, Load::Raised, 401),
+        (2_100, Load::High, 503),
+        (2_200, Load::Normal, 401),
+        (3_000, Load::Raised, 503),
+        (3_999, Load::Raised, 503),
+        (4_999, Load::Raised, 401),
+    ];
+    for (now_ms, load, expected) in steps {
+        harness.node.load = load;
+        (0..20).for_each(|_| harness.handler.overload.on_admitted(now_ms));
+        let text = String::from_utf8_lossy(invite("102", "").bytes())
+            .replace("z9hG4bKi", &format!("z9hG4bK{now_ms}"));
+        let message = Message::parse(text.into()).unwrap();
+        let request = Request { key: ServerKey::of(&message), message, flow: flow(0) };
+        harness.handler.receive(&harness.node.context(&harness.state, now_ms), request);
+        let answer = std::iter::from_fn(|| harness.handler.poll_output())
+            .filter(|output| matches!(output, Output::Answer(..)))
+            .collect::<Vec<_>>();
+        assert_eq!(status(&answer), Some(expected), "at {now_ms}");
+    }
+}
+
+#[test]
 fn a_retransmission_of_a_refused_invite_is_refused_after_the_load_has_fallen() {
     let mut harness = loaded(Load::Extreme, 20, 1_500);
     assert_eq!(status(&harness.calls("+442079460000")), Some(503));
