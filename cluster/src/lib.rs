@@ -42,7 +42,7 @@ pub use recovery::force_quorum::{
 };
 pub use recovery::relocate::{MoveError, move_data};
 pub use recovery::salvage::{Salvaged, cdr_from_text, cdr_to_text, salvage};
-pub use reports::doctor::{AUDIO_CHECK, Finding, Level};
+pub use reports::doctor::{AUDIO_CHECK, Finding, Level, OVERLOAD_CHECK};
 pub use reports::status::{
     HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState,
     Survives,

@@ -75,6 +75,9 @@ fn an_overloaded_node_refuses_new_calls_and_keeps_its_lease_and_its_calls() {
         "{level}: {what}"
     );
     assert_eq!(demo.doctor_finding(2, 2, "overload"), None);
+    let alerts = demo.items(2, "/v1/alerts");
+    let overloaded = alerts.iter().filter(|alert| alert["kind"] == "node_overloaded");
+    assert_eq!(overloaded.map(|alert| &alert["subject"]).collect::<Vec<_>>(), ["n1"]);
     assert!(demo.logs().contains("this node is overloaded"));
     assert_eq!(demo.metric(1, "tandem_node_epoch"), epoch);
     established.hang_up();

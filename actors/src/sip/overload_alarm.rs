@@ -1,12 +1,12 @@
-//! Reports the calls that overload control refuses, in the log and to `tandem doctor`. Such a call has no CDR, and a log
-//! line for each would add to the load.
+//! Reports the calls that overload control refuses, in the log, to `tandem doctor` and as an alert. Such a call has no
+//! CDR, and a log line for each would add to the load.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tandem_cluster::Cluster;
+use tandem_cluster::{Cluster, OVERLOAD_CHECK};
 use tandem_switching::requests::{RequestHandler, ShedCalls};
 
 use crate::sip::admission::Admission;
@@ -14,7 +14,6 @@ use crate::sip::admission::Admission;
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(2);
 const SAMPLES_PER_MINUTE: usize = 30;
 
-const CHECK: &str = "overload";
 const REMEDY: &str = "slow the source down, or add capacity: see `tandem runbook overload`";
 
 /// The service that samples the refusals, and reports them.
@@ -30,7 +29,7 @@ pub(crate) async fn serve((cluster, admission): (Cluster, Arc<Admission>)) {
             (Some(LogLine::Recovered), _) => tracing::info!("this node is no longer overloaded"),
             _ => {}
         }
-        cluster.warn(CHECK, summary.into_iter(), REMEDY);
+        cluster.warn(OVERLOAD_CHECK, summary.into_iter(), REMEDY);
         tokio::time::sleep(SAMPLE_INTERVAL).await;
     }
 }

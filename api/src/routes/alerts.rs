@@ -65,7 +65,8 @@ fn of_cluster(view: &State, status: &Status) -> Vec<AlertView> {
         let message = "The cluster has no quorum. It refuses changes, and new calls except emergency calls.";
         alert(AlertKind::NoQuorum, Critical, "cluster", message.to_owned())
     });
-    let of_nodes = status.nodes.iter().flat_map(|node| [of_node(view, node), of_audio(node)]);
+    let of_nodes =
+        status.nodes.iter().flat_map(|node| [of_node(view, node), of_audio(node), of_overload(node)]);
     let is_ready = |node: &NodeStatus| node.role == Role::Full && node.state == MemberState::Up;
     let none_ready = (status.quorum && !status.nodes.iter().any(is_ready)).then(|| {
         let message = "Every full node is down or draining, so no node accepts calls or registrations.";
@@ -77,6 +78,11 @@ fn of_cluster(view: &State, status: &Status) -> Vec<AlertView> {
 fn of_audio(node: &NodeStatus) -> Option<AlertView> {
     let message = format!("Calls on node {} may sound choppy: {}.", node.name, node.audio_alarm.as_ref()?);
     Some(alert(AlertKind::AudioAtRisk, Warning, &node.name, message))
+}
+
+fn of_overload(node: &NodeStatus) -> Option<AlertView> {
+    let message = format!("Node {} is overloaded ({}).", node.name, node.overload.as_ref()?);
+    Some(alert(AlertKind::NodeOverloaded, Critical, &node.name, message))
 }
 
 fn of_node(view: &State, node: &NodeStatus) -> Option<AlertView> {

@@ -12,6 +12,7 @@ pub enum AlertKind {
     NodeDown,
     NodeDisk,
     AudioAtRisk,
+    NodeOverloaded,
     TrunkDown,
     TrunkUnregistered,
     TrunkDemoted,

@@ -58,6 +58,8 @@ impl Finding {
 
 /// The check under which a node warns that its audio is at risk. The cluster's status shows that warning too.
 pub const AUDIO_CHECK: &str = "audio";
+/// The check under which a node warns that it refuses calls. The cluster's status shows that warning too.
+pub const OVERLOAD_CHECK: &str = "overload";
 
 /// Problems reported by other parts of the node, by check name.
 #[derive(Debug, Default)]
@@ -73,9 +75,9 @@ impl Warnings {
         };
     }
 
-    /// The cause of the audio alarm, while it is raised.
-    pub(crate) fn audio_alarm(&self) -> Option<String> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(AUDIO_CHECK).map(|found| found.what.clone())
+    /// The text of a check's warning, while it is raised.
+    pub(crate) fn text_of(&self, check: &str) -> Option<String> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(check).map(|found| found.what.clone())
     }
 
     fn all(&self) -> Vec<Finding> {

@@ -73,6 +73,8 @@ pub struct NodeStatus {
     pub storage_error: Option<String>,
     /// Why its audio is at risk, if it is.
     pub audio_alarm: Option<String>,
+    /// The calls that its overload control has recently refused, if any.
+    pub overload: Option<String>,
     /// Its progress while it joins.
     pub joining: Option<Joining>,
     /// Why the cluster refuses it, as it reports.

@@ -134,6 +134,7 @@ impl Node {
             storage: pong.as_ref().map_or(StorageState::Unknown, |pong| pong.storage),
             storage_error: pong.as_ref().and_then(|pong| pong.storage_error.clone()),
             audio_alarm: pong.as_ref().and_then(|pong| pong.audio_alarm.clone()),
+            overload: pong.as_ref().and_then(|pong| pong.overload.clone()),
             version: match (&pong, record) {
                 (Some(pong), _) => pong.version.clone(),
                 (None, Some(record)) => record.version.clone(),
@@ -299,6 +300,7 @@ mod tests {
             storage: StorageState::Ok,
             storage_error: None,
             audio_alarm: None,
+            overload: None,
             joining: None,
             index_percent: None,
             has_quorum: None,

@@ -74,6 +74,9 @@ pub(crate) struct Pong {
     /// Why its audio is at risk, if it is.
     #[n(18)]
     pub(crate) audio_alarm: Option<String>,
+    /// The calls that its overload control has recently refused, if any.
+    #[n(19)]
+    pub(crate) overload: Option<String>,
 }
 
 impl Pong {
@@ -301,7 +304,8 @@ impl Node {
             is_slowing: self.health.is_slowing(),
             missing_addresses: self.missing_addresses(),
             non_voting: self.identity.non_voting,
-            audio_alarm: self.warnings.audio_alarm(),
+            audio_alarm: self.warnings.text_of(crate::AUDIO_CHECK),
+            overload: self.warnings.text_of(crate::OVERLOAD_CHECK),
         }
     }
 

@@ -12,6 +12,7 @@ const TITLES: Record<Alert["kind"], string> = {
   node_down: "Node down",
   node_disk: "Disk problem",
   audio_at_risk: "Audio at risk",
+  node_overloaded: "Node overloaded",
   trunk_down: "Trunk down",
   trunk_unregistered: "Trunk not registered",
   trunk_demoted: "Poor trunk quality",

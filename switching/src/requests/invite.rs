@@ -264,7 +264,7 @@ impl RequestHandler {
         trunk_line: Option<Arc<TrunkLine>>,
     ) {
         let id = ctx.generate_call_id();
-        self.overload.on_admitted(ctx.now.steady_ms);
+        self.overload.on_admitted(ctx.now.steady_ms, request.flow.remote.ip());
         self.emit(Output::Begin(Box::new(NewCall { id, user, route, request, trunk_line, originate: None })));
     }
 

@@ -5,6 +5,8 @@
 //! would make the refusal costly. It has no `Retry-After` either, because a carrier would then avoid the whole node for
 //! that time, and return with all its load (RFC 5390 section 4.3).
 
+mod rates;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::IpAddr;
 
@@ -17,10 +19,12 @@ use crate::context::{Load, NodeContext};
 use crate::endpoint::Request;
 use crate::features::linked_calls;
 use crate::routing::{self, pbx};
+use rates::{Allowance, SourceRates};
 
 /// A node admits this many calls per second whatever its load. One phone's flood cannot stop all calls, then.
 const FLOOR: usize = 20;
-const FLOOR_SPAN_MS: u64 = 1_000;
+/// It also admits this many from the sources that are not busy, so that a dialler does not displace other callers.
+const RESERVE: usize = 50;
 
 /// For this long after a refusal, a raised load counts as high. Lasting overload then keeps a shorter backlog than a
 /// stall may leave.
@@ -61,8 +65,9 @@ pub(super) enum Verdict {
 /// The recent decisions of overload control.
 #[derive(Debug, Default)]
 pub(super) struct Overload {
-    /// The times at which the last [`FLOOR`] calls were admitted.
-    admitted: VecDeque<u64>,
+    floor: Allowance<FLOOR>,
+    reserve: Allowance<RESERVE>,
+    sources: SourceRates,
     /// The hashes of refused transactions. A retransmission that crosses its 503 must not start a call that has no caller.
     refused: BTreeSet<u64>,
     refused_in_order: VecDeque<u64>,
@@ -72,33 +77,31 @@ pub(super) struct Overload {
 }
 
 impl Overload {
-    pub(super) fn on_admitted(&mut self, now_ms: u64) {
-        if self.admitted.len() == FLOOR {
-            self.admitted.pop_front();
+    pub(super) fn on_admitted(&mut self, now_ms: u64, source: IpAddr) {
+        self.floor.take(now_ms);
+        if !self.sources.is_busy(source) {
+            self.reserve.take(now_ms);
         }
-        self.admitted.push_back(now_ms);
     }
 
     pub(super) fn decide(&mut self, ctx: &NodeContext<'_>, request: &Request) -> Verdict {
         if !self.refused.is_empty() && self.refused.contains(&hash_of(&request.key)) {
             return Verdict::RefuseAgain;
         }
-        let sheds = self.has_reached_floor(ctx.now.steady_ms)
+        let (now_ms, source) = (ctx.now.steady_ms, request.flow.remote.ip());
+        self.sources.count(now_ms, source);
+        let sheds = self.floor.is_used_up(now_ms)
             && self.is_behind(ctx, request)
+            && (self.sources.is_busy(source) || self.reserve.is_used_up(now_ms))
             && !continues_a_call(request)
             && !may_be_emergency(ctx, request);
         if !sheds {
             return Verdict::Admit;
         }
         self.remember(hash_of(&request.key));
-        self.last_refused_ms = Some(ctx.now.steady_ms);
-        self.shed.add(request.flow.remote.ip());
+        self.last_refused_ms = Some(now_ms);
+        self.shed.add(source);
         Verdict::Refuse
-    }
-
-    fn has_reached_floor(&self, now_ms: u64) -> bool {
-        let is_recent = |at_ms: &u64| now_ms.saturating_sub(*at_ms) < FLOOR_SPAN_MS;
-        self.admitted.len() == FLOOR && self.admitted.front().is_some_and(is_recent)
     }
 
     fn is_behind(&self, ctx: &NodeContext<'_>, request: &Request) -> bool {

@@ -1,7 +1,11 @@
 //! Overload control for calls.
 
+use std::net::{IpAddr, Ipv4Addr};
+
 use super::*;
 use crate::context::Load;
+
+const OTHER_SOURCE: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 9));
 
 fn invite(number: &str, headers: &str) -> Message {
     let text = format!(
@@ -12,11 +16,23 @@ fn invite(number: &str, headers: &str) -> Message {
     Message::parse(text.into()).unwrap()
 }
 
-/// A node under this load that admitted `calls` calls at `at_ms`. The harness's clock reads 2,000.
+/// Makes the harness's phone a busy source.
+fn flood(harness: &mut Harness, now_ms: u64) {
+    let load = std::mem::replace(&mut harness.node.load, Load::Normal);
+    let message = invite("flood", "");
+    let request = Request { key: ServerKey::of(&message), message, flow: flow(0) };
+    for _ in 0..=50 {
+        harness.handler.overload.decide(&harness.node.context(&harness.state, now_ms), &request);
+    }
+    harness.node.load = load;
+}
+
+/// A node under this load that admitted `calls` calls from a busy source at `at_ms`. The harness's clock reads 2,000.
 fn loaded(load: Load, calls: usize, at_ms: u64) -> Harness {
     let mut harness = Harness::with_a_carrier();
     harness.node.load = load;
-    (0..calls).for_each(|_| harness.handler.overload.on_admitted(at_ms));
+    flood(&mut harness, at_ms);
+    (0..calls).for_each(|_| harness.handler.overload.on_admitted(at_ms, flow(0).remote.ip()));
     harness
 }
 
@@ -45,7 +61,8 @@ fn a_raised_load_refuses_calls_only_within_a_second_of_a_refusal() {
     ];
     for (now_ms, load, expected) in steps {
         harness.node.load = load;
-        (0..20).for_each(|_| harness.handler.overload.on_admitted(now_ms));
+        flood(&mut harness, now_ms);
+        (0..20).for_each(|_| harness.handler.overload.on_admitted(now_ms, flow(0).remote.ip()));
         let text = String::from_utf8_lossy(invite("102", "").bytes())
             .replace("z9hG4bKi", &format!("z9hG4bK{now_ms}"));
         let message = Message::parse(text.into()).unwrap();
@@ -85,11 +102,12 @@ fn a_refused_call_is_counted_once_and_by_its_source() {
 #[test]
 fn a_flood_from_many_addresses_is_counted_in_bounded_memory() {
     let mut harness = loaded(Load::Extreme, 20, 1_500);
+    (0..50).for_each(|_| harness.handler.overload.on_admitted(1_500, OTHER_SOURCE));
     for n in 0..1_000_u32 {
         let text =
             String::from_utf8_lossy(invite("102", "").bytes()).replace("z9hG4bKi", &format!("z9hG4bK{n}"));
         let (message, mut flow) = (Message::parse(text.into()).unwrap(), flow(0));
-        flow.remote.set_ip(std::net::Ipv4Addr::from(0xc612_0000 + n).into());
+        flow.remote.set_ip(Ipv4Addr::from(0xc612_0000 + n).into());
         let request = Request { key: ServerKey::of(&message), message, flow };
         harness.handler.receive(&harness.node.context(&harness.state, 2_000), request);
     }
@@ -116,6 +134,22 @@ fn twenty_calls_per_second_are_admitted_under_any_load() {
     }
     assert!(begins(&harness.calls("+442079460000")));
     assert_eq!(status(&harness.calls("+442079460000")), Some(503));
+}
+
+#[test]
+fn fifty_calls_per_second_of_quiet_sources_pass_beside_a_busy_one() {
+    let mut harness = Harness::with_a_carrier();
+    harness.node.load = Load::Extreme;
+    (0..49).for_each(|_| harness.handler.overload.on_admitted(1_500, OTHER_SOURCE));
+    assert!(begins(&harness.calls("+442079460000")));
+    assert_eq!(status(&harness.calls("+442079460000")), Some(503));
+
+    let mut harness = loaded(Load::Extreme, 1_000, 1_500);
+    let (message, mut flow) = (invite("102", ""), flow(0));
+    flow.remote.set_ip(OTHER_SOURCE);
+    let request = Request { key: ServerKey::of(&message), message, flow };
+    let verdict = harness.handler.overload.decide(&harness.node.context(&harness.state, 2_000), &request);
+    assert_eq!(verdict, crate::requests::overload::Verdict::Admit);
 }
 
 #[test]
