@@ -48,7 +48,7 @@ impl<S: Clone + Send + Sync + 'static> RouteTable<S> {
     /// Adds the operations of one path, and their handlers.
     pub(crate) fn routes(mut self, (operations, handlers): (Vec<Operation>, MethodRouter<S>)) -> Self {
         if let Some(first) = operations.first() {
-            debug_assert!(operations.iter().all(|one| one.path == first.path), "{}", first.path);
+            assert!(operations.iter().all(|one| one.path == first.path), "{}", first.path);
             self.router = self.router.route(&first.path, handlers);
         }
         self.operations.extend(operations);

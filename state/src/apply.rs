@@ -52,12 +52,14 @@ impl ApplyStep<'_> {
 }
 
 impl State {
-    /// Applies one log entry at `position`. Debug builds then check the invariants: after every entry while the state
-    /// is small, otherwise at intervals.
+    /// Applies one log entry at `position`. Tests and the demo's build then check the invariants: after every entry
+    /// while the state is small, otherwise at intervals.
     pub fn apply(&mut self, position: u64, batch: &Batch) -> Applied {
         let applied = self.apply_unchecked(position, batch);
-        if cfg!(debug_assertions) && position.is_multiple_of(self.invariant_check_interval()) {
-            debug_assert_eq!(self.check_invariants(), Ok(()), "after log position {position}");
+        if cfg!(any(test, debug_assertions, feature = "invariants"))
+            && position.is_multiple_of(self.invariant_check_interval())
+        {
+            assert_eq!(self.check_invariants(), Ok(()), "after log position {position}");
         }
         applied
     }
