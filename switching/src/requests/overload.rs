@@ -6,8 +6,9 @@
 //! that time, and return with all its load (RFC 5390 section 4.3).
 
 mod rates;
+mod recent;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use tandem_sip::header::Header;
@@ -20,6 +21,7 @@ use crate::endpoint::Request;
 use crate::features::linked_calls;
 use crate::routing::{self, pbx};
 use rates::{Allowance, SourceRates};
+use recent::RecentTransactions;
 
 /// A node admits this many calls per second whatever its load. One phone's flood cannot stop all calls, then.
 const FLOOR: usize = 20;
@@ -30,8 +32,8 @@ const RESERVE: usize = 50;
 /// stall may leave.
 const OVERLOAD_HOLD_MS: u64 = 1_000;
 
-/// The number of refusals that are remembered. A phone's first retransmissions follow within a few seconds.
-const REFUSED_MAX: usize = 16_384;
+/// For this long, which covers three retransmissions, an INVITE that got a challenge gets it again.
+const CHALLENGED_MS: u64 = 4_000;
 
 /// The number of source addresses that are counted separately. A busy source is almost certainly among the first.
 const SOURCES_MAX: usize = 256;
@@ -68,9 +70,10 @@ pub(super) struct Overload {
     floor: Allowance<FLOOR>,
     reserve: Allowance<RESERVE>,
     sources: SourceRates,
-    /// The hashes of refused transactions. A retransmission that crosses its 503 must not start a call that has no caller.
-    refused: BTreeSet<u64>,
-    refused_in_order: VecDeque<u64>,
+    /// A retransmission that crosses its 503 must not start a call that has no caller.
+    refused: RecentTransactions,
+    /// The INVITEs without credentials that passed. A retransmission that crosses its 401 is not a refused call.
+    challenged: RecentTransactions,
     last_refused_ms: Option<u64>,
     /// The refusals that have not been reported yet.
     pub(super) shed: ShedCalls,
@@ -85,20 +88,26 @@ impl Overload {
     }
 
     pub(super) fn decide(&mut self, ctx: &NodeContext<'_>, request: &Request) -> Verdict {
-        if !self.refused.is_empty() && self.refused.contains(&hash_of(&request.key)) {
+        let key = hash_of(&request.key);
+        if self.refused.contains(key) {
             return Verdict::RefuseAgain;
         }
         let (now_ms, source) = (ctx.now.steady_ms, request.flow.remote.ip());
         self.sources.count(now_ms, source);
+        self.challenged.forget_before(now_ms.saturating_sub(CHALLENGED_MS));
         let sheds = self.floor.is_used_up(now_ms)
             && self.is_behind(ctx, request)
             && (self.sources.is_busy(source) || self.reserve.is_used_up(now_ms))
+            && !self.challenged.contains(key)
             && !continues_a_call(request)
             && !may_be_emergency(ctx, request);
         if !sheds {
+            if request.message.header(Header::Authorization).is_none() {
+                self.challenged.remember(key, now_ms);
+            }
             return Verdict::Admit;
         }
-        self.remember(hash_of(&request.key));
+        self.refused.remember(key, now_ms);
         self.last_refused_ms = Some(now_ms);
         self.shed.add(source);
         Verdict::Refuse
@@ -113,16 +122,6 @@ impl Overload {
             Load::Raised | Load::High => request.message.header(Header::Authorization).is_none(),
             Load::Extreme => true,
         }
-    }
-
-    fn remember(&mut self, key: u64) {
-        if self.refused.len() == REFUSED_MAX
-            && let Some(oldest) = self.refused_in_order.pop_front()
-        {
-            self.refused.remove(&oldest);
-        }
-        self.refused.insert(key);
-        self.refused_in_order.push_back(key);
     }
 }
 

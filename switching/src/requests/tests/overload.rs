@@ -1,15 +1,20 @@
 //! Overload control for calls.
 
 use std::net::{IpAddr, Ipv4Addr};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::*;
 use crate::context::Load;
+use crate::requests::overload::Verdict;
 
 const OTHER_SOURCE: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 9));
 
+/// An INVITE with a transaction of its own.
 fn invite(number: &str, headers: &str) -> Message {
+    static BRANCHES: AtomicU64 = AtomicU64::new(0);
+    let branch = BRANCHES.fetch_add(1, Ordering::Relaxed);
     let text = format!(
-        "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bKi\r\n\
+        "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK{branch}\r\n\
          From: <sip:101@acme.example>;tag=a\r\nTo: <sip:{number}@acme.example>\r\nCall-ID: c1\r\n\
          Contact: <sip:101@192.0.2.1>\r\nCSeq: 1 INVITE\r\n{headers}Content-Length: 0\r\n\r\n"
     );
@@ -63,9 +68,7 @@ fn a_raised_load_refuses_calls_only_within_a_second_of_a_refusal() {
         harness.node.load = load;
         flood(&mut harness, now_ms);
         (0..20).for_each(|_| harness.handler.overload.on_admitted(now_ms, flow(0).remote.ip()));
-        let text = String::from_utf8_lossy(invite("102", "").bytes())
-            .replace("z9hG4bKi", &format!("z9hG4bK{now_ms}"));
-        let message = Message::parse(text.into()).unwrap();
+        let message = invite("102", "");
         let request = Request { key: ServerKey::of(&message), message, flow: flow(0) };
         harness.handler.receive(&harness.node.context(&harness.state, now_ms), request);
         let answer = std::iter::from_fn(|| harness.handler.poll_output())
@@ -81,6 +84,24 @@ fn a_retransmission_of_a_refused_invite_is_refused_after_the_load_has_fallen() {
     assert_eq!(status(&harness.calls("+442079460000")), Some(503));
     harness.node.load = Load::Normal;
     assert_eq!(status(&harness.calls("+442079460000")), Some(503));
+}
+
+#[test]
+fn a_retransmission_of_a_challenged_invite_is_not_refused_for_four_seconds() {
+    let mut harness = loaded(Load::Normal, 20, 1_500);
+    let message = invite("102", "");
+    assert_eq!(status(&harness.receive(message.clone())), Some(401));
+    harness.node.load = Load::High;
+    assert_eq!(status(&harness.receive(message.clone())), Some(401));
+    assert_eq!(harness.handler.take_shed_calls().total, 0);
+
+    flood(&mut harness, 6_000);
+    (0..20).for_each(|_| harness.handler.overload.on_admitted(6_000, flow(0).remote.ip()));
+    let request = Request { key: ServerKey::of(&message), message, flow: flow(0) };
+    let verdicts = [6_000, 6_001].map(|now_ms| {
+        harness.handler.overload.decide(&harness.node.context(&harness.state, now_ms), &request)
+    });
+    assert_eq!(verdicts, [Verdict::Admit, Verdict::Refuse]);
 }
 
 #[test]
@@ -104,9 +125,7 @@ fn a_flood_from_many_addresses_is_counted_in_bounded_memory() {
     let mut harness = loaded(Load::Extreme, 20, 1_500);
     (0..50).for_each(|_| harness.handler.overload.on_admitted(1_500, OTHER_SOURCE));
     for n in 0..1_000_u32 {
-        let text =
-            String::from_utf8_lossy(invite("102", "").bytes()).replace("z9hG4bKi", &format!("z9hG4bK{n}"));
-        let (message, mut flow) = (Message::parse(text.into()).unwrap(), flow(0));
+        let (message, mut flow) = (invite("102", ""), flow(0));
         flow.remote.set_ip(Ipv4Addr::from(0xc612_0000 + n).into());
         let request = Request { key: ServerKey::of(&message), message, flow };
         harness.handler.receive(&harness.node.context(&harness.state, 2_000), request);
@@ -149,7 +168,7 @@ fn fifty_calls_per_second_of_quiet_sources_pass_beside_a_busy_one() {
     flow.remote.set_ip(OTHER_SOURCE);
     let request = Request { key: ServerKey::of(&message), message, flow };
     let verdict = harness.handler.overload.decide(&harness.node.context(&harness.state, 2_000), &request);
-    assert_eq!(verdict, crate::requests::overload::Verdict::Admit);
+    assert_eq!(verdict, Verdict::Admit);
 }
 
 #[test]
