@@ -8,7 +8,6 @@
 mod counters;
 mod dtls;
 mod identity;
-mod io;
 pub mod line_test;
 mod ports;
 mod rtcp_tap;

@@ -4,11 +4,14 @@
 
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
+use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
 use rtp_rs::{RtpPacketBuilder, RtpReader};
+use tandem_media::band::Band;
+use tandem_media::external::{Direction, StreamLink, StreamMedia};
 use tandem_media::plan::{
-    ConferenceId, EndId, EndPlan, ListenMode, MediaPlan, PayloadType, ProcessorPlan, SpeakMode,
+    ConferenceId, EndId, EndPlan, ListenMode, MediaPlan, PayloadType, ProcessorPlan, SpeakMode, StreamPlan,
 };
 use tandem_media::quality::Impairment;
 use tandem_transport::rtp::{
@@ -272,5 +275,107 @@ async fn conference_participants_hear_each_other_across_workers() {
         } else {
             assert!(heard > 25, "{number} heard the speaker in {heard} of 40 packets");
         }
+    }
+}
+
+/// Calls between two phones each, with their plans applied.
+async fn calls(engine: &Engine, count: usize) -> Vec<(Session, UdpSocket, UdpSocket)> {
+    let open = |_| {
+        let (session, alice, bob) = (engine.open(2).expect("ports are free"), phone(1), phone(2));
+        session.apply(bridge(address(&alice), address(&bob))).expect("taken");
+        (session, alice, bob)
+    };
+    let calls: Vec<_> = (0..count).map(open).collect();
+    timeout(TIMEOUT, calls[count - 1].0.counters()).await.expect("in time").expect("open");
+    calls
+}
+
+#[tokio::test]
+async fn a_busy_worker_relays_bursts_in_order_and_to_the_right_phones() {
+    let (engine, _events) = engine(10, 21_000..=21_399, 60_000);
+    let calls = calls(&engine, 80).await;
+    let payload = |call: u8, sequence: u8| [call, sequence].repeat(20 + usize::from(call));
+    for sequence in 0..20 {
+        for (call, (session, alice, _)) in (0..).zip(&calls) {
+            let packet = [&packet(sequence.into())[..12], &payload(call, sequence)].concat();
+            alice.send_to(&packet, local(session, A)).expect("sent");
+        }
+    }
+    for (call, (session, _, bob)) in (0..).zip(&calls) {
+        for sequence in 0..20 {
+            let (_, _, received, from) = receive(bob);
+            assert_eq!((received, from), (payload(call, sequence), local(session, B)));
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_worker_without_packets_takes_commands_while_it_is_busy_and_afterwards() {
+    let (engine, _events) = engine(11, 21_000..=21_399, 60_000);
+    for _ in 0..2 {
+        for (session, ..) in calls(&engine, 40).await {
+            timeout(TIMEOUT, session.close()).await.expect("in time").expect("closed here");
+        }
+        assert_eq!(engine.counters().sessions, 0);
+    }
+}
+
+#[tokio::test]
+async fn an_oversized_datagram_is_dropped_and_not_cut() {
+    let (engine, _events) = engine(12, 21_000..=21_099, 60_000);
+    let (session, alice, bob) = &calls(&engine, 1).await[0];
+    alice.send_to(&[packet(1), vec![0; 5_000]].concat(), local(session, A)).expect("sent");
+    alice.send_to(&packet(2), local(session, A)).expect("sent");
+    assert_eq!(receive(bob).2.len(), 160);
+}
+
+/// An audio stream that reports its first frame and waits for a reply. Without a reply, it panics.
+#[derive(Debug)]
+struct Blocking(mpsc::Sender<()>, Mutex<mpsc::Receiver<()>>);
+
+impl StreamMedia for Blocking {
+    fn band(&self) -> Band {
+        Band::Narrow
+    }
+
+    fn is_duplex(&self) -> bool {
+        false
+    }
+
+    fn deliver(&self, _: Direction, frame: &[i16]) {
+        if frame.iter().any(|sample| *sample != 0) {
+            self.0.send(()).expect("the test waits");
+            self.1.lock().expect("no earlier panic").recv().expect("the test injected this panic");
+        }
+    }
+
+    fn next_frame(&self, _: &mut [i16]) {}
+}
+
+#[tokio::test]
+async fn a_panic_in_one_session_loses_no_other_packet_of_its_batch() {
+    let (engine, mut events) = engine(13, 21_000..=21_099, 60_000);
+    let calls = calls(&engine, 3).await;
+    let ((report, reported), (reply, replies)) = (mpsc::channel(), mpsc::channel());
+    let (faulty, alice, bob) = &calls[1];
+    let mut plan = bridge(address(alice), address(bob));
+    plan.ends.iter_mut().for_each(|end| end.payloads = vec![PayloadType::new(8, "PCMA", 8000)]);
+    let link = Some(StreamLink(Arc::new(Blocking(report, Mutex::new(replies)))));
+    plan.processors = vec![ProcessorPlan::Stream(StreamPlan { of: A, peer: None, plays: false, link })];
+    faulty.apply(plan).expect("taken");
+
+    // While the stream holds the worker up, a packet arrives for each session. The faulty one is not the last.
+    alice.send_to(&packet(1), local(faulty, A)).expect("sent");
+    reported.recv_timeout(TIMEOUT).expect("the worker is in the stream");
+    for (session, alice, _) in &calls {
+        alice.send_to(&packet(2), local(session, A)).expect("sent");
+    }
+    reply.send(()).expect("the stream waits");
+    drop(reply);
+
+    let event = timeout(TIMEOUT, next_session_event(&mut events)).await.expect("in time");
+    assert_eq!(event, Event::Failed { session: faulty.id() });
+    for (session, _, bob) in [&calls[0], &calls[2]] {
+        assert_eq!(receive(bob).3, local(session, B));
     }
 }

@@ -110,7 +110,7 @@ impl Session {
         Ok(end)
     }
 
-    /// Sends a plan to the worker, which applies it within about a millisecond. Never blocks.
+    /// Sends a plan to the worker, which applies it before the next packet, and within 20 ms. Never blocks.
     pub fn apply(&self, plan: MediaPlan) -> Result<(), PlanRejected> {
         if self.is_closed() {
             return Err(PlanRejected::Closed);

@@ -1,14 +1,16 @@
 //! A media worker: one thread and one `epoll` instance, with the sockets and relays of its sessions.
 //!
-//! Each loop iteration waits for readable sockets, relays their packets and handles commands. Every 20 ms a round polls
+//! Each loop iteration waits for readable sockets, handles commands and relays the packets. Every 20 ms a round polls
 //! the processors, mixes conferences, and does housekeeping (RTCP reports, media timeouts, counters) for one fiftieth
 //! of the sessions, so that housekeeping never delays packets for long. A panic in a session's relay closes only that
 //! session.
 
+mod batch;
 mod commands;
 mod conferences;
 mod freeze;
 mod live;
+mod pacing;
 #[cfg(test)]
 mod tests;
 
@@ -27,21 +29,19 @@ use tandem_media::srtp::OVERHEAD;
 
 use super::counters::{Counters, Tally};
 use super::dtls::DtlsQueue;
-use super::io::{DATAGRAM_MAX, OneByOne, PacketIo};
 use super::ports::PortPool;
 use super::{Event, RtcpTap, Sessions};
 use crate::clock::Clock;
+use batch::{BATCH_MAX, DATAGRAM_MAX, Datagrams};
 use conferences::Mixing;
 use freeze::StallDetector;
 use live::{Socket, WorkerSession};
+use pacing::Pacing;
 
 pub(super) use commands::{Control, WorkerHandle};
 
 /// Maximum number of sockets returned by one wait.
 const READY_MAX: usize = 256;
-/// Datagrams read from one socket per wake-up. A second one is rare and `epoll` is level-triggered, so another read
-/// would usually waste a system call.
-const READS: usize = 1;
 /// Time between two rounds of housekeeping.
 const ROUND_US: u64 = 20_000;
 /// The worker has not slept on purpose since it last read the clock.
@@ -83,7 +83,11 @@ struct Worker {
     mixing: Mixing,
     /// The slot being processed, to identify the session if it panics.
     current: Option<usize>,
-    resources: live::WorkerResources<StallDetector<OneByOne>>,
+    resources: live::WorkerResources,
+    stall: StallDetector,
+    pacing: Pacing,
+    /// The datagrams that have been read, but not relayed yet.
+    inbox: Datagrams,
     buffer: Vec<u8>,
     round: usize,
     next_round_us: u64,
@@ -99,7 +103,7 @@ pub(super) fn start(number: usize, context: WorkerContext) -> io::Result<WorkerH
     let handle = WorkerHandle::new(sender, Arc::clone(&wake));
     let resources = live::WorkerResources {
         clock: Arc::clone(&context.clock),
-        io: StallDetector::new(OneByOne, Arc::clone(&context.clock)),
+        outbox: Datagrams::default(),
         out: vec![0; 512],
         encrypted: vec![0; DATAGRAM_MAX + OVERHEAD],
         tally: Tally::default(),
@@ -108,6 +112,9 @@ pub(super) fn start(number: usize, context: WorkerContext) -> io::Result<WorkerH
     };
     let mut worker = Worker {
         next_round_us: context.clock.monotonic_us(),
+        stall: StallDetector::new(Arc::clone(&context.clock)),
+        pacing: Pacing::default(),
+        inbox: Datagrams::default(),
         context,
         epoll,
         wake,
@@ -145,36 +152,53 @@ impl Worker {
         let _ = rustix::process::setpriority_process(None, NICE);
         let mut ready = Vec::with_capacity(READY_MAX);
         while !self.stopped {
-            let turn = catch_unwind(AssertUnwindSafe(|| self.turn(&mut ready)));
-            if turn.is_err() {
+            let mut turn = catch_unwind(AssertUnwindSafe(|| self.turn(&mut ready)));
+            while turn.is_err() {
                 self.fail_current();
+                turn = catch_unwind(AssertUnwindSafe(|| self.resume()));
             }
         }
     }
 
+    /// Handles the datagrams and commands that a panic has left, because nothing signals them again.
+    fn resume(&mut self) {
+        self.relay_received();
+        self.drain_commands();
+    }
+
     fn turn(&mut self, ready: &mut Vec<Ready>) {
+        self.pause();
         ready.clear();
         let timeout = self.timeout();
         // An interrupted wait is treated as returning no events.
         let _ = epoll::wait(&self.epoll, spare_capacity(ready), timeout.as_ref());
         self.check_stall(timeout.map_or(u64::MAX, |_| self.next_round_us));
-        for event in ready.drain(..) {
-            match event.data.u64() {
-                WAKE => self.drain_commands(),
-                token => self.read(Socket::from_token(token)),
-            }
+        let mut tokens = ready.iter().map(|event| event.data.u64());
+        self.pacing.on_turn(self.stall.awake_us(), self.by_id.len(), tokens.clone());
+        if tokens.any(|token| token == WAKE) {
+            let _ = rustix::io::read(&self.wake, &mut [0; 8]);
         }
-        self.current = None;
-        self.resources.io.flush();
+        // Commands come first, so that a packet meets the newest plan.
+        self.drain_commands();
+        ready.chunks(BATCH_MAX).for_each(|batch| self.relay_batch(batch));
         self.check_stall(NO_SLEEP);
         self.context.counters.add(&mut self.resources.tally);
-        let now_us = self.resources.io.awake_us();
+        let now_us = self.stall.awake_us();
         if now_us >= self.next_round_us {
             // After a wait without sessions, the round is overdue on purpose.
             if timeout.is_some() {
                 self.count_round(now_us);
             }
             self.run_round(now_us);
+        }
+    }
+
+    /// Lets packets accumulate, but delays no round.
+    fn pause(&self) {
+        let until_us = self.pacing.next_turn_us().min(self.next_round_us);
+        if until_us > self.stall.awake_us() {
+            let now_us = self.context.clock.monotonic_us();
+            std::thread::sleep(Duration::from_micros(until_us.saturating_sub(now_us)));
         }
     }
 
@@ -187,15 +211,13 @@ impl Worker {
         }
     }
 
-    /// Detects that the process was frozen, and if so discards all buffered datagrams and returns true. They are stale,
-    /// and another node may have taken over their calls.
-    fn check_stall(&mut self, asleep_until_us: u64) -> bool {
-        let Some(late_us) = self.resources.io.check(asleep_until_us) else { return false };
+    /// Detects that the process was frozen, and if so discards all buffered datagrams. They are stale, and another
+    /// node may have taken over their calls.
+    fn check_stall(&mut self, asleep_until_us: u64) {
+        let Some(late_us) = self.stall.check(asleep_until_us) else { return };
         let mut dropped = 0;
         for socket in self.slots.iter().flatten().flat_map(WorkerSession::sockets) {
-            while dropped < STALE_MAX
-                && matches!(self.resources.io.receive(socket, &mut self.buffer), Ok(Some(_)))
-            {
+            while dropped < STALE_MAX && socket.recv(&mut self.buffer).is_ok() {
                 dropped += 1;
             }
         }
@@ -205,8 +227,7 @@ impl Worker {
             "a media worker stalled: the packets queued meanwhile were dropped"
         );
         self.resources.tally.received += dropped;
-        self.resources.tally.dropped += dropped;
-        true
+        self.resources.tally.dropped += dropped + self.inbox.discard();
     }
 
     /// The time until the next round, or `None` (wait forever) if there are no sessions.
@@ -218,44 +239,6 @@ impl Worker {
         Timespec::try_from(Duration::from_micros(wait_us)).ok()
     }
 
-    fn read(&mut self, socket: Socket) {
-        for _ in 0..READS {
-            if !self.relay_one(socket) {
-                break;
-            }
-        }
-    }
-
-    /// Reads and relays one datagram. Returns false if there was none.
-    fn relay_one(&mut self, at: Socket) -> bool {
-        self.current = Some(at.slot);
-        let Some(socket) = self.slots.get(at.slot).and_then(|live| live.as_ref()?.socket(at)) else {
-            return false;
-        };
-        let (len, from) = match self.resources.io.receive(socket, &mut self.buffer) {
-            Ok(Some(received)) => received,
-            Ok(None) | Err(_) => return false,
-        };
-        self.resources.tally.received += 1;
-        self.resources.tally.received_octets += len as u64;
-        // A process is stopped on its return from the kernel, so check the clock after the read.
-        if self.check_stall(NO_SLEEP) {
-            self.resources.tally.dropped += 1;
-            return false;
-        }
-        let Some(live) = self.slots.get_mut(at.slot).and_then(Option::as_mut) else { return false };
-        let Some(packet) = self.buffer.get_mut(..len).filter(|_| len <= DATAGRAM_MAX) else {
-            self.resources.tally.dropped += 1;
-            return true;
-        };
-        let now_us = self.resources.io.awake_us();
-        live.relay(&mut self.resources, now_us, (at, from), packet);
-        if live.relay.has_events() {
-            self.context.forward_events(live);
-        }
-        true
-    }
-
     /// Sends the packets that processors have due. They keep their own clocks and so catch up after a late round.
     fn poll_processors(&mut self, now_us: u64) {
         // Iterate by index, so that the list survives a panic in one session.
@@ -265,6 +248,7 @@ impl Worker {
             let Some(live) = live else { continue };
             live.send_generated(&mut self.resources, now_us);
             self.context.forward_events(live);
+            self.flush();
         }
     }
 
@@ -295,6 +279,7 @@ impl Worker {
             }
         }
         self.current = None;
+        self.flush();
     }
 
     /// Closes the current session after a panic, because its state may be inconsistent.

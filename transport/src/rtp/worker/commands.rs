@@ -13,6 +13,7 @@ use tandem_media::relay::Relay;
 use tandem_media::stream::StreamSeed;
 use tokio::sync::oneshot;
 
+use super::pacing::BUSY_SESSIONS;
 use super::{Socket, Worker, WorkerSession};
 use crate::rtp::lock;
 use crate::rtp::ports::EndSockets;
@@ -74,8 +75,8 @@ pub(in crate::rtp) struct WorkerHandle {
 #[derive(Debug, Default)]
 pub(super) struct QueueState {
     pending: AtomicUsize,
-    /// The eventfd was written since the worker last read it.
-    is_signalled: AtomicBool,
+    /// The worker needs no further signal: it is busy, or the eventfd was written since it last read the queue.
+    will_wake: AtomicBool,
 }
 
 impl WorkerHandle {
@@ -97,7 +98,7 @@ impl WorkerHandle {
         self.queue.pending.fetch_add(1, Ordering::Relaxed);
         if self.sender.send(control).is_ok()
             && !can_wait
-            && !self.queue.is_signalled.swap(true, Ordering::SeqCst)
+            && !self.queue.will_wake.swap(true, Ordering::SeqCst)
         {
             // If the eventfd is full, the worker will wake up anyway.
             let _ = rustix::io::write(&self.wake, &1u64.to_ne_bytes());
@@ -107,15 +108,18 @@ impl WorkerHandle {
 
 impl Worker {
     pub(super) fn drain_commands(&mut self) {
-        self.current = None;
-        let mut count = [0; 8];
-        let _ = rustix::io::read(&self.wake, &mut count);
-        // Cleared before the queue is read, so that a later command signals again.
-        self.queue.is_signalled.swap(false, Ordering::SeqCst);
-        while let Ok(control) = self.commands.try_recv() {
+        while let Some(control) = self.next_command() {
             self.queue.pending.fetch_sub(1, Ordering::Relaxed);
             self.execute(control);
+            self.current = None;
         }
+    }
+
+    /// Commands do not wake a busy worker. The next packet does, or the next round at the latest.
+    fn next_command(&self) -> Option<Control> {
+        // Set before the queue is read, so that a later command wakes a worker that is not busy.
+        self.queue.will_wake.swap(self.by_id.len() >= BUSY_SESSIONS, Ordering::SeqCst);
+        self.commands.try_recv().ok()
     }
 
     fn execute(&mut self, control: Control) {
@@ -136,17 +140,18 @@ impl Worker {
 
     fn open(&mut self, session: Arc<Shared>, ends: Vec<(EndSockets, StreamSeed)>, cname: u64) {
         let id = session.id;
+        let slot = self.free_slots.pop().unwrap_or_else(|| {
+            self.slots.push(None);
+            self.slots.len() - 1
+        });
         let live = WorkerSession {
+            slot,
             shared: session,
             relay: Relay::new(cname),
             ends: Vec::new(),
             is_timeout_reported: false,
             periods_reported: Vec::new(),
         };
-        let slot = self.free_slots.pop().unwrap_or_else(|| {
-            self.slots.push(None);
-            self.slots.len() - 1
-        });
         if let Some(entry) = self.slots.get_mut(slot) {
             *entry = Some(live);
         }
@@ -192,7 +197,8 @@ impl Worker {
     fn send(&mut self, session: SessionId, end: EndId, packet: &[u8], to: SocketAddr) {
         let slot = self.by_id.get(&session).copied();
         let Some(live) = slot.and_then(|slot| self.slots.get(slot)?.as_ref()) else { return };
-        live.send_plain(&mut self.resources.io, &mut self.resources.tally, end, packet, to);
+        live.send_plain(&mut self.resources.outbox, end, packet, to);
+        self.flush();
     }
 
     fn count(&mut self, session: SessionId, reply: oneshot::Sender<SessionCounters>) {

@@ -71,6 +71,7 @@ impl Worker {
                 let live = self.current.and_then(|slot| self.slots.get_mut(slot)).and_then(Option::as_mut);
                 let Some(live) = live else { continue };
                 live.send_conference_audio(&mut self.resources, now_us, &mut self.mixing.mixers);
+                self.flush();
             }
             self.mixing.mixers.next_frame();
         }
@@ -78,9 +79,9 @@ impl Worker {
 }
 
 impl WorkerSession {
-    fn send_conference_audio<I: super::PacketIo>(
+    fn send_conference_audio(
         &mut self,
-        resources: &mut live::WorkerResources<I>,
+        resources: &mut live::WorkerResources,
         now_us: u64,
         mixers: &mut ConferenceMixers,
     ) {

@@ -1,28 +1,24 @@
 //! Detects that the process was frozen (SIGSTOP, a paused VM) and prevents stale media from being sent.
 
-use std::io;
-use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 
 use crate::clock::Clock;
-use crate::rtp::io::PacketIo;
 
 /// A delay this long indicates a freeze rather than CPU load.
 const STALL_US: u64 = 500_000;
 
-/// A [`PacketIo`] wrapper that sends nothing between a stall and the next [`StallDetector::check`].
+/// Detects stalls. A worker sends nothing between a stall and the next [`StallDetector::check`].
 ///
 /// Each check is compared with the previous one, so no stall goes unnoticed. One stale datagram can still be sent if
 /// the process stops in the few instructions between the comparison and the system call.
-pub(super) struct StallDetector<I> {
-    io: I,
+pub(super) struct StallDetector {
     clock: Arc<dyn Clock>,
     awake_us: u64,
 }
 
-impl<I> StallDetector<I> {
-    pub(super) fn new(io: I, clock: Arc<dyn Clock>) -> Self {
-        StallDetector { io, awake_us: clock.monotonic_us(), clock }
+impl StallDetector {
+    pub(super) fn new(clock: Arc<dyn Clock>) -> Self {
+        StallDetector { awake_us: clock.monotonic_us(), clock }
     }
 
     /// The time of the last check.
@@ -36,19 +32,10 @@ impl<I> StallDetector<I> {
         self.awake_us = self.clock.monotonic_us();
         Some(self.awake_us.saturating_sub(due_us)).filter(|late_us| *late_us >= STALL_US)
     }
-}
 
-impl<I: PacketIo> PacketIo for StallDetector<I> {
-    fn receive(&mut self, socket: &UdpSocket, buffer: &mut [u8]) -> io::Result<Option<(usize, SocketAddr)>> {
-        self.io.receive(socket, buffer)
-    }
-
-    fn send(&mut self, socket: &UdpSocket, packet: &[u8], to: SocketAddr) -> bool {
-        self.clock.monotonic_us().saturating_sub(self.awake_us) < STALL_US && self.io.send(socket, packet, to)
-    }
-
-    fn flush(&mut self) {
-        self.io.flush();
+    /// Whether the worker has stalled since the last check.
+    pub(super) fn has_stalled(&self) -> bool {
+        self.clock.monotonic_us().saturating_sub(self.awake_us) >= STALL_US
     }
 }
 
@@ -56,26 +43,23 @@ impl<I: PacketIo> PacketIo for StallDetector<I> {
 mod tests {
     use super::*;
     use crate::clock::ManualClock;
-    use crate::rtp::io::OneByOne;
 
     #[test]
-    fn the_current_datagram_is_not_sent_after_a_stall() {
+    fn a_stall_lasts_until_the_next_check() {
         let clock = Arc::new(ManualClock::default());
-        let mut detector = StallDetector::new(OneByOne, clock.clone());
-        let socket = UdpSocket::bind("127.0.0.1:0").unwrap();
-        let to = socket.local_addr().unwrap();
+        let mut detector = StallDetector::new(clock.clone());
         clock.advance_us(STALL_US - 1);
-        assert!(detector.send(&socket, b"late", to));
+        assert!(!detector.has_stalled());
         clock.advance_us(1);
-        assert!(!detector.send(&socket, b"old", to));
+        assert!(detector.has_stalled());
         assert_eq!(detector.check(0), Some(STALL_US));
-        assert!(detector.send(&socket, b"new", to));
+        assert!(!detector.has_stalled());
     }
 
     #[test]
     fn an_intended_sleep_is_not_a_stall() {
         let clock = Arc::new(ManualClock::default());
-        let mut detector = StallDetector::new(OneByOne, clock.clone());
+        let mut detector = StallDetector::new(clock.clone());
         clock.advance_us(10 * STALL_US);
         assert_eq!([detector.check(10 * STALL_US), detector.check(0)], [None, None]);
     }

@@ -9,15 +9,16 @@ use tandem_media::plan::EndId;
 use tandem_media::relay::{DatagramRoute, Forward, Relay, Rtcp};
 
 use super::super::counters::Tally;
-use super::super::io::PacketIo;
 use super::super::ports::EndSockets;
 use super::super::session::{SessionCounters, Shared};
 use super::super::{Event, lock};
+use super::batch::Datagrams;
 use crate::clock::Clock;
 use crate::rtp::dtls::DtlsQueue;
 
 /// One open session.
 pub(super) struct WorkerSession {
+    pub(super) slot: usize,
     pub(super) shared: Arc<Shared>,
     pub(super) relay: Relay,
     pub(super) ends: Vec<EndSockets>,
@@ -30,10 +31,11 @@ pub(super) struct WorkerSession {
 /// An end's silence is reported this many times per media timeout.
 const PERIODS: u64 = 3;
 
-/// The I/O, buffers and counters that a worker's sessions share.
-pub(super) struct WorkerResources<I> {
+/// The buffers and counters that a worker's sessions share.
+pub(super) struct WorkerResources {
     pub(super) clock: Arc<dyn Clock>,
-    pub(super) io: I,
+    /// The datagrams that wait to be sent.
+    pub(super) outbox: Datagrams,
     pub(super) out: Vec<u8>,
     /// The output buffer for SRTP packets.
     pub(super) encrypted: Vec<u8>,
@@ -73,9 +75,9 @@ impl WorkerSession {
     }
 
     /// Handles one datagram that arrived from `from` at one of the session's sockets.
-    pub(super) fn relay<I: PacketIo>(
+    pub(super) fn relay(
         &mut self,
-        resources: &mut WorkerResources<I>,
+        resources: &mut WorkerResources,
         now_us: u64,
         (at, from): (Socket, SocketAddr),
         packet: &mut [u8],
@@ -118,9 +120,9 @@ impl WorkerSession {
 
     /// Handles STUN and DTLS on a WebRTC port (RFC 7983). ICE checks are answered here; DTLS goes to the handshake
     /// thread.
-    fn handle_stun_or_dtls<I: PacketIo>(
+    fn handle_stun_or_dtls(
         &mut self,
-        resources: &mut WorkerResources<I>,
+        resources: &mut WorkerResources,
         end: EndId,
         from: SocketAddr,
         datagram: &[u8],
@@ -129,7 +131,7 @@ impl WorkerSession {
         if ice::is_stun(datagram) {
             let len = self.relay.answer_check(now_us, end, from, datagram, &mut resources.out);
             match len.and_then(|len| resources.out.get(..len)) {
-                Some(answer) => self.send_plain(&mut resources.io, &mut resources.tally, end, answer, from),
+                Some(answer) => self.send_plain(&mut resources.outbox, end, answer, from),
                 None => resources.tally.dropped += 1,
             }
         } else if !self.relay.is_latched_to(end, from)
@@ -140,55 +142,33 @@ impl WorkerSession {
     }
 
     /// Sends a STUN or DTLS datagram from an end's RTP port, without SRTP.
-    pub(super) fn send_plain<I: PacketIo>(
-        &self,
-        io: &mut I,
-        tally: &mut Tally,
-        end: EndId,
-        datagram: &[u8],
-        to: SocketAddr,
-    ) {
-        if let Some(socket) = self.socket(Socket { slot: 0, end: end.0, rtcp: false }) {
-            send(io, tally, socket, datagram, to);
-        }
+    pub(super) fn send_plain(&self, outbox: &mut Datagrams, end: EndId, datagram: &[u8], to: SocketAddr) {
+        outbox.push(Socket { slot: self.slot, end: end.0, rtcp: false }, to, datagram);
     }
 
     /// Sends the generated packets that are due.
-    pub(super) fn send_generated<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, now_us: u64) {
+    pub(super) fn send_generated(&mut self, resources: &mut WorkerResources, now_us: u64) {
         while let Some((forward, len)) = self.relay.poll_packet(now_us, &mut resources.out) {
             self.send_output(resources, forward, len);
         }
     }
 
     /// Sends the packet in the output buffer.
-    pub(super) fn send_output<I: PacketIo>(
-        &mut self,
-        resources: &mut WorkerResources<I>,
-        forward: Forward,
-        len: usize,
-    ) {
-        let WorkerResources { io, out, tally, encrypted, .. } = resources;
+    pub(super) fn send_output(&mut self, resources: &mut WorkerResources, forward: Forward, len: usize) {
+        let WorkerResources { outbox, out, encrypted, .. } = resources;
         if let Some(packet) = out.get(..len) {
-            self.send(io, tally, encrypted, (forward.end, false), packet, forward.to);
+            self.send(outbox, encrypted, (forward.end, false), packet, forward.to);
         }
     }
 
-    fn forward<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, forward: Forward, packet: &[u8]) {
-        self.send(
-            &mut resources.io,
-            &mut resources.tally,
-            &mut resources.encrypted,
-            (forward.end, false),
-            packet,
-            forward.to,
-        );
+    fn forward(&mut self, resources: &mut WorkerResources, forward: Forward, packet: &[u8]) {
+        self.send(&mut resources.outbox, &mut resources.encrypted, (forward.end, false), packet, forward.to);
     }
 
     /// Sends from an end's RTP or RTCP port, encrypted if the end uses SRTP.
-    fn send<I: PacketIo>(
+    fn send(
         &mut self,
-        io: &mut I,
-        tally: &mut Tally,
+        outbox: &mut Datagrams,
         encrypted: &mut [u8],
         (end, rtcp): (EndId, bool),
         packet: &[u8],
@@ -198,13 +178,12 @@ impl WorkerSession {
             false => Some(packet),
             true => self.relay.protect(end, packet, encrypted).and_then(|len| encrypted.get(..len)),
         };
-        let socket = self.socket(Socket { slot: 0, end: end.0, rtcp });
-        if let Some((packet, socket)) = packet.zip(socket) {
-            send(io, tally, socket, packet, to);
+        if let Some(packet) = packet {
+            outbox.push(Socket { slot: self.slot, end: end.0, rtcp }, to, packet);
         }
     }
 
-    pub(super) fn send_reports<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, now_us: u64) {
+    pub(super) fn send_reports(&mut self, resources: &mut WorkerResources, now_us: u64) {
         let ntp = resources.clock.ntp();
         for end in (0..).map(EndId).take(self.ends.len()) {
             if let Some(rtcp) = self.relay.poll_rtcp(now_us, ntp, end, &mut resources.out) {
@@ -245,21 +224,12 @@ impl WorkerSession {
         *lock(&self.shared.published) = self.counters(now_us);
     }
 
-    fn send_rtcp<I: PacketIo>(&mut self, resources: &mut WorkerResources<I>, rtcp: Rtcp) {
-        let WorkerResources { io, out, tally, encrypted, .. } = resources;
+    fn send_rtcp(&mut self, resources: &mut WorkerResources, rtcp: Rtcp) {
+        let WorkerResources { outbox, out, encrypted, .. } = resources;
         if let Some(packet) = out.get(..rtcp.len) {
             resources.rtcp_tap.copy((self.shared.id, rtcp.end), true, (rtcp.to, rtcp.muxed), packet);
-            self.send(io, tally, encrypted, (rtcp.end, !rtcp.muxed), packet, rtcp.to);
+            self.send(outbox, encrypted, (rtcp.end, !rtcp.muxed), packet, rtcp.to);
         }
-    }
-}
-
-fn send<I: PacketIo>(io: &mut I, tally: &mut Tally, socket: &UdpSocket, packet: &[u8], to: SocketAddr) {
-    if io.send(socket, packet, to) {
-        tally.sent += 1;
-        tally.sent_octets += packet.len() as u64;
-    } else {
-        tally.send_failed += 1;
     }
 }
 
