@@ -181,7 +181,7 @@ bench_calls() {
     stop "$tandem"
 }
 
-rates="200 400 600 800 1200 1600 2400 3200"
+rates="200 400 600 800 1200 1600 2400 3200 4800"
 # offer RATE ARGUMENT...: half-second calls for $step_s seconds, between phones that are registered already.
 offer() {
     "$phones" calls --local 127.0.0.41:5099 --domain $domain --first 1000 --count 3000 --no-register --hold 0.5 \
