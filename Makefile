@@ -8,7 +8,7 @@ PREFIX ?= /usr/local
 RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
 FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
-PGO ?= $(BOLT)
+PGO ?= no
 ifneq ($(PGO),no)
 WITH_PGO = RUSTC_WORKSPACE_WRAPPER=$(CURDIR)/deploy/pgo-rustc.sh TANDEM_PGO_PROFILE=$(abspath $(RELEASE))/pgo/profile
 endif
@@ -35,7 +35,7 @@ demo-build:
 	@$(FAST_CARGO) build --features dev --bin tandem
 	@fax/build.sh $(DEBUG)
 
-build: ## the release binary, with the console in it (PGO=no: sooner built, but slower; BOLT=no: not reordered either)
+build: ## the release binary, with the console in it (BOLT=no: not reordered; PGO=yes: compiled twice, with a profile)
 	@deploy/install/build.sh
 	@console/build.sh
 ifneq ($(PGO),no)

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Records the profile for the compiler's profile-guided optimisation (decision 0075). `make build` runs it.
+# Records the profile for the compiler's profile-guided optimisation (decision 0075). `make build PGO=yes` runs it.
 #
 # Usage: RUSTC_WORKSPACE_WRAPPER=$PWD/deploy/pgo-rustc.sh deploy/pgo.sh FOLDER
 # FOLDER is Cargo's release folder. The profile is FOLDER/pgo/profile, and is kept until a source file changes.
