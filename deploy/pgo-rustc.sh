@@ -1,5 +1,5 @@
 #!/bin/sh
-# The compiler of the workspace's crates in `make build` (decision 0075). With TANDEM_PGO_TRAINING, it instruments the
+# The compiler wrapper of `make build PGO=yes` (decision 0075). With TANDEM_PGO_TRAINING, it instruments the
 # crates of the call path. Otherwise it optimises them with the profile TANDEM_PGO_PROFILE, if that exists.
 # `deploy/pgo-rustc.sh --packages` lists the packages whose flags differ between the two.
 call_path="tandem-actors tandem-cluster tandem-encoding tandem-sip tandem-state tandem-switching tandem-transport"
