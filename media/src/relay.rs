@@ -149,6 +149,7 @@ impl Relay {
     pub fn apply(&mut self, now_us: u64, plan: &MediaPlan) {
         for (id, end) in (0..).map(EndId).zip(&mut self.ends) {
             end.apply(now_us, plan.end(id));
+            end.incoming.expect_audio(plan.detect_media_timeout);
             let reading = end.reading(now_us);
             end.watch.apply(plan.end(id), plan.detect_media_timeout, reading);
             plan.first_sequence.into_iter().for_each(|first| end.outgoing.begin_at(first));
@@ -182,7 +183,7 @@ impl Relay {
             end_state.note_foreign(from, header, packet);
         }
         let was_latched = end_state.latch.latched().is_some();
-        let clock_rate = end_state.admit(now_us, from, header);
+        let clock_rate = end_state.admit(now_us, from, header, packet);
         if !was_latched && end_state.latch.latched().is_some() && !end_state.latch.is_known(from.ip()) {
             self.events.push_back(processor::Event::OtherHost(end, from.ip()));
         }

@@ -150,9 +150,19 @@ impl End {
     }
 
     /// Returns a packet's clock rate if it comes from the remote party and may be relayed.
-    pub(super) fn admit(&mut self, now_us: u64, from: SocketAddr, header: Header) -> Option<u32> {
+    pub(super) fn admit(
+        &mut self,
+        now_us: u64,
+        from: SocketAddr,
+        header: Header,
+        packet: &[u8],
+    ) -> Option<u32> {
         let Some(clock_rate) = self.payloads.clock_rate(header.payload_type) else {
             self.dropped.unmapped += 1;
+            // Comfort noise, DTMF events and keep-alives use up sequence numbers even if they were not negotiated.
+            if self.latch.latched() == Some(from) && !watch::is_voice(packet) {
+                self.incoming.discard(header);
+            }
             return None;
         };
         let incoming = &self.incoming;
@@ -163,6 +173,7 @@ impl End {
         self.watch.note_arrival();
         if !self.may_send {
             self.dropped.held += 1;
+            self.incoming.discard(header);
             return None;
         }
         Some(self.watch.clock_rate(header.payload_type).unwrap_or(clock_rate))

@@ -1,6 +1,7 @@
 //! Tests of the exact output of whole sessions.
 
 mod per_leg;
+mod quality;
 
 use std::net::SocketAddr;
 

@@ -46,6 +46,10 @@ pub struct IncomingStream {
     /// Packets lost before the last SSRC change or restart.
     lost_before: u64,
     last_arrival_us: Option<u64>,
+    /// The party need not send, as on hold.
+    may_be_silent: bool,
+    /// The last arrival, if the party has had to send ever since.
+    gap_since_us: Option<u64>,
     /// Jitter in 1/16 us (A.8).
     jitter_x16: u64,
 }
@@ -56,6 +60,8 @@ struct Current {
     sequence: Sequence,
     /// Packets since the last SSRC change or restart.
     packets: u64,
+    /// Packets that the relay has discarded on purpose since the last in-order packet.
+    discarded: u64,
     /// Arrival time and timestamp of the last in-order packet.
     arrival_us: u64,
     timestamp: u32,
@@ -110,20 +116,28 @@ impl IncomingStream {
 
     /// Notes that the party may not send for now, so the following pause does not count as a gap.
     pub fn pause(&mut self) {
-        self.last_arrival_us = None;
+        (self.last_arrival_us, self.gap_since_us) = (None, None);
+    }
+
+    /// Sets whether the party has to send. Only then does its silence count as a gap.
+    pub(crate) fn expect_audio(&mut self, is_expected: bool) {
+        self.may_be_silent = !is_expected;
+        self.gap_since_us = self.gap_since_us.filter(|_| is_expected);
+    }
+
+    /// Notes a packet that the relay discards on purpose, so that its sequence number does not count as lost.
+    pub(crate) fn discard(&mut self, header: Header) {
+        if let Some(current) = self.current.as_mut().filter(|current| current.ssrc == header.ssrc) {
+            current.discarded += 1;
+        }
     }
 
     /// The statistics at `now_us`, including a gap that is still in progress.
     pub fn counters(&self, now_us: u64) -> Received {
-        let open_gap_ms = self.last_arrival_us.map_or(0, |last| now_us.saturating_sub(last) / 1000);
+        let open_gap_ms = self.gap_since_us.map_or(0, |last| now_us.saturating_sub(last) / 1000);
         let lost = self.lost_before + self.current.as_ref().map_or(0, Current::lost);
         let longest_gap_ms = self.counters.longest_gap_ms.max(open_gap_ms);
         Received { lost, longest_gap_ms, jitter_us: self.jitter_x16 / 16, ..self.counters }
-    }
-
-    /// When the last packet arrived, unless the stream is paused.
-    pub fn last_arrival_us(&self) -> Option<u64> {
-        self.last_arrival_us
     }
 
     /// The SSRC that is current.
@@ -156,7 +170,7 @@ impl IncomingStream {
         };
         if current.ssrc == header.ssrc {
             self.candidate = None;
-            return current.sequence.update(header.sequence);
+            return current.advance(header.sequence);
         }
         let offered = Candidate { ssrc: header.ssrc, next: header.sequence };
         let quiet = self.last_arrival_us.is_none_or(|last| now_us.saturating_sub(last) > QUIET_US);
@@ -178,6 +192,7 @@ impl IncomingStream {
             ssrc: header.ssrc,
             sequence: Sequence::new(header.sequence),
             packets: 0,
+            discarded: 0,
             arrival_us: now_us,
             timestamp: header.timestamp,
             clock_rate,
@@ -191,11 +206,12 @@ impl IncomingStream {
         self.counters.first_us.get_or_insert(now_us);
         self.counters.packets += 1;
         self.counters.octets += octets as u64;
-        if let Some(last) = self.last_arrival_us.filter(|_| !after_silence) {
+        if let Some(last) = self.gap_since_us.filter(|_| !after_silence) {
             let gap_ms = now_us.saturating_sub(last) / 1000;
             self.counters.longest_gap_ms = self.counters.longest_gap_ms.max(gap_ms);
         }
         self.last_arrival_us = Some(now_us);
+        self.gap_since_us = (!self.may_be_silent).then_some(now_us);
     }
 
     /// Appendix A.8, in microseconds instead of clock ticks. Packets that repeat the previous timestamp (RFC 4733
@@ -221,6 +237,17 @@ impl IncomingStream {
 }
 
 impl Current {
+    /// Classifies a packet. Discarded packets fill the sequence numbers that it skips.
+    fn advance(&mut self, sequence: u16) -> SequenceStatus {
+        let before = self.sequence.expected();
+        let status = self.sequence.update(sequence);
+        if status == SequenceStatus::Next {
+            let skipped = self.sequence.expected() - before - 1;
+            self.packets += std::mem::take(&mut self.discarded).min(skipped);
+        }
+        status
+    }
+
     fn lost(&self) -> u64 {
         self.sequence.expected().saturating_sub(self.packets)
     }

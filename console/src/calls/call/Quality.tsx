@@ -72,7 +72,7 @@ export function Quality({ cdr }: { cdr: Cdr }) {
         </Text>
       ))}
       <Text size="sm" c="dimmed">
-        The longest gap in the audio was {formatDelay(cdr.quality.longest_gap_ms)}. Hold and mute can count as gaps.
+        The longest gap in the audio was {formatDelay(cdr.quality.longest_gap_ms)}. A muted phone can cause a gap.
       </Text>
     </Section>
   );
