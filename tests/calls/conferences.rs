@@ -225,3 +225,46 @@ fn a_moved_participant_gets_one_rtp_stream_and_pin_brute_force_is_locked_out() {
     let (mut attacker, call, _end) = dial_in(&c, 2);
     attacker.await_bye(&call);
 }
+
+/// A participant who moved before the first one would be alone until the drain reached that call.
+#[test]
+fn a_drain_moves_each_conference_together_with_its_first_participant() {
+    let demo = Demo::start();
+    let rooms = ["801", "802", "803"];
+    let body = json!({"tenants": [{"name": "acme", "rooms": rooms.map(|room| json!({"name": room})),
+        "numbers": rooms.map(|room| json!({"number": room, "to": {"room": room}}))}]});
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
+    let present = |room: &str| -> Vec<Value> {
+        let (_, body) = demo.get(1, &format!("/v1/tenants/acme/rooms/{room}")).expect("the node answers");
+        let shown: Value = serde_json::from_str(&body).expect("JSON");
+        shown["present"].as_array().expect("a list").iter().map(|one| one["call"].clone()).collect()
+    };
+    let mut phones = Vec::new();
+    for room in rooms.repeat(4) {
+        let mut phone = Phone::registered(&demo, &demo.account(), 1);
+        let mut call = phone.call(room);
+        phone.expect(&mut call, 200);
+        phones.push((phone, call));
+    }
+    let conferences = rooms.map(|room| {
+        eventually(SOON, "four participants", || Some(present(room)).filter(|calls| calls.len() == 4))
+    });
+
+    let events = demo.events(2);
+    let (status, response) = demo.request(2, "POST", "/v1/cluster/nodes/n1/drain", "").expect("an answer");
+    assert_eq!(status, 200, "{response}");
+    for (phone, call) in &mut phones {
+        phone.accept_takeover_reinvite(call);
+    }
+    let moved = eventually(SOON, "each call moves once", || {
+        let moved = events.received().into_iter().filter(|event| event["event"] == "call.moved");
+        Some(moved.map(|event| event["call"].clone()).collect::<Vec<_>>()).filter(|moved| moved.len() == 12)
+    });
+    for calls in conferences {
+        let own: Vec<&Value> = moved.iter().filter(|call| calls.contains(&call["id"])).collect();
+        assert_eq!(own[0]["id"], calls[0]);
+        assert!(own.iter().all(|call| call["node"] == own[0]["node"]), "{own:?}");
+    }
+}

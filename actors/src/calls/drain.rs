@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use tandem_state::Command;
 use tandem_switching::call::Input;
+use tandem_switching::failover::follower::moves_with_another_call;
 
 use crate::calls::Calls;
 use crate::calls::ports::LINGER;
@@ -61,6 +62,9 @@ async fn release_service_addresses(calls: &Calls) {
 pub(crate) async fn hand_over(calls: &Calls) -> bool {
     for id in calls.registry.ids() {
         let Some(to) = calls.node.cluster.view().successor_for(id, calls.node.id) else { return false };
+        if moves_with_another_call(&calls.node.cluster.view(), id) {
+            continue;
+        }
         if let Some(slot) = calls.call(id) {
             let _ = slot.send(Input::Move { to });
         }

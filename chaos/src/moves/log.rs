@@ -248,6 +248,9 @@ impl Sim {
         let ids: Vec<CallId> = self.process(id).calls.keys().copied().collect();
         for call in ids {
             let Some(to) = self.state(id).successor_for(call, id) else { break };
+            if follower::moves_with_another_call(self.state(id), call) {
+                continue;
+            }
             self.start_move(id, call, to);
             self.settle(id);
         }

@@ -251,6 +251,14 @@ fn monitoring_order(ctx: &NodeContext<'_>, of: CallId) -> Option<Order> {
     is_own.then(|| Order::Monitoring(of, monitoring::monitoring_of(ctx.view, of)))
 }
 
+/// Whether this call is mixed with an earlier call of its node: its conference's first participant, or the call that it
+/// monitors. It then moves as soon as that call does, and would have no audio if a drain moved it sooner.
+pub fn moves_with_another_call(view: &State, id: CallId) -> bool {
+    let Some(call) = view.calls.active.get(&id) else { return false };
+    let first = call.participant.as_ref().and_then(|own| view.participants_of(call.tenant, &own.room).next());
+    view.mixing_node(call) == Some(call.owner) && first.is_none_or(|(first, _)| first.id != id)
+}
+
 /// Moves this node's supervisor calls to the node that owns the monitored call.
 fn follow_monitored_call(ctx: &NodeContext<'_>, of: CallId) -> Vec<Order> {
     let at = ctx.view.calls.active.get(&of).map(|call| call.owner).filter(|at| *at != ctx.node());
