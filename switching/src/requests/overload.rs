@@ -32,8 +32,8 @@ const RESERVE: usize = 50;
 /// stall may leave.
 const OVERLOAD_HOLD_MS: u64 = 1_000;
 
-/// For this long, which covers three retransmissions, an INVITE that got a challenge gets it again.
-const CHALLENGED_MS: u64 = 4_000;
+/// For this long, which covers three retransmissions, an INVITE that has passed does so again.
+const PASSED_MS: u64 = 4_000;
 
 /// The number of source addresses that are counted separately. A busy source is almost certainly among the first.
 const SOURCES_MAX: usize = 256;
@@ -72,8 +72,8 @@ pub(super) struct Overload {
     sources: SourceRates,
     /// A retransmission that crosses its 503 must not start a call that has no caller.
     refused: RecentTransactions,
-    /// The INVITEs without credentials that passed. A retransmission that crosses its 401 is not a refused call.
-    challenged: RecentTransactions,
+    /// The INVITEs that passed. A retransmission that crosses its 401 is not a refused call.
+    passed: RecentTransactions,
     last_refused_ms: Option<u64>,
     /// The refusals that have not been reported yet.
     pub(super) shed: ShedCalls,
@@ -94,17 +94,15 @@ impl Overload {
         }
         let (now_ms, source) = (ctx.now.steady_ms, request.flow.remote.ip());
         self.sources.count(now_ms, source);
-        self.challenged.forget_before(now_ms.saturating_sub(CHALLENGED_MS));
+        self.passed.forget_before(now_ms.saturating_sub(PASSED_MS));
         let sheds = self.floor.is_used_up(now_ms)
             && self.is_behind(ctx, request)
             && (self.sources.is_busy(source) || self.reserve.is_used_up(now_ms))
-            && !self.challenged.contains(key)
+            && !self.passed.contains(key)
             && !continues_a_call(request)
             && !may_be_emergency(ctx, request);
         if !sheds {
-            if request.message.header(Header::Authorization).is_none() {
-                self.challenged.remember(key, now_ms);
-            }
+            self.passed.remember(key, now_ms);
             return Verdict::Admit;
         }
         self.refused.remember(key, now_ms);

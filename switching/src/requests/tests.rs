@@ -1,3 +1,5 @@
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use super::*;
 use crate::endpoint::dialog::DialogId;
 use crate::fixture::{self, Node, apply, flow, register};
@@ -82,17 +84,24 @@ impl Harness {
     }
 
     fn calls(&mut self, number: &str) -> Vec<Output> {
+        let branch = next_branch();
         self.receive_authenticated(|authorization| {
             let authorization =
                 if authorization.is_empty() { String::new() } else { format!("{authorization}\r\n") };
             let text = format!(
-                "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bKi\r\n\
+                "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK{branch}\r\n\
                  From: <sip:101@acme.example>;tag=a\r\nTo: <sip:{number}@acme.example>\r\nCall-ID: c1\r\n\
                  Contact: <sip:101@192.0.2.1>\r\nCSeq: 1 INVITE\r\n{authorization}Content-Length: 0\r\n\r\n"
             );
             Message::parse(text.into()).unwrap()
         })
     }
+}
+
+/// A branch that no other transaction has.
+fn next_branch() -> u64 {
+    static BRANCHES: AtomicU64 = AtomicU64::new(0);
+    BRANCHES.fetch_add(1, Ordering::Relaxed)
 }
 
 fn status(outputs: &[Output]) -> Option<u16> {

@@ -1,7 +1,6 @@
 //! Overload control for calls.
 
 use std::net::{IpAddr, Ipv4Addr};
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use super::*;
 use crate::context::Load;
@@ -11,8 +10,7 @@ const OTHER_SOURCE: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 9));
 
 /// An INVITE with a transaction of its own.
 fn invite(number: &str, headers: &str) -> Message {
-    static BRANCHES: AtomicU64 = AtomicU64::new(0);
-    let branch = BRANCHES.fetch_add(1, Ordering::Relaxed);
+    let branch = next_branch();
     let text = format!(
         "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK{branch}\r\n\
          From: <sip:101@acme.example>;tag=a\r\nTo: <sip:{number}@acme.example>\r\nCall-ID: c1\r\n\
@@ -81,9 +79,10 @@ fn a_raised_load_refuses_calls_only_within_a_second_of_a_refusal() {
 #[test]
 fn a_retransmission_of_a_refused_invite_is_refused_after_the_load_has_fallen() {
     let mut harness = loaded(Load::Extreme, 20, 1_500);
-    assert_eq!(status(&harness.calls("+442079460000")), Some(503));
+    let message = invite("+442079460000", "");
+    assert_eq!(status(&harness.receive(message.clone())), Some(503));
     harness.node.load = Load::Normal;
-    assert_eq!(status(&harness.calls("+442079460000")), Some(503));
+    assert_eq!(status(&harness.receive(message)), Some(503));
 }
 
 #[test]
@@ -102,6 +101,18 @@ fn a_retransmission_of_a_challenged_invite_is_not_refused_for_four_seconds() {
         harness.handler.overload.decide(&harness.node.context(&harness.state, now_ms), &request)
     });
     assert_eq!(verdicts, [Verdict::Admit, Verdict::Refuse]);
+}
+
+#[test]
+fn a_retransmission_of_an_invite_with_a_stale_nonce_is_not_refused() {
+    let mut harness = loaded(Load::Normal, 20, 1_500);
+    let credentials = "Authorization: Digest username=\"101\", realm=\"acme.example\", nonce=\"old\", \
+                       uri=\"sip:102@acme.example\", response=\"0\"\r\n";
+    let message = invite("102", credentials);
+    assert_eq!(status(&harness.receive(message.clone())), Some(401));
+    harness.node.load = Load::Extreme;
+    assert_eq!(status(&harness.receive(message)), Some(401));
+    assert_eq!(status(&harness.receive(invite("102", credentials))), Some(503));
 }
 
 #[test]
