@@ -101,6 +101,7 @@ async fn two_phones_exchange_audio_with_one_behind_nat() {
     assert_eq!(counters.quality(Impairment::G711).expect("both sent").loss_ppm, 0);
     assert_eq!(session.last_counters(), counters);
     let totals = engine.counters();
+    assert_eq!(totals.pauses, 0);
     assert_eq!((totals.received, totals.sent, totals.sessions), (3, 3, 0));
 }
 
@@ -307,6 +308,12 @@ async fn a_busy_worker_relays_bursts_in_order_and_to_the_right_phones() {
             assert_eq!((received, from), (payload(call, sequence), local(session, B)));
         }
     }
+    // Single packets at different sockets leave no backlog.
+    for (session, alice, bob) in &calls {
+        alice.send_to(&packet(20), local(session, A)).expect("sent");
+        receive(bob);
+    }
+    assert_ne!(engine.counters().pauses, 0);
 }
 
 #[tokio::test]

@@ -32,6 +32,7 @@ pub(crate) async fn serve((cluster, engine): (Cluster, Engine)) {
         let steal_percent = steal.observe(stolen_ticks(&stat).unwrap_or_default());
         metrics::counter!("tandem_rtp_rounds_total").absolute(rtp.rounds);
         metrics::counter!("tandem_rtp_late_rounds_total").absolute(rtp.late_rounds);
+        metrics::counter!("tandem_rtp_batch_pauses_total").absolute(rtp.pauses);
         metrics::gauge!("tandem_cpu_steal_ratio").set(steal_percent as f64 / 100.0);
         was_raised = publish(&cluster, (&late, &steal), was_raised);
         tokio::time::sleep(SAMPLE_INTERVAL).await;

@@ -25,6 +25,8 @@ pub struct RtpCounters {
     pub rounds: u64,
     /// Those of the periods that passed while a worker's round was overdue.
     pub late_rounds: u64,
+    /// How often a busy worker paused to let packets accumulate.
+    pub pauses: u64,
     /// Sessions that are open.
     pub sessions: u64,
     /// Port pairs that are free or cooling down.
@@ -44,6 +46,7 @@ pub(super) struct Counters {
     pub(super) failed: AtomicU64,
     pub(super) rounds: AtomicU64,
     pub(super) late_rounds: AtomicU64,
+    pub(super) pauses: AtomicU64,
     pub(super) sessions: AtomicU64,
 }
 
@@ -87,6 +90,7 @@ impl Counters {
             failed: get(&self.failed),
             rounds: get(&self.rounds),
             late_rounds: get(&self.late_rounds),
+            pauses: get(&self.pauses),
             sessions: get(&self.sessions),
             ports_free: 0,
         }

@@ -197,6 +197,7 @@ impl Worker {
     fn pause(&self) {
         let until_us = self.pacing.next_turn_us().min(self.next_round_us);
         if until_us > self.stall.awake_us() {
+            self.context.counters.pauses.fetch_add(1, Ordering::Relaxed);
             let now_us = self.context.clock.monotonic_us();
             std::thread::sleep(Duration::from_micros(until_us.saturating_sub(now_us)));
         }
