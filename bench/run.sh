@@ -2,7 +2,7 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder tenants relay browser media streams commits failover binary avalanche storage reports"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage reports"  a part
 #
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
@@ -14,7 +14,7 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register calls ladder tenants relay browser media streams commits failover binary avalanche storage reports}
+only=${BENCH_ONLY:-register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage reports}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
 
@@ -213,6 +213,33 @@ bench_ladder() {
         stop "$kamailio"
         tandem_up
         climb tandem 127.0.40.1:5060 "$n1"
+        stop "$tandem"
+    done
+}
+
+sustain() { # sustain WHO TARGET PID
+    local rate one settle_s=35 measured_s=$((2 * step_s))
+    "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target "$2" >/dev/null
+    for rate in 400 800; do
+        say "$1, $rate calls per second, sustained"
+        { sleep $settle_s && "$phones" measure --pid "$3" --seconds $measured_s; } >"$work/measured" &
+        one=$(step_s=$((settle_s + measured_s + 5)) offer $rate --target "$2")
+        wait $!
+        echo "$one" >>"$work/sustained.$1"
+        take "$one" "sustained/$rate/failed/$1" '.failed / .calls * 100'
+        take "$one" "sustained/$rate/p99/$1" .setup_ms.p99
+        take "$(cat "$work/measured")" "sustained/$rate/cpu/$1" ".cpu_s * 1000 / $((rate * measured_s))"
+    done
+}
+
+# A step of the ladder ends before the transaction tables are full, which takes 32 s. This part runs past that.
+bench_sustained() {
+    for _ in $(seq "$rounds"); do
+        kamailio_up
+        sustain kamailio 127.0.0.20:5060 "$kamailio"
+        stop "$kamailio"
+        tandem_up
+        sustain tandem 127.0.40.1:5060 "$n1"
         stop "$tandem"
     done
 }
@@ -507,6 +534,14 @@ table() { # table PART
             rung '... CPU-s per 1,000 carried, on one node' cpu
         done
         ;;
+    sustained)
+        for rate in 400 800; do
+            steady() { row "$1" "sustained/$rate/$2/tandem" "sustained/$rate/$2/kamailio" "${3:-}"; }
+            steady "$rate calls per second: failed, %" failed 'Kamailio, no dialog state'
+            steady '... set-up p99 of the answered calls, ms' p99
+            steady '... CPU-s per 1,000 offered, on one node' cpu
+        done
+        ;;
     tenants)
         row 'Set-up p99 at 100 calls per second, beside a tenant at its limit of 20, ms' tenants/noisy/20 - ''
         row '... beside that tenant offering 200, ms' tenants/noisy/200 - ''
@@ -622,7 +657,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls ladder tenants relay browser media streams commits failover binary avalanche storage reports; do section $part; done >"$work/section"
+for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage reports; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }
