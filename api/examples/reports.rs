@@ -19,6 +19,10 @@ use tandem_state::{Command, Principal};
 const MONTH: &str = "since=2026-11-01T05:00:00Z&until=2026-11-30T05:00:00Z";
 const ROUNDS: usize = 9;
 
+/// The allocator of a node. The speed of the index depends on it.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[tokio::main]
 async fn main() {
     let mut args = std::env::args().skip(1);
