@@ -58,7 +58,7 @@ pub(super) async fn drain(
 /// Returns a drained node to service.
 pub(super) async fn undrain(client: Client, node: Option<String>, format: Format) -> anyhow::Result<()> {
     let undrained = post_node_action(&client, node, "undrain").await?;
-    show(format, &undrained, |view| format!("{} is no longer drained\n", view.node))
+    show(format, &undrained, |view| format!("{} takes work again\n", view.node))
 }
 
 /// Posts a drain or undrain request. Without a name, it applies to the node that receives it.

@@ -1,4 +1,4 @@
-//! Draining a node before maintenance: it refuses new work and hands its calls over one at a time.
+//! Draining a node before maintenance: it refuses new work and hands over one call or conference at a time.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -32,7 +32,7 @@ const RESERVE: usize = 50;
 /// stall may leave.
 const OVERLOAD_HOLD_MS: u64 = 1_000;
 
-/// For this long, which covers three retransmissions, an INVITE that has passed does so again.
+/// For this long after an INVITE was let through, its retransmissions are not refused. It covers three of them.
 const PASSED_MS: u64 = 4_000;
 
 /// The number of source addresses that are counted separately. A busy source is almost certainly among the first.
