@@ -372,6 +372,7 @@ impl Cluster {
 
     /// Updates the gauges before a scrape. A node without a lease reports no calls, because others have taken them.
     pub fn refresh_gauges(&self) {
+        self.node().gauge();
         let shared = &self.node().shared;
         metrics::gauge!("tandem_proposals_pending").set(shared.pending.waiting().len() as f64);
         shared.call_metrics.refresh(&self.view(), self.lease().holds().then_some(shared.node));

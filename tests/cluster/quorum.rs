@@ -62,30 +62,22 @@ fn assert_service_resumes(demo: &Demo, node: u8) {
     eventually(SOON, "the node is ready again", || {
         demo.get(node, "/readyz").is_ok_and(|(status, _)| status == 200).then_some(())
     });
-    // The node may have served so far on the remainder of its old lease. The renewal must follow promptly.
-    eventually(DETECTION_LIMIT, "its lease is renewed", || (lease_s(demo, node) > 1.3).then_some(()));
     ConnectedCall::begin(demo, (node, node)).hang_up();
 }
 
-/// Kills the two other nodes during a call on `node`, then restarts them.
+/// Kills the two other nodes during a call on `node`, and restarts them after a hang-up at the fenced node.
 fn lose_and_regain_quorum(demo: &Demo, node: u8) {
     let mut call = ConnectedCall::begin(demo, (node, node));
     let new_account = demo.account();
     let others: Vec<u8> = (1..=3).filter(|other| *other != node).collect();
     others.iter().for_each(|other| demo.kill(*other));
     assert_prompt_503(demo, node, &new_account, Instant::now());
-    call.caller.hang_up(&mut call.out);
-    // The node relays the BYE while it has a lease, which it may give up 0.2 s early. Otherwise it does so under the
-    // next lease.
-    let has_lease = lease_s(demo, node) > 0.25;
-    if has_lease {
-        call.callee.await_bye(&call.inc);
-    }
     assert_reports_no_quorum(demo, node);
+    eventually(SOON, "the lease expires", || (lease_s(demo, node) == 0.0).then_some(()));
+    call.caller.hang_up(&mut call.out);
+    assert!(!call.callee.receives("BYE", Duration::from_millis(300)), "a fenced node sent a BYE");
     others.iter().for_each(|other| demo.restart(*other));
-    if !has_lease {
-        call.callee.await_bye(&call.inc);
-    }
+    call.callee.await_bye(&call.inc);
     assert_service_resumes(demo, node);
     let cdr = demo.cdr(&call.caller.account, &call.callee.account.number);
     assert_eq!(cdr["status"], "answered", "{cdr}");
@@ -98,6 +90,33 @@ fn a_node_without_quorum_rejects_new_requests_keeps_its_calls_and_recovers() {
     lose_and_regain_quorum(&demo, leader);
     let leader = eventually(SOON, "a leader", || demo.leader(leader));
     lose_and_regain_quorum(&demo, leader % 3 + 1);
+}
+
+/// The default lease ends at about the time when a node detects the loss of quorum, so this test uses the longest one.
+#[test]
+fn a_node_without_quorum_relays_a_bye_while_its_lease_counts_down() {
+    let demo = Demo::start()
+        .reconfigured(|_, config| config.replace("[cluster]\n", "[cluster]\nlease_ms = 15000\n"));
+    let mut call = ConnectedCall::begin(&demo, (1, 1));
+    demo.kill(2);
+    demo.kill(3);
+    assert_prompt_503(&demo, 1, &demo.account(), Instant::now());
+    call.hang_up();
+    for _ in 0..3 {
+        let before = lease_s(&demo, 1);
+        std::thread::sleep(Duration::from_millis(5));
+        assert!(lease_s(&demo, 1) < before, "the gauge still shows {before} s");
+    }
+    let remaining = lease_s(&demo, 1);
+    demo.restart(2);
+    demo.restart(3);
+    assert_service_resumes(&demo, 1);
+    // The node may have served so far on the remainder of its old lease. The renewal must follow promptly.
+    eventually(timing::limit(DETECTION_LIMIT), "its lease is renewed", || {
+        (lease_s(&demo, 1) > remaining).then_some(())
+    });
+    let cdr = demo.cdr(&call.caller.account, &call.callee.account.number);
+    assert_eq!(cdr["status"], "answered", "{cdr}");
 }
 
 #[cfg(feature = "faults")]

@@ -233,7 +233,6 @@ pub(crate) async fn run(node: Arc<Node>) {
     let mut tenure = Tenure::default();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        node.gauge();
         if node.leader_hint() != Some(node.id()) {
             ticked = Instant::now();
             tenure.reset();
