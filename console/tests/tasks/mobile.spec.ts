@@ -23,8 +23,18 @@ async function deliverPush(page: Page, message: object) {
   await devTools.send("ServiceWorker.deliverPushMessage", { origin, registrationId: await found, data });
 }
 
-const notificationTitles = async () =>
-  (await (await navigator.serviceWorker.ready).getNotifications()).map(({ title }) => title);
+/** Collects the titles of displayed notifications. Chromium can lose one that appears during `getNotifications()`. */
+async function watchNotifications(page: Page) {
+  const devTools = await page.context().newCDPSession(page);
+  const titles: (string | undefined)[] = [];
+  devTools.on("BackgroundService.backgroundServiceEventReceived", ({ backgroundServiceEvent: event }) => {
+    if (event.eventName !== "Notification displayed") return;
+    titles.push(event.eventMetadata.find(({ key }) => key === "Title")?.value);
+  });
+  await devTools.send("BackgroundService.setRecording", { service: "notifications", shouldRecord: true });
+  await devTools.send("BackgroundService.startObserving", { service: "notifications" });
+  return titles;
+}
 
 test("the provider switches Web Push on, and a user's phone sleeps and wakes", async ({
   page,
@@ -51,8 +61,9 @@ test("the provider switches Web Push on, and a user's phone sleeps and wakes", a
   await page.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
   await page.getByRole("switch", { name: "Notify me of calls" }).click();
   await expect.poll(phones).toEqual(["ok webpush"]);
+  const titles = await watchNotifications(page);
   await deliverPush(page, { call: "1", caller: "102", caller_name: "Ben", extension: "101" });
-  await expect.poll(() => page.evaluate(notificationTitles)).toEqual(["Call from Ben (102)"]);
+  await expect.poll(() => titles).toEqual(["Call from Ben (102)"]);
   await page.goto("about:blank");
   await expect.poll(phones).toEqual(["asleep webpush"]);
 
