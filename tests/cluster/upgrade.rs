@@ -1,6 +1,6 @@
-//! Rolling upgrade from the last release while calls are active.
+//! Rolling upgrades from released binaries while calls are active.
 //!
-//! `TANDEM_RELEASED_BIN` names the released binary. `make chaos` builds it with `tests/build-released`.
+//! `make chaos` builds those with `tests/build-released`, into `released/COMMIT` in the target folder.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 #![allow(clippy::print_stdout, reason = "a skipped test says so")]
 
@@ -40,10 +40,19 @@ fn upgrade(demo: &Demo, node: u8) {
 }
 
 #[test]
-fn a_rolling_upgrade_from_the_last_release_drops_no_call() {
-    let released = std::env::var_os("TANDEM_RELEASED_BIN").and_then(|path| std::fs::canonicalize(path).ok());
-    let Some(released) = released else {
-        return println!("skipped: the rolling upgrade: TANDEM_RELEASED_BIN names no binary of c9971cd");
+fn a_rolling_upgrade_from_format_2_drops_no_call() {
+    upgrade_from("c9971cd");
+}
+
+#[test]
+fn a_rolling_upgrade_from_format_4_drops_no_call() {
+    upgrade_from("ea98c74e");
+}
+
+fn upgrade_from(commit: &str) {
+    let path = format!("{}/../released/{commit}/tandem", env!("CARGO_TARGET_TMPDIR"));
+    let Ok(released) = std::fs::canonicalize(path) else {
+        return println!("skipped: the rolling upgrade from {commit}: run `tests/build-released {commit}`");
     };
     let net = subnet();
     let dir = scratch(&format!("demo-{net}"));

@@ -37,6 +37,12 @@ LISTS_2 = [
     *(f"/v1/{name}" for name in [*PROVIDER_LISTS_2.split(), "users", "rate-decks/wholesale/versions"]),
     *(f"{ACME}/{name}" for name in TENANT_LISTS_2.split()),
 ]
+PROVIDER_LISTS_4 = "denied-phones exchange-rates number-ranges products retention webhooks"
+LISTS_4 = [
+    *LISTS_2,
+    *(f"/v1/{name}" for name in PROVIDER_LISTS_4.split()),
+    *(f"{ACME}/{name}" for name in ("chat-groups", "contacts")),
+]
 
 
 def configuration_0() -> Any:
@@ -93,6 +99,28 @@ def configuration_2(phones: str) -> Any:
         "issuers": [{"name": "us", "address": ["Provider Ltd."], "foot": "VAT 123"}],
         "cdr_feeds": [{"name": "archive", "format": "csv"}],
         "spend_caps": [{"currency": "GBP", "daily": "2000.00"}],
+    }
+
+
+def configuration_4(phones: str) -> Any:
+    """Resources and fields of formats 3 and 4."""
+    address = {"name": "Acme Ltd", "street": "2 Main Street", "postcode": "EC1A 1BB", "city": "London", "country": "GB"}
+    acme = {
+        "name": "acme",
+        "language": "en",
+        "brand": {"name": "Acme Voice"},
+        "numbers": [{"number": "+442075866660", "to": {"extension": "101"}, "emergency_address": address}],
+        "chat_groups": [{"name": "all", "members": ["101", "102"]}],
+        "contacts": [{"id": "plumber", "name": "Plumber", "numbers": [{"number": "+442079460999"}]}],
+    }
+    return {
+        "tenants": [acme],
+        "denied_phones": [{"name": "old", "model": "Snom 300", "reason": "end of life"}],
+        "exchange_rates": [{"name": "EUR-GBP", "rate": "0.85"}],
+        "products": [{"name": "uk-did", "kind": "number", "currency": "GBP", "monthly": "1.00"}],
+        "number_ranges": [{"name": "london", "first": "+442079460700", "last": "+442079460709"}],
+        "retention": [{"name": "cdrs", "keep": "3650d"}],
+        "webhooks": [{"name": "ops", "url": f"http://{phones}:8099/hook", "paused": True}],
     }
 
 
@@ -160,8 +188,9 @@ def stored_items(node: Node, path: str) -> list[Any]:
     return [{key: value for key, value in item.items() if key not in omitted} for item in items]
 
 
-def record(node: Node, phones: str, is_format_2: bool) -> Any:
+def record(node: Node, phones: str, version: int) -> Any:
     """Adds records that only the log has, takes a backup during a call, and returns what the API answers."""
+    is_format_2 = version >= 2
     caller, callee = make_calls(node, phones, is_format_2)
     tenant_token = node.json("/v1/tokens", "POST", {"tenant": "acme"}, **{"Idempotency-Key": "fixture"})
     if is_format_2:
@@ -176,7 +205,7 @@ def record(node: Node, phones: str, is_format_2: bool) -> Any:
         with contextlib.suppress(OSError):
             node.json("/v1/tenants/other", "PUT", {"domain": DOMAIN}, **{"Idempotency-Key": "refused"})
     expected = {"token": node.token, "tenant_token": tenant_token["token"], "events": events(node)}
-    lists = LISTS_2 if is_format_2 else LISTS_0
+    lists = {0: LISTS_0, 2: LISTS_2, 4: LISTS_4}[version]
     expected["lists"] = {path: stored_items(node, path) for path in lists}
     expected["config"] = node.json("/v1/config")
     expected["registrations"] = node.json("/v1/registrations")["items"]
@@ -188,7 +217,8 @@ def record(node: Node, phones: str, is_format_2: bool) -> Any:
 
 
 def main() -> None:
-    binary, is_format_2, subnet, output = Path(sys.argv[1]), sys.argv[2] == "2", sys.argv[3], sys.argv[4]
+    binary, version, subnet, output = Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3], sys.argv[4]
+    is_format_2 = version >= 2
     host, phones = f"{subnet}.1", f"{subnet}.50"
     with tempfile.TemporaryDirectory() as folder:
         first, second = (Node(binary, Path(folder) / name, host, name) for name in ("former", "n1"))
@@ -199,6 +229,8 @@ def main() -> None:
             first.json("/v1/tenants/gone", "DELETE")
             if is_format_2:
                 configure_2(first, phones)
+            if version >= 4:
+                first.json("/v1/config", "POST", configuration_4(phones))
             make_calls(first, phones, is_format_2)
             if is_format_2:
                 wait_for("the recording", lambda: first.json(f"{ACME}/recordings")["items"])
@@ -206,7 +238,7 @@ def main() -> None:
         second.environment, second.token = {"TANDEM_PASSPHRASE": PASSPHRASE}, first.token
         second.cli("restore", first.folder / "backup", "--config", second.config)
         with second:
-            expected = record(second, phones, is_format_2)
+            expected = record(second, phones, version)
         expected["former_node_id"] = json.loads((first.folder / "data/identity.json").read_text())["node_id"]
         (second.folder / "expected.json").write_text(json.dumps(expected, indent=1))
         # Unpacking changes the inode. A null birth is what a file system without birth times gives.

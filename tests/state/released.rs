@@ -197,7 +197,15 @@ fn contents(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 
 #[test]
 fn a_backup_of_format_2_restores_all_data() {
-    let fixture = Fixture::unpack(2);
+    assert_backup_restores(&Fixture::unpack(2));
+}
+
+#[test]
+fn a_backup_of_format_4_restores_all_data() {
+    assert_backup_restores(&Fixture::unpack(4));
+}
+
+fn assert_backup_restores(fixture: &Fixture) {
     let (succeeded, stderr) = fixture.restore();
     assert!(succeeded && !stderr.contains("migrated"), "{stderr}");
     let demo = fixture.start();
@@ -208,7 +216,15 @@ fn a_backup_of_format_2_restores_all_data() {
 
 #[test]
 fn a_data_directory_of_format_2_opens_with_all_data() {
-    let fixture = Fixture::unpack(2);
+    assert_directory_opens(&Fixture::unpack(2));
+}
+
+#[test]
+fn a_data_directory_of_format_4_opens_with_all_data() {
+    assert_directory_opens(&Fixture::unpack(4));
+}
+
+fn assert_directory_opens(fixture: &Fixture) {
     let demo = fixture.open();
     let contacts = |list: &[Value]| list.iter().map(|binding| binding["contact"].clone()).collect::<Vec<_>>();
     let old = fixture.expected["registrations"].as_array().expect("registrations");
