@@ -453,7 +453,8 @@ const fn introduced_in(number: u32) -> u16 {
     match number {
         ..=26 => 1,
         27..=40 => 3,
-        _ => 4,
+        41..=57 => 4,
+        _ => 5,
     }
 }
 
