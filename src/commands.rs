@@ -192,6 +192,9 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::RotateKey { remote } => {
             with_client(&remote, |client| cluster::rotate_key(client, remote.format()))
         }
+        ClusterCommand::Time { set, remote } => {
+            with_client(&remote, |client| cluster::time::time(client, set, remote.format()))
+        }
         ClusterCommand::Hash { remote } => {
             with_client(&remote, |client| cluster::hash(client, remote.format()))
         }

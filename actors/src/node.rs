@@ -49,7 +49,8 @@ impl LocalNode {
     /// The current monotonic time and cluster time.
     pub(crate) fn now(&self) -> Now {
         let steady_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        Now { steady_ms, cluster: self.cluster.now(), stalled_ms: self.stalls.record(steady_ms) }
+        let (cluster, steps_ms) = self.cluster.now_with_steps();
+        Now { steady_ms, cluster, steps_ms, stalled_ms: self.stalls.record(steady_ms) }
     }
 
     pub(crate) fn lease(&self) -> context::Lease {

@@ -18,11 +18,11 @@ use crate::route_table::{RouteTable, routes};
 use crate::routes::phone_failover;
 use crate::routes::{
     account, agents, alerts, audit, backup, bans, brand, call_handling, calls, catalog, cdrs, cluster,
-    conferences, config, credentials, deck_rates, devices, events, explain, flow_simulation, health,
-    inventory, invitations, invoices, members, objects, offers, orders, parking, password_reset, payments,
-    phone_models, ports, provision, quality_reports, queue_statistics, rates, recordings, registered_phones,
-    registrations, reports, rerate, resources, salvage, scheduled_calls, search, session, signup, standing,
-    tasks, tenant_tokens, tenants, tokens, trace, voicemail, websocket,
+    cluster_time, conferences, config, credentials, deck_rates, devices, events, explain, flow_simulation,
+    health, inventory, invitations, invoices, members, objects, offers, orders, parking, password_reset,
+    payments, phone_models, ports, provision, quality_reports, queue_statistics, rates, recordings,
+    registered_phones, registrations, reports, rerate, resources, salvage, scheduled_calls, search, session,
+    signup, standing, tasks, tenant_tokens, tenants, tokens, trace, voicemail, websocket,
 };
 
 /// Builds the router with its middleware.
@@ -68,6 +68,7 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 pub(crate) fn documented() -> RouteTable<Api> {
     let groups = [
         resources::add_to,
+        cluster_time::add_to,
         inventory::add_to,
         catalog::add_to,
         orders::add_to,

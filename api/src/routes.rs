@@ -14,6 +14,7 @@ pub(crate) mod catalog;
 pub(crate) mod cdrs;
 pub(crate) mod chat;
 pub(crate) mod cluster;
+pub(crate) mod cluster_time;
 pub(crate) mod commerce;
 pub(crate) mod conferences;
 pub(crate) mod config;

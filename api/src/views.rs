@@ -9,6 +9,7 @@ mod call;
 pub mod catalog;
 pub mod chat;
 mod cluster;
+pub mod cluster_time;
 pub(crate) mod crm;
 pub mod erasure;
 mod event;

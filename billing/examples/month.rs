@@ -19,7 +19,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let calls: u32 = args.next().map_or(Ok(1_000), |text| text.parse())?;
     let state = state(tenants)?;
     let (from, until) = (ClusterTime(20_000 * DAY_MS), ClusterTime(20_031 * DAY_MS));
-    let month = ClosedMonth { from, until, subscriptions: Vec::new(), fees: Vec::new() };
+    let month = ClosedMonth { from, until, subscriptions: Vec::new(), fees: Vec::new(), early_usage: None };
     let (mut bytes, begun) = (0, Instant::now());
     let mut printer = Printer::load().ok_or("no fonts")?;
     for tenant in 1..=tenants {

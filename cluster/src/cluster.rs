@@ -18,9 +18,10 @@ use tandem_state::{
 use crate::config::NodeConfig;
 use crate::feed::Feed;
 use crate::files::StoreFileError;
-use crate::leadership::clock::wall_s;
+use crate::leadership::clock::{boot_us, wall_s};
 use crate::leadership::death_notice::ExitNotice;
 use crate::leadership::lease::Lease;
+use crate::leadership::time_steps::TimeReport;
 use crate::membership::invitation::JoinToken;
 use crate::membership::member::MemberRequest;
 use crate::node::Node;
@@ -347,6 +348,17 @@ impl Cluster {
     /// This node's estimate of cluster time: the last timestamp, extrapolated with the boot-time clock.
     pub fn now(&self) -> ClusterTime {
         self.node().shared.now()
+    }
+
+    /// [`Cluster::now`], and the sum of the steps that it contains.
+    pub fn now_with_steps(&self) -> (ClusterTime, i64) {
+        let mut clock = self.node().shared.clock();
+        (clock.now(boot_us()), clock.steps_ms())
+    }
+
+    /// Compares cluster time with the voters' clocks. Works without a quorum.
+    pub async fn time_report(&self) -> TimeReport {
+        TimeReport::of(self.node(), &self.node().probe_peers().await)
     }
 
     /// The cluster's status as this node sees it. Works without a quorum.

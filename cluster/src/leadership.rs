@@ -8,5 +8,6 @@ pub(crate) mod lease;
 pub(crate) mod preference;
 pub(crate) mod quorum;
 pub(crate) mod slow_disk;
+pub(crate) mod time_steps;
 pub(crate) mod transfer;
 pub(crate) mod witness;

@@ -34,6 +34,7 @@ pub use files::{RemoteFiles, StoreFileError};
 pub use leadership::clock::set_wall_clock_offset;
 pub use leadership::death_notice::{ExitNotice, send_exit_notice};
 pub use leadership::lease::Lease;
+pub use leadership::time_steps::TimeReport;
 pub use membership::invitation::invited_node;
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, init, init_with, join};
 pub use recovery::backup::{BackupError, BackupHead, RestoreError, Restored, restore};

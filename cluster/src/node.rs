@@ -132,7 +132,9 @@ impl Node {
             return Some(self.pong());
         }
         let answer = self.peers.call(node, Method::Ping, Bytes::new(), PING_TIMEOUT).await.ok()?;
-        read_message(&answer).ok()
+        let pong: Pong = read_message(&answer).ok()?;
+        pong.timestamp.into_iter().for_each(|timestamp| self.shared.compare_timestamp(timestamp));
+        Some(pong)
     }
 
     /// Pings a node, and measures the round-trip time and the clock offset.

@@ -10,7 +10,7 @@ use tandem_state::{Batch, ClusterTime, Command, Event, Incarnation, NodeId, Outc
 use tokio::sync::{broadcast, watch};
 
 use crate::feed::FeedItem;
-use crate::leadership::clock::{Clock, boot_us, wall_ms};
+use crate::leadership::clock::{Clock, IN_STEP_MS, boot_us, wall_ms};
 use crate::leadership::lease::Leases;
 use crate::membership::names::Names;
 use crate::proposals::pending::Pending;
@@ -97,7 +97,7 @@ impl Shared {
         received_us: u64,
     ) {
         if state.time != self.view.load().time {
-            self.clock().observe(state.time, boot_us());
+            self.observe(state);
         }
         self.leases.applied(state, received_us / 1000);
         self.store_view(state);
@@ -105,6 +105,15 @@ impl Shared {
             self.membership.store(Arc::new(membership.clone()));
         }
         self.applied.send_replace(applied);
+    }
+
+    fn observe(&self, state: &State) {
+        let (mut clock, boot_us) = (self.clock(), boot_us());
+        clock.set_steps(state.nodes.clock.offset_ms());
+        clock.observe(state.nodes.clock.stamp_at(state.time), boot_us);
+        if !clock.is_running() {
+            clock.compare(boot_us, wall_ms(), IN_STEP_MS);
+        }
     }
 
     fn store_view(&self, state: &State) {
@@ -184,22 +193,26 @@ impl Shared {
         self.clock().now(boot_us())
     }
 
+    /// The estimate of the leader's timestamp, if this process has seen cluster time running.
+    pub(crate) fn running_timestamp(&self) -> Option<ClusterTime> {
+        let mut clock = self.clock();
+        clock.is_running().then(|| clock.timestamp(boot_us()))
+    }
+
+    /// Learns from a peer's timestamp that cluster time is running, whatever this node's own clock shows.
+    pub(crate) fn compare_timestamp(&self, peers: ClusterTime) {
+        const WITHIN_MS: u64 = 2_000;
+        let mut clock = self.clock();
+        let cluster_time = peers.shifted(clock.steps_ms());
+        clock.compare(boot_us(), cluster_time.0, WITHIN_MS);
+    }
+
     /// The timestamp for a new entry, on the leader.
     pub(crate) fn stamp(&self) -> ClusterTime {
         self.clock().stamp(boot_us(), wall_ms())
     }
 
-    /// Steps cluster time forward to `to`.
-    pub(crate) fn step(&self, to: ClusterTime) {
-        self.clock().observe(to, boot_us());
-    }
-
-    /// How far cluster time is behind this node's wall clock.
-    pub(crate) fn lag_ms(&self) -> u64 {
-        self.clock().lag_ms(boot_us(), wall_ms())
-    }
-
-    fn clock(&self) -> std::sync::MutexGuard<'_, Clock> {
+    pub(crate) fn clock(&self) -> std::sync::MutexGuard<'_, Clock> {
         self.clock.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

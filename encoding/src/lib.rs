@@ -82,6 +82,11 @@ pub trait Record: Sized {
         Ok(())
     }
 
+    /// Moves every point in time that the value contains, so that durations and deadlines survive a step of the clock.
+    /// The type for times overrides it. Keys of maps, and fields marked `#[calendar_date]`, stay as they are.
+    #[inline]
+    fn shift_times(&mut self, _by_ms: i64) {}
+
     /// Encodes the value as a field, with its key.
     fn put_field(&self, number: u32, to: &mut Writer) {
         if !self.is_absent() {

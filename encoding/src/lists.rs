@@ -28,6 +28,10 @@ impl<T: Record> Record for Vec<T> {
     fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
         self.iter_mut().try_for_each(|element| element.downgrade(version))
     }
+
+    fn shift_times(&mut self, by_ms: i64) {
+        self.iter_mut().for_each(|element| element.shift_times(by_ms));
+    }
 }
 
 /// For hashes, keys and small sets of counters.
@@ -55,6 +59,10 @@ impl<T: Record, const N: usize> Record for [T; N] {
 
     fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
         self.iter_mut().try_for_each(|element| element.downgrade(version))
+    }
+
+    fn shift_times(&mut self, by_ms: i64) {
+        self.iter_mut().for_each(|element| element.shift_times(by_ms));
     }
 }
 
@@ -98,6 +106,10 @@ macro_rules! tuple {
             fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
                 $(self.$index.downgrade(version)?;)*
                 Ok(())
+            }
+
+            fn shift_times(&mut self, by_ms: i64) {
+                $(self.$index.shift_times(by_ms);)*
             }
         }
     };

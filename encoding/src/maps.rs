@@ -49,6 +49,14 @@ macro_rules! map {
             fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
                 $downgrade(self, version)
             }
+
+            fn shift_times(&mut self, by_ms: i64) {
+                let shifted = std::mem::take(self).into_iter().map(|(key, mut value)| {
+                    value.shift_times(by_ms);
+                    (key, value)
+                });
+                *self = shifted.collect();
+            }
         }
     };
 }

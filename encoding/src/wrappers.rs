@@ -39,6 +39,10 @@ impl<T: Record> Record for Option<T> {
         self.as_mut().map_or(Ok(()), |value| value.downgrade(version))
     }
 
+    fn shift_times(&mut self, by_ms: i64) {
+        self.iter_mut().for_each(|value| value.shift_times(by_ms));
+    }
+
     fn put_field(&self, number: u32, to: &mut Writer) {
         if let Some(value) = self {
             to.key(number, T::SHAPE);
@@ -75,6 +79,10 @@ macro_rules! pointer {
 
             fn downgrade(&mut self, version: ApplyVersion) -> Result<(), ApplyVersion> {
                 $to_change(self).downgrade(version)
+            }
+
+            fn shift_times(&mut self, by_ms: i64) {
+                $to_change(self).shift_times(by_ms);
             }
 
             fn put_field(&self, number: u32, to: &mut Writer) {

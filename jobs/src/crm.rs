@@ -187,7 +187,8 @@ impl Run<'_> {
 
     async fn log(&self, call: &CallFacts) -> Result<(), String> {
         let template = &self.session.connection.template;
-        if call.end.is_some_and(|end| self.outside.cluster().now().since_ms(end) > KEPT_MS) {
+        let now = self.outside.cluster().view().nodes.clock.confirmed(self.outside.cluster().now());
+        if call.end.is_some_and(|end| now.since_ms(end) > KEPT_MS) {
             count("expired");
             return Ok(());
         }

@@ -177,6 +177,18 @@ pub(crate) enum ClusterCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Show cluster time beside the nodes' clocks, or set it to them
+    #[command(
+        after_help = "Example:\n  tandem cluster time          # check the clocks first\n  tandem cluster time --set"
+    )]
+    Time {
+        /// Step cluster time forward or back to the nodes' clocks, and confirm it. Invoices and retention then go by
+        /// that time, which cannot be undone
+        #[arg(long)]
+        set: bool,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Compare all nodes' state hashes at one Raft log position; fails if they differ or a node is unreachable
     #[command(after_help = "Example:\n  tandem cluster hash")]
     Hash {

@@ -1,6 +1,7 @@
 //! `tandem cluster init`, `invite`, `join`, `status`, `promote`, `remove`, `transfer-leader`, `rotate-key`, `hash`.
 
 pub(super) mod dns;
+pub(super) mod time;
 mod watch;
 
 use std::io::ErrorKind;

@@ -76,7 +76,7 @@ impl State {
     /// [`State::apply`] without the invariant check, for simulators that run it themselves.
     pub fn apply_unchecked(&mut self, position: u64, batch: &Batch) -> Applied {
         self.position = position;
-        self.time = self.time.max(batch.stamp);
+        self.time = self.time.max(batch.stamp.shifted(self.nodes.clock.offset_ms()));
         let mut applied = Applied::default();
         for proposal in &batch.proposals {
             let outcome = self.apply_proposal(proposal, &mut applied);
@@ -123,9 +123,15 @@ impl State {
     }
 
     pub(crate) fn dispatch(&mut self, step: &mut ApplyStep<'_>, command: &Command) -> Outcome {
-        match self.downgraded(command)?.as_ref() {
+        let mut command = self.downgraded(command)?;
+        let missed_ms = command.missed_step_ms(self.nodes.clock.offset_ms());
+        if missed_ms != 0 {
+            command.to_mut().shift_times(missed_ms);
+        }
+        match command.as_ref() {
             Command::Tick => self.tick(step),
             Command::StepTime { to } => self.step_time(*to),
+            Command::Time(to) => crate::nodes::clock::apply_step(self, step, *to),
             Command::RaiseApplyVersion { to } => self.raise_apply_version(*to),
             Command::NodeStarted { node } => self.node_started(step, node),
             Command::NodeRemoved { node } => self.node_removed(step, *node),

@@ -20,7 +20,8 @@ use crate::registrations::{AuthFailureReport, BindingKey, NewBinding, UnbindReas
 /// One Raft log entry: proposals that the leader batched and stamped with cluster time.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Batch {
-    /// The leader's cluster time. `apply` uses the later of this and the previous timestamp.
+    /// The leader's timestamp: cluster time without its [steps](crate::nodes::clock). `apply` uses the later of this and
+    /// the previous timestamp.
     #[n(1)]
     pub stamp: ClusterTime,
     /// Applied in order. A proposal's index here is not part of any event ID.
@@ -89,7 +90,7 @@ pub enum Command {
     /// Runs time-driven work. Only this command expires rows.
     #[n(1)]
     Tick,
-    /// Moves cluster time forward, never back, to the median wall clock of a quorum.
+    /// Moves the leader's timestamps forward to those of a new cluster's clocks, or by a few seconds.
     #[n(2)]
     StepTime {
         #[n(1)]
@@ -434,6 +435,9 @@ pub enum Command {
     /// Erases a person's data, or expires archive records.
     #[n(37, since = 4)]
     Privacy(#[n(1)] Box<crate::privacy::PrivacyAction>),
+    /// Steps cluster time after a downtime, or for an operator.
+    #[n(38, since = 5)]
+    Time(#[n(1)] crate::nodes::clock::TimeStep),
 }
 
 impl From<Action> for Command {
@@ -482,6 +486,7 @@ impl Command {
             | Command::Moderate { .. }
             | Command::SetRecording { .. }
             | Command::Privacy(_)
+            | Command::Time(_)
             | Command::UseClusterKey { .. } => true,
         }
     }
@@ -525,7 +530,30 @@ impl Command {
             | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }
             | Command::Privacy(_)
+            | Command::Time(_)
             | Command::UseClusterKey { .. } => None,
+        }
+    }
+
+    /// The change that a call's owner proposes.
+    pub fn call_change_mut(&mut self) -> Option<&mut CallChange> {
+        match self {
+            Command::CreateCall { call, .. } => Some(&mut call.change),
+            Command::Checkpoint { change, .. }
+            | Command::MoveCall { change, .. }
+            | Command::EndCall { change, .. } => Some(change),
+            _ => None,
+        }
+    }
+
+    /// How far cluster time has stepped since a call's owner took the times in this command.
+    pub(crate) fn missed_step_ms(&self, offset_ms: i64) -> i64 {
+        match self {
+            Command::CreateCall { call: NewCall { change, .. }, .. }
+            | Command::Checkpoint { change, .. }
+            | Command::MoveCall { change, .. }
+            | Command::EndCall { change, .. } => offset_ms.saturating_sub(change.time_offset_ms),
+            _ => 0,
         }
     }
 

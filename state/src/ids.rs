@@ -143,11 +143,36 @@ impl From<FileHash> for String {
     }
 }
 
-/// Cluster time in milliseconds since the Unix epoch, as the leader stamps it. It never goes back.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Record, Serialize, Deserialize,
-)]
+/// Cluster time in milliseconds since the Unix epoch, as the leader stamps it. Only an operator can set it back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 pub struct ClusterTime(pub u64);
+
+impl Record for ClusterTime {
+    const SHAPE: tandem_encoding::Shape = u64::SHAPE;
+
+    fn put(&self, to: &mut tandem_encoding::Writer) {
+        self.0.put(to);
+    }
+
+    fn take(from: &mut tandem_encoding::Reader<'_>) -> Result<Self, tandem_encoding::DecodeError> {
+        u64::take(from).map(ClusterTime)
+    }
+
+    fn absent() -> Option<Self> {
+        Some(ClusterTime(0))
+    }
+
+    fn is_absent(&self) -> bool {
+        self.0 == 0
+    }
+
+    /// 0 stands for "never", and stays.
+    fn shift_times(&mut self, by_ms: i64) {
+        if self.0 != 0 {
+            *self = self.shifted(by_ms);
+        }
+    }
+}
 
 impl ClusterTime {
     /// Adds a duration in milliseconds, saturating on overflow.
@@ -165,5 +190,16 @@ impl ClusterTime {
     /// Milliseconds from `earlier` to this time, or 0 if `earlier` is later.
     pub fn since_ms(self, earlier: ClusterTime) -> u64 {
         self.0.saturating_sub(earlier.0)
+    }
+
+    /// Adds a signed duration in milliseconds.
+    pub fn shifted(self, by_ms: i64) -> ClusterTime {
+        ClusterTime(self.0.saturating_add_signed(by_ms))
+    }
+
+    /// How far this time is ahead of `other`; negative if it is behind.
+    pub fn ahead_of_ms(self, other: ClusterTime) -> i64 {
+        let signed = |ms| i64::try_from(ms).unwrap_or(i64::MAX);
+        signed(self.since_ms(other)) - signed(other.since_ms(self))
     }
 }

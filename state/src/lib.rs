@@ -92,5 +92,6 @@ pub use registrations::{
 pub use tables::State;
 /// Dry runs of a call flow, without a call.
 pub use tandem_callflow::simulation;
+pub use tandem_encoding::Record;
 pub use tenants::PinFailures;
 pub use trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};

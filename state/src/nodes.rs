@@ -1,5 +1,6 @@
 //! Nodes of the cluster: leases, service addresses, cluster time, the cluster key, and exactly-once commands.
 
+pub mod clock;
 pub(crate) mod cluster_key;
 pub(crate) mod dedup;
 pub(crate) mod idempotency;
@@ -42,6 +43,7 @@ pub struct NodeTables {
     pub node_keys: usize,
     /// The active cluster key; `None` means the one that `init` generated. Keys themselves are never in the state.
     pub cluster_key: Option<KeyId>,
+    pub clock: clock::ClockSteps,
     /// Not replicated, and never read by `apply`: the names of present and former nodes. Only the views that the
     /// cluster publishes have them. Use [`State::node_name`].
     pub names: OrdMap<NodeId, String>,

@@ -55,6 +55,8 @@ struct SnapshotHead {
     last_queue_position: u64,
     #[n(7, since = 3)]
     last_commerce_id: u64,
+    #[n(8, since = 5)]
+    clock: crate::nodes::clock::ClockSteps,
 }
 
 /// Generates the encoder and decoder of the primary (not derived) tables, each with its number.
@@ -184,6 +186,7 @@ impl State {
             cluster_key: self.nodes.cluster_key,
             last_queue_position: self.queues.last_position,
             last_commerce_id: self.commerce.last_id,
+            clock: self.nodes.clock,
         };
         rows.write(|row| head.put(row))?;
         write_tables(self, &mut rows)?;
@@ -248,6 +251,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         cluster_key,
         last_queue_position,
         last_commerce_id,
+        clock,
     } = SnapshotHead::take(&mut from)?;
     if apply_version > newest.0 {
         return Err(SnapshotError::UnknownApplyVersion(apply_version));
@@ -257,6 +261,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
     state.nodes.cluster_key = cluster_key;
     state.queues.last_position = last_queue_position;
     state.commerce.last_id = last_commerce_id;
+    state.nodes.clock = clock;
     while !from.is_at_end() {
         let table = from.number()?;
         read_row(&mut state, table, &mut from)?;

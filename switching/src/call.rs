@@ -24,6 +24,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use tandem_media::srtp::Secret;
+use tandem_state::Record as _;
 use tandem_state::{
     Attempt, CallDirection, CallEpoch, CallId, Cause, ClusterTime, InteractionId, LegId, NodeEpoch, NodeId,
     Party, TenantId,
@@ -155,6 +156,8 @@ pub struct Call {
     from: Party,
     to: Party,
     start: ClusterTime,
+    /// The sum of the steps of cluster time that the times in this machine contain.
+    steps_ms: i64,
     settings: CopyOnWrite<Settings>,
     phase: Phase,
     creation: Creation,
@@ -278,6 +281,18 @@ impl Call {
         }
     }
 
+    /// Moves the call's times with a step of cluster time, so that the step is in no duration.
+    fn follow_time_step(&mut self, now: Now) {
+        let by_ms = now.steps_ms.saturating_sub(std::mem::replace(&mut self.steps_ms, now.steps_ms));
+        if by_ms == 0 {
+            return;
+        }
+        self.start.shift_times(by_ms);
+        self.attempts_mut().for_each(|attempt| attempt.shift_times(by_ms));
+        let legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
+        legs.for_each(|leg| leg.answered.shift_times(by_ms));
+    }
+
     fn emit(&mut self, output: impl Into<Output>) {
         self.outputs.push_back(output.into());
     }
@@ -348,6 +363,7 @@ impl Machine for Call {
     type Output = Output;
 
     fn handle_input(&mut self, now: Now, input: Input) {
+        self.follow_time_step(now);
         let input = self.queue_if_frozen(input).and_then(|input| self.defer_if_short_of_ends(input));
         input.into_iter().for_each(|input| self.dispatch(now, input));
         self.update_handover(now);
@@ -356,8 +372,15 @@ impl Machine for Call {
         self.update_recording(now);
         self.update_paid_time(now);
     }
+
     fn poll_output(&mut self) -> Option<Output> {
-        self.outputs.pop_front()
+        let mut output = self.outputs.pop_front()?;
+        if let Output::Effect(Effect::Propose { command, .. }) = &mut output
+            && let Some(change) = command.call_change_mut()
+        {
+            change.time_offset_ms = self.steps_ms;
+        }
+        Some(output)
     }
 
     fn poll_timeout(&self) -> Option<u64> {
@@ -389,6 +412,7 @@ impl Machine for Call {
     }
 
     fn handle_timeout(&mut self, now: Now) {
+        self.follow_time_step(now);
         if self.frozen.is_some() {
             return self.on_move_timer(now);
         }

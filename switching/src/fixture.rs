@@ -116,7 +116,7 @@ impl DecisionContext for Node {
 }
 
 pub(crate) fn now(ms: u64) -> Now {
-    Now { steady_ms: ms, cluster: ClusterTime(ms), stalled_ms: 0 }
+    Now { steady_ms: ms, cluster: ClusterTime(ms), ..Now::default() }
 }
 
 /// A state with node 1 and the tenants acme (1) and globex (2). Each has extensions 101 and 102, with passwords such as

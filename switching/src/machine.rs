@@ -27,7 +27,16 @@ pub struct Now {
     pub steady_ms: u64,
     /// Cluster time, for recorded timestamps.
     pub cluster: tandem_state::ClusterTime,
+    /// The sum of the steps of cluster time. A machine that keeps times shifts them when this changes.
+    pub steps_ms: i64,
     /// How long the process was stalled, if a stall has just ended; otherwise 0. An input that arrives now may have
     /// been queued for that long.
     pub stalled_ms: u64,
+}
+
+impl Now {
+    /// Cluster time without its steps. It is the same on all nodes, and never goes back.
+    pub fn timestamp(self) -> tandem_state::ClusterTime {
+        self.cluster.shifted(self.steps_ms.saturating_neg())
+    }
 }

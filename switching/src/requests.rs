@@ -308,7 +308,7 @@ impl RequestHandler {
         stale: bool,
     ) -> Answer {
         let salt = salt(ctx.node(), ctx.local.random());
-        let nonce = self.config.nonces.issue((realm, request.flow.remote.ip()), ctx.now.cluster.0, salt);
+        let nonce = self.config.nonces.issue((realm, request.flow.remote.ip()), ctx.now.timestamp().0, salt);
         let Request { message, flow, .. } = request;
         let gave_up = message.header(Header::Authorization).is_none()
             && self.challenged.gave_up(ctx.now.steady_ms, flow.remote.ip(), message);

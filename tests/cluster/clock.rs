@@ -1,4 +1,4 @@
-//! Clock skew and cluster downtime: cluster time follows the clocks of a quorum.
+//! Clock skew and cluster downtime: cluster time steps over a downtime, and otherwise only for an operator.
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use std::time::Duration;
@@ -33,6 +33,43 @@ fn cluster_time_catches_up_and_registrations_expire_after_two_hours_of_downtime(
     });
     let _phone = Phone::registered(&demo, &account, 1);
     demo.await_registrations(3, &account, 1);
+    let unconfirmed_s = || demo.json(1, &["cluster", "time"])["unconfirmed_s"].as_u64().expect("seconds");
+    assert!((7_200..7_300).contains(&unconfirmed_s()));
+    demo.json(1, &["cluster", "time", "--set"]);
+    assert_eq!(unconfirmed_s(), 0);
+}
+
+#[cfg(feature = "faults")]
+#[test]
+fn a_running_cluster_steps_only_for_an_operator_and_no_step_is_billed() {
+    let (demo, days) = (Demo::start(), Duration::from_secs(4 * 86_400));
+    let (caller, callee) = (demo.account_of("acme", "101"), demo.account_of("acme", "102"));
+    let (mut ann, mut bob) = (Phone::registered(&demo, &caller, 1), Phone::registered(&demo, &callee, 1));
+    let began = std::time::Instant::now();
+    let mut out = ann.call("102");
+    let mut inc = bob.ring_incoming();
+    bob.answer(&mut inc, 200, "OK");
+    ann.expect(&mut out, 200);
+    let ahead_s = || demo.json(1, &["cluster", "time"])["ahead_s"].as_i64().expect("the clocks agree");
+
+    demo.set_wall_clocks(&[1, 2, 3], days);
+    // Neither the leader nor its successor follows the clocks.
+    let next = format!("n{}", demo.leader(1).expect("a leader") % 3 + 1);
+    demo.json(1, &["cluster", "transfer-leader", &next]);
+    demo.json(1, &["cluster", "hash"]);
+    assert!((ahead_s() + 4 * 86_400).abs() < 5, "{}", ahead_s());
+
+    for by in [days, Duration::ZERO, days / 2] {
+        demo.set_clocks_ahead(&[1, 2, 3], by);
+        assert!(ahead_s().abs() < 5);
+        demo.json(1, &["cluster", "hash"]);
+        assert!(is_registered(&demo, 1, &callee));
+        ann.register();
+    }
+    ann.hang_up(&mut out);
+    bob.await_bye(&inc);
+    let billed_s = demo.cdr(&caller, "102")["billed_s"].as_u64().expect("seconds");
+    assert!(billed_s <= began.elapsed().as_secs() + 1, "{billed_s}");
 }
 
 #[test]

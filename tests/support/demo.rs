@@ -450,10 +450,20 @@ impl Demo {
         response.trim().to_owned()
     }
 
-    /// Sets the wall clocks of these test builds ahead of their initial setting. Cluster time follows a quorum's
-    /// clocks, so the test controls when a point in time is reached, however slow the machine is.
+    /// Sets the wall clocks of these test builds ahead of their initial setting, and cluster time to them. The
+    /// test so controls when a point in time is reached, however slow the machine is.
     #[cfg(feature = "faults")]
     pub fn set_clocks_ahead(&self, nodes: &[u8], by: Duration) {
+        self.set_wall_clocks(nodes, by);
+        let node = nodes[0];
+        eventually(SOON, "cluster time is set", || {
+            (self.cli(node, &["cluster", "time", "--set"]).0 == 0).then_some(())
+        });
+    }
+
+    /// Sets only the wall clocks, as a bad time source would.
+    #[cfg(feature = "faults")]
+    pub fn set_wall_clocks(&self, nodes: &[u8], by: Duration) {
         for node in nodes {
             assert_eq!(self.fault(*node, &format!("clock {}", by.as_millis())), "done");
         }

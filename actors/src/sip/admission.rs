@@ -19,7 +19,7 @@ impl Admission {
     pub(crate) fn new(node: Arc<LocalNode>, terms: HandlerConfig) -> Admission {
         let register_permits = Semaphore::new(terms.pacer_limits.in_flight_max);
         Admission {
-            reception: Mutex::new(RequestHandler::new(terms, node.cluster.now())),
+            reception: Mutex::new(RequestHandler::new(terms, node.now().timestamp())),
             node,
             register_permits,
         }

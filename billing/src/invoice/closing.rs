@@ -20,7 +20,8 @@ pub fn due_months(view: &State) -> impl Iterator<Item = (TenantId, &ClosedMonth)
     let mut oldest_calls = None;
     closed.filter(move |(tenant, month)| {
         let starts = oldest_calls.get_or_insert_with(|| oldest_active_calls(view));
-        starts.get(tenant).is_none_or(|start| *start >= month.until)
+        // A closed month has not ended yet if an operator has set the time back.
+        month.until <= view.time && starts.get(tenant).is_none_or(|start| *start >= month.until)
     })
 }
 

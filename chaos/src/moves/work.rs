@@ -198,7 +198,7 @@ impl Sim {
     pub(super) fn now(&self, id: NodeId) -> Now {
         let real_ms = self.scheduler.now_ms();
         let steady_ms = self.nodes.get(&id).map_or(0, |node| node.clock(real_ms));
-        Now { steady_ms, cluster: tandem_state::ClusterTime(1_000_000 + real_ms), stalled_ms: 0 }
+        Now { steady_ms, cluster: tandem_state::ClusterTime(1_000_000 + real_ms), ..Now::default() }
     }
 
     pub(super) fn state(&self, id: NodeId) -> &State {

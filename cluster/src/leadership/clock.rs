@@ -9,23 +9,24 @@ use tandem_state::ClusterTime;
 /// clock is the most accurate. The offset decays slowly, so that clock drift cannot accumulate.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Clock {
-    /// Cluster time minus boot time in microseconds, as of the boot time `at_us`.
+    /// The timestamp minus boot time in microseconds, as of the boot time `at_us`.
     offset_us: i128,
     at_us: i128,
     last_ms: u64,
     /// Until the first timestamp, cluster time starts at 0.
     is_initialised: bool,
+    /// The sum of the steps that the state has taken. Cluster time is the timestamp plus this.
+    steps_ms: i64,
+    /// This process has seen cluster time running, so a lag behind the wall clocks is no downtime.
+    is_running: bool,
 }
 
 /// The slew and decay rates, as one part in this many.
 const SLEW: i128 = 1000;
 const DECAY: i128 = 500;
 
-/// A larger lag is stepped instead of slewed.
-pub(crate) const STEP_MS: u64 = 5_000;
-/// The step threshold when a process leads for the first time. After a restart of all nodes, cluster time lacks the
-/// downtime: calls that survived would be billed without it, and a later step would add it to other calls.
-pub(crate) const FIRST_STEP_MS: u64 = 250;
+/// Within this difference, a clock shows the same time as the cluster.
+pub(crate) const IN_STEP_MS: u64 = 250;
 
 impl Clock {
     /// Records a timestamp that was applied at `boot_us` on the boot-time clock.
@@ -38,19 +39,38 @@ impl Clock {
         self.is_initialised = true;
     }
 
-    /// Cluster time at `boot_us`. Monotonic.
+    pub(crate) fn set_steps(&mut self, steps_ms: i64) {
+        self.steps_ms = steps_ms;
+    }
+
+    pub(crate) fn steps_ms(&self) -> i64 {
+        self.steps_ms
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.is_running
+    }
+
+    /// Notes that cluster time is running, if it is within `within_ms` of a time that is known to be.
+    pub(crate) fn compare(&mut self, boot_us: u64, running_ms: u64, within_ms: u64) {
+        self.is_running |= self.is_initialised && self.now(boot_us).0.abs_diff(running_ms) <= within_ms;
+    }
+
+    pub(crate) fn set_running(&mut self) {
+        self.is_running = true;
+    }
+
+    /// Cluster time at `boot_us`. It goes back only by an operator's step.
     pub(crate) fn now(&mut self, boot_us: u64) -> ClusterTime {
+        self.timestamp(boot_us).shifted(self.steps_ms)
+    }
+
+    /// The estimate of the leader's timestamp at `boot_us`. Monotonic.
+    pub(crate) fn timestamp(&mut self, boot_us: u64) -> ClusterTime {
         self.initialise(boot_us);
         let ms = u64::try_from((self.offset_us + i128::from(boot_us)) / 1000).unwrap_or(0);
         self.last_ms = self.last_ms.max(ms);
         ClusterTime(self.last_ms)
-    }
-
-    /// How far cluster time is behind a wall clock; 0 when it is ahead.
-    pub(crate) fn lag_ms(&mut self, boot_us: u64, wall_ms: u64) -> u64 {
-        self.initialise(boot_us);
-        let now_ms = (self.offset_us + i128::from(boot_us)) / 1000;
-        u64::try_from(i128::from(wall_ms) - now_ms).unwrap_or(0)
     }
 
     /// The leader's timestamp: advances with the boot-time clock, and slews towards the wall clock at a bounded rate.
@@ -58,10 +78,10 @@ impl Clock {
         self.initialise(boot_us);
         let boot = i128::from(boot_us);
         let bound = (boot - self.at_us).clamp(0, 3_600_000_000) / SLEW;
-        let error = i128::from(wall_ms) * 1000 - (self.offset_us + boot);
+        let error = (i128::from(wall_ms) - i128::from(self.steps_ms)) * 1000 - (self.offset_us + boot);
         self.offset_us += error.clamp(-bound, bound);
         self.at_us = boot;
-        self.now(boot_us)
+        self.timestamp(boot_us)
     }
 
     fn initialise(&mut self, boot_us: u64) {
@@ -155,10 +175,27 @@ mod tests {
     }
 
     #[test]
-    fn lag_is_measured_against_the_wall_clock() {
+    fn a_step_moves_cluster_time_and_not_the_timestamps() {
+        let mut clock = Clock::default();
+        clock.observe(ClusterTime(50_000), 100 * S);
+        clock.set_steps(-20_000);
+        assert_eq!(clock.now(101 * S), ClusterTime(31_000));
+        assert_eq!(
+            clock.stamp(110 * S, 40_000),
+            ClusterTime(60_000),
+            "the wall clock agrees, so nothing slews"
+        );
+    }
+
+    #[test]
+    fn a_process_knows_that_time_runs_once_it_has_seen_it_agree_with_a_clock() {
         let mut clock = Clock::default();
         clock.observe(ClusterTime(5_000), 100 * S);
-        assert_eq!((clock.lag_ms(101 * S, 16_000), clock.lag_ms(101 * S, 10)), (10_000, 0));
+        clock.compare(100 * S, 9_000, IN_STEP_MS);
+        assert!(!clock.is_running());
+        clock.compare(100 * S, 5_100, IN_STEP_MS);
+        clock.compare(100 * S, 900_000, IN_STEP_MS);
+        assert!(clock.is_running());
     }
 
     #[test]

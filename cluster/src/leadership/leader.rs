@@ -11,13 +11,13 @@ use openraft::errors::ClientWriteError;
 use openraft::impls::ProgressResponder;
 use openraft::raft::ClientWriteResult;
 use tandem_encoding::Record;
-use tandem_state::{Batch, ClusterTime, Command, NodeId, Principal, Proposal};
+use tandem_state::{Batch, Command, NodeId, Principal, Proposal};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::leadership::clock::{FIRST_STEP_MS, STEP_MS, median_of_quorum};
 use crate::leadership::lease::Lanes;
 use crate::leadership::preference::Tenure;
+use crate::leadership::time_steps::step_after_start;
 use crate::node::Node;
 use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
 use crate::raft::{LogBatch, Types};
@@ -52,12 +52,11 @@ type Written = oneshot::Receiver<ClientWriteResult<Types>>;
 pub(crate) async fn run_batcher(node: Arc<Node>, mut lanes: Lanes) {
     let group_limit = GroupLimit::new();
     let mut step_tried: Option<Instant> = None;
-    let mut step_ms = FIRST_STEP_MS;
     let mut waiting = EntryBuilder::default();
     while let Some((permit, mut entry)) = next_entry(&group_limit, &mut waiting, &mut lanes).await {
         let may_query_clocks = permit.is_some() && step_tried.is_none_or(|at| at.elapsed() > STEP_PAUSE);
-        if may_query_clocks && node.shared.lag_ms() > step_ms {
-            let mut clock_query = std::pin::pin!(step_time(&node, step_ms));
+        if may_query_clocks && !node.shared.clock().is_running() {
+            let mut clock_query = std::pin::pin!(step_after_start(&node));
             let step = loop {
                 match or_lease_commands(clock_query.as_mut(), &mut lanes.leases).await {
                     ControlFlow::Continue(of_leases) => write(&node, None, of_leases).await,
@@ -66,9 +65,6 @@ pub(crate) async fn run_batcher(node: Arc<Node>, mut lanes: Lanes) {
             };
             step_tried = step.is_none().then(Instant::now);
             entry.proposals.splice(0..0, step);
-        }
-        if may_query_clocks && node.leader_hint() == Some(node.id()) {
-            step_ms = STEP_MS;
         }
         write(&node, permit, entry).await;
     }
@@ -191,36 +187,6 @@ async fn write_result(written: Written) -> Result<(), NotLeader> {
             Err(NotLeader { leader: to.leader_id.map(NodeId) })
         }
         Ok(Err(_)) | Err(_) => Err(NotLeader { leader: None }),
-    }
-}
-
-/// Called when cluster time lags this node's clock by more than `step_ms`. Returns a `StepTime` proposal if the median
-/// of a quorum's clocks confirms the lag.
-async fn step_time(node: &Node, step_ms: u64) -> Option<Proposal> {
-    let walls = node.wall_clocks(&node.probe_peers().await).into_iter().map(|(_, wall_ms)| wall_ms).collect();
-    let median = median_of_quorum(walls, node.quorum_size());
-    let now = node.shared.now();
-    match median.map(ClusterTime).filter(|to| to.since_ms(now) > step_ms) {
-        Some(to) => {
-            tracing::info!(
-                from = now.0,
-                to = to.0,
-                "stepping cluster time to the median of a quorum's clocks"
-            );
-            node.shared.step(to);
-            let (seq, _) =
-                node.shared.pending.add(Principal::Node(node.id()), None, Command::StepTime { to })?;
-            let proposal = node.shared.pending.proposals(&[seq]).pop();
-            node.shared.pending.forget(seq);
-            proposal
-        }
-        None if node.shared.lag_ms() <= STEP_MS => None,
-        None => {
-            tracing::warn!(
-                "this node's clock is far ahead of cluster time, and no quorum of clocks agrees with it"
-            );
-            None
-        }
     }
 }
 

@@ -357,7 +357,10 @@ fn remove_all_nodes(state: &State, me: NodeId) -> Batch {
         idempotency: None,
         command: Command::NodeRemoved { node: *node },
     };
-    Batch { stamp: state.time, proposals: (1..).zip(state.nodes.records.keys()).map(remove).collect() }
+    Batch {
+        stamp: state.nodes.clock.stamp_at(state.time),
+        proposals: (1..).zip(state.nodes.records.keys()).map(remove).collect(),
+    }
 }
 
 /// Snapshot metadata with this node as the only member.

@@ -247,7 +247,7 @@ fn cluster_time(cluster_ms: u64, wall_ms: u64) -> Finding {
             "cluster time",
             Level::Warning,
             format!("{ms} ms off this node's clock"),
-            "cluster time slews to the leader's clock: check all clocks, then wait",
+            "correct all clocks, then run `tandem cluster time --set`: deploy/runbooks/clock-wrong.md",
         ),
     }
 }

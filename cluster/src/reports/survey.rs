@@ -301,6 +301,7 @@ mod tests {
             storage_error: None,
             audio_alarm: None,
             overload: None,
+            timestamp: None,
             joining: None,
             index_percent: None,
             has_quorum: None,

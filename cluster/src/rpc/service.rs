@@ -77,6 +77,9 @@ pub(crate) struct Pong {
     /// The calls that its overload control has recently refused, if any.
     #[n(19)]
     pub(crate) overload: Option<String>,
+    /// Its estimate of the leader's timestamp, once it has seen cluster time running.
+    #[n(20)]
+    pub(crate) timestamp: Option<tandem_state::ClusterTime>,
 }
 
 impl Pong {
@@ -306,6 +309,7 @@ impl Node {
             non_voting: self.identity.non_voting,
             audio_alarm: self.warnings.text_of(crate::AUDIO_CHECK),
             overload: self.warnings.text_of(crate::OVERLOAD_CHECK),
+            timestamp: self.shared.running_timestamp(),
         }
     }
 

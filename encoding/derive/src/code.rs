@@ -39,6 +39,11 @@ pub(crate) fn transparent(name: &Ident, fields: &Punctuated<SynField, Token![,]>
                 #inner::downgrade(&mut self.0, version)
             }
 
+            #[inline]
+            fn shift_times(&mut self, by_ms: i64) {
+                #inner::shift_times(&mut self.0, by_ms);
+            }
+
             fn put_field(&self, number: u32, to: &mut ::tandem_encoding::Writer) {
                 #inner::put_field(&self.0, number, to);
             }
@@ -56,6 +61,7 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
         (put(fields), take(&name.to_string(), &quote!(Self), fields), downgrade(fields));
     let (members, variables) = (members(fields), variables(fields));
     let absent: Vec<TokenStream> = fields.iter().map(absent).collect();
+    let shift = shift_times(&quote!(Self), fields);
     quote! {
         #[automatically_derived]
         impl ::tandem_encoding::Record for #name {
@@ -88,6 +94,11 @@ pub(crate) fn of_struct(name: &Ident, fields: &[Numbered<Field>]) -> TokenStream
                 #downgrades
                 Ok(())
             }
+
+            #[inline]
+            fn shift_times(&mut self, _by_ms: i64) {
+                match self { #shift }
+            }
         }
     }
 }
@@ -119,6 +130,9 @@ pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStre
             #downgrades
         })
     });
+    let shifts = variants
+        .iter()
+        .map(|Numbered { item: Variant { name, fields }, .. }| shift_times(&quote!(Self::#name), fields));
     quote! {
         #[automatically_derived]
         impl ::tandem_encoding::Record for #name {
@@ -140,6 +154,11 @@ pub(crate) fn of_enum(name: &Ident, variants: &[Numbered<Variant>]) -> TokenStre
                 ::tandem_encoding::ApplyVersion> {
                 match self { #(#downgrades)* }
                 Ok(())
+            }
+
+            #[inline]
+            fn shift_times(&mut self, _by_ms: i64) {
+                match self { #(#shifts)* }
             }
         }
     }
@@ -201,4 +220,14 @@ fn downgrade(fields: &[Numbered<Field>]) -> TokenStream {
         }
     });
     quote!(#(#each)*)
+}
+
+/// The match arm that shifts the times in the fields of `constructor`.
+fn shift_times(constructor: &TokenStream, fields: &[Numbered<Field>]) -> TokenStream {
+    let shifted = fields.iter().map(|field| &field.item).filter(|field| !field.is_calendar_date);
+    let (members, variables): (Vec<_>, Vec<_>) =
+        shifted.map(|field| (&field.member, &field.variable)).unzip();
+    quote!(#constructor { #(#members: #variables,)* .. } => {
+        #(::tandem_encoding::Record::shift_times(#variables, _by_ms);)*
+    })
 }

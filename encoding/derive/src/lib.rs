@@ -9,7 +9,7 @@ use proc_macro::TokenStream;
 use syn::{Data, DeriveInput, Error, Fields};
 
 /// Implements `tandem_encoding::Record`.
-#[proc_macro_derive(Record, attributes(n))]
+#[proc_macro_derive(Record, attributes(n, calendar_date))]
 pub fn record(input: TokenStream) -> TokenStream {
     let input = syn::parse_macro_input!(input as DeriveInput);
     expand(&input).unwrap_or_else(Error::into_compile_error).into()

@@ -16,6 +16,8 @@ pub(crate) struct Numbered<T> {
 pub(crate) struct Field {
     pub(crate) member: TokenStream,
     pub(crate) variable: Ident,
+    /// `#[calendar_date]`: `Record::shift_times` leaves the field as it is.
+    pub(crate) is_calendar_date: bool,
 }
 
 pub(crate) struct Variant {
@@ -32,7 +34,8 @@ pub(crate) fn fields(fields: &Fields) -> syn::Result<Vec<Numbered<Field>>> {
         let tuple_index = syn::Index::from(at);
         let member =
             field.ident.as_ref().map_or_else(|| tuple_index.to_token_stream(), ToTokens::to_token_stream);
-        let field_of = Field { member, variable: format_ident!("field_{at}") };
+        let is_calendar_date = field.attrs.iter().any(|attribute| attribute.path().is_ident("calendar_date"));
+        let field_of = Field { member, variable: format_ident!("field_{at}"), is_calendar_date };
         numbered(&field.attrs, field, field_of)
     };
     sorted_by_number(fields.iter().enumerate().map(of).collect::<syn::Result<_>>()?, fields)

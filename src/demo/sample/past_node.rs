@@ -20,9 +20,9 @@ use crate::demo::poll_until;
 use crate::node::mailer::RelayMailer;
 use crate::node::{first_token, node_config};
 
-/// The time limit for the node's start, and for each move of its clock.
+/// The time limit for the node's start.
 const WAIT_MAX: Duration = Duration::from_secs(30);
-/// Cluster time only steps over gaps of more than some seconds.
+/// A shorter gap is not worth a step.
 const STEP_MIN_MS: u64 = 10_000;
 
 #[derive(Clone)]
@@ -66,11 +66,7 @@ impl PastNode {
             return Ok(());
         }
         set_clock(at)?;
-        let has_arrived = async || {
-            self.commit(self.principal(), Command::Tick).await.ok()?;
-            (at.since_ms(self.cluster.view().time) < STEP_MIN_MS).then_some(())
-        };
-        poll_until(Instant::now() + WAIT_MAX, "cluster time did not advance", has_arrived).await
+        self.commit(self.principal(), Command::StepTime { to: at }).await
     }
 
     pub(super) fn principal(&self) -> Principal {

@@ -55,9 +55,39 @@ pub struct Account {
     /// The part of unpaid invoices that refunds have settled before they became lines of a later invoice.
     #[n(13, since = 4)]
     pub settled_early: Money,
+    /// See [`EarlyUsage`].
+    #[n(14, since = 5)]
+    pub early_usage: Option<EarlyUsage>,
+}
+
+/// Calls and ledger entries that are dated before the month that bills them. They arise when an operator sets cluster
+/// time back into a month that is already invoiced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub struct EarlyUsage {
+    #[n(1)]
+    pub since: ClusterTime,
+    /// The sequence number of the first such CDR. Earlier CDRs of that period are on their own month's invoice.
+    #[n(2)]
+    pub first_cdr: u64,
+    /// Likewise, the number of the first ledger entry.
+    #[n(3)]
+    pub first_entry: u64,
 }
 
 impl Account {
+    /// Extends the oldest month without an invoice back to `now`, if it begins later.
+    pub(crate) fn bill_early_usage(&mut self, now: ClusterTime, first_cdr: u64) {
+        let first_entry = self.entries.saturating_add(1);
+        let (from, early) = match self.closed_months.first_mut() {
+            Some(month) => (month.from, &mut month.early_usage),
+            None => (self.month_start, &mut self.early_usage),
+        };
+        if now < from {
+            let early = early.get_or_insert(EarlyUsage { since: now, first_cdr, first_entry });
+            early.since = early.since.min(now);
+        }
+    }
+
     /// A number's counters as of `now`.
     pub(crate) fn caller(&self, number: &str, initiator: Initiator, now: ClusterTime) -> CallerCounters {
         let all = if initiator == Initiator::Payer { &self.callers } else { &self.forwarded };
@@ -173,6 +203,8 @@ pub struct ClosedMonth {
     /// The numbers, extensions and add-ons that the tenant pays for.
     #[n(4, since = 3)]
     pub fees: Vec<Fee>,
+    #[n(5, since = 5)]
+    pub early_usage: Option<EarlyUsage>,
 }
 
 impl ClosedMonth {

@@ -30,6 +30,7 @@ pub struct Charge {
     pub class: NumberClass,
     /// When the imported version of the rate deck took effect; 0 for rates from the configuration.
     #[n(6)]
+    #[calendar_date]
     pub since: ClusterTime,
     /// Later changes of the per-minute price, in chronological order.
     #[n(7)]

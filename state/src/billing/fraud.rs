@@ -197,9 +197,13 @@ impl State {
     /// Opens the next day and month of each account. A period that has not ended stays as it is, because two nodes may
     /// propose the same change.
     pub(crate) fn open_periods(&mut self, step: &mut ApplyStep<'_>, periods: &[PeriodBounds]) -> Outcome {
-        let now = step.now;
-        let fits = |ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
-        if !periods.iter().all(|one| fits(one.day_ends, DAY_MS_MAX) && fits(one.month_ends, MONTH_MS_MAX)) {
+        // The end of a month leads to an invoice, so it goes by confirmed time.
+        let (now, confirmed) = (step.now, self.nodes.clock.confirmed(step.now));
+        let fits = |now: ClusterTime, ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
+        let is_current = |one: &PeriodBounds| {
+            fits(now, one.day_ends, DAY_MS_MAX) && fits(confirmed, one.month_ends, MONTH_MS_MAX)
+        };
+        if !periods.iter().all(is_current) {
             return Err(invalid("periods", "end before now, or last too long"));
         }
         for PeriodBounds { tenant, day_ends, month_ends, month_begins } in periods {
@@ -214,11 +218,11 @@ impl State {
             }
             account.day.roll_over(now, *day_ends);
             let (begun, ends) = (account.month_start, account.month.ends);
-            if ends <= now {
+            if ends <= confirmed {
                 account.month_start = *month_begins;
             }
-            account.month.roll_over(now, *month_ends);
-            if ends <= now && begun > ClusterTime(0) {
+            account.month.roll_over(confirmed, *month_ends);
+            if ends <= confirmed && begun > ClusterTime(0) {
                 self.close_month(*tenant, begun, ends);
             }
         }

@@ -127,7 +127,13 @@ impl State {
         let account = self.billing.accounts.get(&tenant).filter(|one| one.month_start > ClusterTime(0))?;
         let (from, until) = (account.month_start, account.month.ends);
         let fees = self.fees_until(tenant, until);
-        Some(ClosedMonth { from, until, subscriptions: account.subscriptions.clone(), fees })
+        Some(ClosedMonth {
+            from,
+            until,
+            subscriptions: account.subscriptions.clone(),
+            fees,
+            early_usage: account.early_usage,
+        })
     }
 
     fn fees_until(&self, payer: TenantId, until: ClusterTime) -> Vec<Fee> {

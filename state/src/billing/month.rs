@@ -102,7 +102,8 @@ impl State {
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
         (account.subscriptions, account.free_s) = (continuing, 0);
         if account.closed_months.len() < CLOSED_MAX {
-            account.closed_months.push(ClosedMonth { from, until, subscriptions: had, fees });
+            let early_usage = account.early_usage.take();
+            account.closed_months.push(ClosedMonth { from, until, subscriptions: had, fees, early_usage });
         }
     }
 

@@ -148,6 +148,9 @@ pub struct CallChange {
     /// The STIR/SHAKEN result of an inbound call.
     #[n(66, since = 4)]
     pub verification: Option<Verification>,
+    /// The sum of the steps of cluster time when the owner took this change's times.
+    #[n(80, since = 5)]
+    pub time_offset_ms: i64,
 }
 
 /// The phase of a call.

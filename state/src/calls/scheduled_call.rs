@@ -32,6 +32,7 @@ pub struct ScheduledCall {
     #[n(3)]
     #[serde(with = "written")]
     #[schema(value_type = Option<String>, format = DateTime)]
+    #[calendar_date]
     pub at: ClusterTime,
     /// Destination. The target that the first party is connected to on answer.
     #[n(4)]

@@ -53,7 +53,7 @@ impl State {
     }
 
     pub(crate) fn step_time(&mut self, to: ClusterTime) -> Outcome {
-        self.time = self.time.max(to);
+        self.time = self.time.max(to.shifted(self.nodes.clock.offset_ms()));
         Ok(Reply::Done)
     }
 

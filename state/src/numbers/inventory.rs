@@ -151,9 +151,10 @@ impl State {
 
     /// Ends the ageing periods that are over.
     pub(crate) fn expire_aging_numbers(&mut self) {
+        let now = self.nodes.clock.confirmed(self.time);
         for _ in 0..EXPIRED_PER_TICK_MAX {
             let first = self.commerce.aging.get_min().map(|(row, ())| row.clone());
-            let Some((until, number)) = first.filter(|(until, _)| *until <= self.time) else { return };
+            let Some((until, number)) = first.filter(|(until, _)| *until <= now) else { return };
             self.commerce.aging.remove(&(until, number.clone()));
             let held = self.commerce.numbers.get(&number);
             if held.is_some_and(|held| held.state == NumberState::Aging && held.until == Some(until)) {

@@ -100,6 +100,8 @@ impl Resource for Retention {
 impl State {
     /// The retention time in milliseconds, or `None` if the data is kept indefinitely.
     pub fn retention_ms(&self, data: RetainedData) -> Option<u64> {
-        self.find::<Retention>(TenantId::PROVIDER, data.name()).map(|rule| rule.keep.0)
+        let rule = self.find::<Retention>(TenantId::PROVIDER, data.name())?;
+        // Downtime ages data only once it is confirmed.
+        Some(rule.keep.0.saturating_add(self.nodes.clock.unconfirmed_ms()))
     }
 }

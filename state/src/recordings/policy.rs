@@ -195,7 +195,8 @@ impl State {
         if self.recordings.daily_ms.is_empty() && self.config.recordings.is_empty() {
             return;
         }
-        let oldest = step.now.0 / DAY_MS;
+        let now = self.nodes.clock.confirmed(step.now);
+        let oldest = now.0 / DAY_MS;
         let outdated = |((_, day), _): &(&(TenantId, u64), &u64)| day.saturating_add(DAYS + 1) < oldest;
         let days: Vec<(TenantId, u64)> =
             self.recordings.daily_ms.iter().filter(outdated).map(|(row, _)| *row).collect();
@@ -213,7 +214,7 @@ impl State {
         for (tenant, keep) in retentions.collect::<Vec<_>>() {
             for _ in 0..REMOVED_MAX {
                 let first = self.all_of::<Recording>(tenant).next();
-                let first = first.filter(|recording| step.now.since_ms(recording.start) > keep.0);
+                let first = first.filter(|recording| now.since_ms(recording.start) > keep.0);
                 let Some(id) = first.map(|recording| recording.key().to_owned()) else { break };
                 self.take_resource::<Recording>(tenant, &id);
             }

@@ -132,6 +132,7 @@ pub struct Extension {
     /// The end of the current busy period in the calendar.
     #[n(23, since = 2)]
     #[serde(skip)]
+    #[calendar_date]
     pub busy_until: ClusterTime,
     /// Calls from the extension's own phones that failed to give its PIN.
     #[n(24, since = 2)]

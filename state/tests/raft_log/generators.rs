@@ -348,6 +348,10 @@ pub(super) fn command() -> impl Strategy<Value = Command> {
     prop_oneof![
         3 => Just(Command::Tick),
         1 => (0u64..300_000).prop_map(|to| Command::StepTime { to: ClusterTime(to) }),
+        1 => (any::<bool>(), 1u64..900_000).prop_map(|(is_set, to)| {
+            use tandem_state::nodes::clock::TimeStep::{Downtime, Set};
+            Command::Time(if is_set { Set(ClusterTime(to)) } else { Downtime(ClusterTime(to)) })
+        }),
         1 => (0u16..5).prop_map(|to| Command::RaiseApplyVersion { to }),
         4 => node().prop_map(|node| Command::NodeStarted { node }),
         1 => prop_oneof![1 => node_id(), 9 => Just(NodeId(9))].prop_map(|node| Command::NodeRemoved { node }),
@@ -462,6 +466,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         Command::CreateCall { call, .. } => call.owner = by,
         Command::Tick
         | Command::StepTime { .. }
+        | Command::Time(_)
         | Command::RaiseApplyVersion { .. }
         | Command::NodeRemoved { .. }
         | Command::Configure { .. }

@@ -222,6 +222,7 @@ impl Call {
             from: setup.from,
             to: setup.to,
             start: now.cluster,
+            steps_ms: now.steps_ms,
             settings: settings.into(),
             phase: Phase::Over,
             creation: Creation::Pending,

@@ -165,7 +165,7 @@ pub fn authenticate(
     if !quirks::digest_uri_matches(credentials.uri, request.request_uri()) {
         return refused(400, "wrong_uri", None);
     }
-    let nonce = nonces.key.check((&config.domain, from), credentials.nonce, now.cluster.0, NONCE_MS);
+    let nonce = nonces.key.check((&config.domain, from), credentials.nonce, now.timestamp().0, NONCE_MS);
     if nonce == NonceState::Forged {
         return challenged(true);
     }
@@ -236,7 +236,7 @@ impl Nonces<'_> {
         let (NonceState::Fresh { issued_ms }, Some(nc)) = (nonce, credentials.nonce_count()) else {
             return false;
         };
-        let stale_before_ms = now.cluster.0.saturating_sub(NONCE_MS);
+        let stale_before_ms = now.timestamp().0.saturating_sub(NONCE_MS);
         self.used.accept(stale_before_ms, issued_ms, credentials.nonce, credentials.username, nc)
     }
 }

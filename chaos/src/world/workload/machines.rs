@@ -105,7 +105,7 @@ impl Workload for Machines {
     }
 
     fn applied(&mut self, view: View<'_>, applied: &Applied, _random: &mut Random) -> Vec<Command> {
-        let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
+        let now = Now { steady_ms: view.steady_ms, cluster: view.now, ..Now::default() };
         let process = self.nodes.entry(view.node).or_default();
         for event in &applied.events {
             process.registrations.on_event(view, now, &event.kind);
@@ -136,7 +136,7 @@ impl Workload for Machines {
 impl Machines {
     /// Runs everything that is due on this node.
     fn run(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
-        let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
+        let now = Now { steady_ms: view.steady_ms, cluster: view.now, ..Now::default() };
         let process = self.nodes.entry(view.node).or_default();
         let mut commands = end_moved_calls(process, view);
         process.registrations.adopt(view, now);
@@ -200,7 +200,7 @@ fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Comm
     let routed =
         tandem_switching::routing::route(view.state, &here, TenantId(1), "", &(100 + to).to_string());
     let from = Party { number: (100 + from).to_string(), name: String::new() };
-    let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
+    let now = Now { steady_ms: view.steady_ms, cluster: view.now, ..Now::default() };
     match routed {
         Ok(route) => {
             let Some(exchange) = SimulatedCall::begin(id, view, from, route, now, random) else {

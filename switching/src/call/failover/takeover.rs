@@ -128,6 +128,7 @@ impl Call {
             from: record.from,
             to: record.to,
             start: record.start,
+            steps_ms: now.steps_ms,
             settings: settings.into(),
             phase: match &callee {
                 Some(callee) => Phase::Bridged { winner: callee.id, until_ms },

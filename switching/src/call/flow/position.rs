@@ -502,7 +502,7 @@ mod tests {
             ("2026-10-25T09:00:00Z", "2026-10-25T09:00:00"),
         ] {
             let ms = at.parse::<Timestamp>().unwrap().as_millisecond();
-            let now = Now { steady_ms: 0, cluster: ClusterTime(ms.try_into().unwrap()), stalled_ms: 0 };
+            let now = Now { steady_ms: 0, cluster: ClusterTime(ms.try_into().unwrap()), ..Now::default() };
             assert_eq!(position.local_time(now), shown.parse().unwrap(), "{at}");
         }
     }

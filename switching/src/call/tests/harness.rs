@@ -112,7 +112,7 @@ impl Harness {
     }
 
     pub(super) fn now(&self) -> Now {
-        Now { steady_ms: self.now_ms, cluster: ClusterTime(self.now_ms), stalled_ms: 0 }
+        Now { steady_ms: self.now_ms, cluster: ClusterTime(self.now_ms), ..Now::default() }
     }
 
     /// Executes one transcript line, `TIME event...`, after the timers that are due before it.

@@ -45,7 +45,7 @@ impl Registrations {
         let (flow, bounds) =
             (flow(view.node), RegistrarLimits { expires_min_s: 1, ..RegistrarLimits::default() });
         let source = Source { user: &user, flow: &flow, node_epoch: view.epoch() };
-        let now = Now { steady_ms: view.steady_ms, cluster: view.now, stalled_ms: 0 };
+        let now = Now { steady_ms: view.steady_ms, cluster: view.now, ..Now::default() };
         match plan(view.state, now, &bounds, &source, &request) {
             Plan::Refused { .. } | Plan::Unsupported { .. } => Vec::new(),
             Plan::Changes(changes) => {

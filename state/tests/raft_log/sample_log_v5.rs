@@ -1,0 +1,26 @@
+//! A sample log for state machine version 5.
+
+use tandem_state::nodes::clock::TimeStep;
+use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal};
+
+use crate::sample_log::{create, genesis, node, node_proposal, renew};
+
+fn raise() -> Vec<Proposal> {
+    let upgraded = |id| Command::NodeStarted { node: NodeRecord { apply_version: 5, ..node(id) } };
+    let started = (1..=3).map(|id| node_proposal(id, 5, upgraded(id)));
+    started.chain([node_proposal(1, 6, Command::RaiseApplyVersion { to: 5 }), renew(1, 2)]).collect()
+}
+
+fn commands() -> Vec<Command> {
+    vec![
+        Command::Time(TimeStep::Downtime(ClusterTime(900_000))),
+        create(51, None),
+        Command::Time(TimeStep::Set(ClusterTime(500_000))),
+    ]
+}
+
+pub(crate) fn entries() -> Vec<Batch> {
+    let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
+    let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
+    [genesis(), at(2_000, raise())].into_iter().chain(commands().into_iter().zip(7..).map(one)).collect()
+}
