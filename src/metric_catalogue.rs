@@ -427,6 +427,7 @@ const TRUNKS: &[Metric] = &[
         "Accounts whose balance, ledger and CDRs did not match in this node's last reconciliation. Any \
          value above 0 is a fault.",
     ),
+    gauge("tandem_cdr_feed_backlog", "The CDRs that a feed has yet to deliver to its server.").by(&["feed"]),
     counter(
         "tandem_cdr_feed_failed_total",
         "Failed attempts to deliver CDRs to a feed's server, by feed name. Tandem retries the delivery.",
@@ -513,6 +514,7 @@ const RAFT: &[Metric] = &[
 ];
 
 const STORAGE: &[Metric] = &[
+    gauge("tandem_disk_free_bytes", "Free space on the disk of this node's data directory."),
     gauge(
         "tandem_storage_trouble",
         "1 while this node's disk is in the state `kind`, otherwise 0. `kind` is `slow`, `full` or \
@@ -617,6 +619,14 @@ const NODES: &[Metric] = &[
         "Nodes recently seen running another fork of this cluster, after separate forced recoveries from \
          quorum loss. Any value above 0 means split brain.",
     ),
+    gauge("tandem_alerts", "The cluster's present alerts of each kind, as this node sees them.")
+        .by(&["kind"]),
+    gauge("tandem_alerts_critical", "Like `tandem_alerts`, but only the critical alerts.").by(&["kind"]),
+    gauge(
+        "tandem_tls_certificate_remaining_seconds",
+        "The time until the certificate that `setting` names in `tandem.toml` expires.",
+    )
+    .by(&["setting"]),
     gauge(
         "tandem_certificate_remaining_seconds",
         "Seconds until this node's certificate for the cluster port expires. The node renews it \

@@ -85,6 +85,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
         .with_context(|| format!("api.listen {}", config.api))?;
     let cluster = Cluster::start(node_config(config)).await;
     let cluster = cluster.map_err(|error| refused(error.to_string(), start_hint(config, &error)))?;
+    logs::incidents::raise_alerts(cluster.clone());
     let pid_file = pid::PidFile::write(config);
     if let Some(warning) = config.role_warning(cluster.role()) {
         tracing::warn!("{warning}");
@@ -138,7 +139,10 @@ fn start_services(services: &Services, config: &Config, cluster: &Cluster, prome
     let node = cluster.clone();
     services.spawn("log-names", move || logs::name_nodes(node.clone()));
     let webhooks = tandem_jobs::webhooks(cluster, tandem_api::views::webhook::render_event);
-    for job in tandem_jobs::cdr_exports(cluster, config.data.clone()).into_iter().chain([webhooks]) {
+    let alerts = tandem_jobs::alerts(cluster, tandem_api::views::render_alert);
+    for job in
+        tandem_jobs::cdr_exports(cluster, config.data.clone()).into_iter().chain([webhooks]).chain(alerts)
+    {
         services.spawn(job.name, job.start);
     }
     let (node, config) = (cluster.clone(), config.clone());

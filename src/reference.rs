@@ -2,6 +2,7 @@
 //!
 //! After a change, run `TANDEM_REWRITE=1 tests/run unit` and review the diff.
 
+mod alerts;
 mod api;
 mod cdrs;
 mod cli;
@@ -80,6 +81,7 @@ fn code_list<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
 #[test]
 fn the_generated_reference_pages_are_current() {
     let pages = [
+        ("alerts.md", alerts::page()),
         ("api.md", api::operations()),
         ("api-types.md", api::types()),
         ("apply-file.md", resources::apply_file()),

@@ -195,7 +195,7 @@ fn execute(handles: &Arc<Followers>, order: Order) {
         }
         Order::TakeOver { call, exit_confirmed } => take_over(&handles.calls, call, exit_confirmed),
         Order::EndInLog(call) => {
-            tracing::warn!(%call, "ending a call that the Raft log assigns here but that has no machine");
+            tracing::warn!(alert = "calls_lost", %call, "ending a call that the Raft log assigns here but that has no machine");
             handles.calls.write_final_cdr(call);
         }
         Order::Originate(tenant, id) => scheduled::call(&handles.calls, tenant, &id),

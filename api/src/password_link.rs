@@ -131,7 +131,12 @@ impl PasswordLink {
     /// Sends the link to its user, and logs a failure.
     pub(crate) async fn send(&self, api: &Api) -> Result<(), String> {
         send_mail(api, self.mail.clone()).await.inspect_err(|why| {
-            tracing::warn!(link = self.token.id, why, "cannot send a password link by e-mail")
+            tracing::warn!(
+                alert = "message_lost",
+                link = self.token.id,
+                why,
+                "cannot send a password link by e-mail"
+            )
         })
     }
 }

@@ -45,7 +45,7 @@ mod voicemail;
 pub mod webhook;
 
 pub use account::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
-pub use alert::{AlertKind, AlertSeverity, AlertView};
+pub use alert::{AlertKind, AlertSeverity, AlertView, render_alert};
 pub use audit::AuditView;
 pub use ban::{AuthFailureView, BanView};
 pub use call::{BusyView, CallView, LegView, MoveView, OriginatedCallView};

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use tandem_state::alerts::Alert;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::{
     ClusterId, ClusterTime, Command, FileHash, Incarnation, KeyId, NodeEpoch, NodeId, Origin, Outcome,
@@ -364,6 +365,26 @@ impl Cluster {
     /// The cluster's status as this node sees it. Works without a quorum.
     pub async fn status(&self) -> Status {
         self.node().status().await
+    }
+
+    /// The alerts of the selected tenants. [`Cluster::status`] has all alerts.
+    pub fn alerts_of_tenants(&self, is_wanted: impl Fn(tandem_state::TenantId) -> bool) -> Vec<Alert> {
+        crate::alerts::of_tenants(self.node(), is_wanted)
+    }
+
+    /// Where this node raises alerts of its own.
+    pub fn alert_board(&self) -> &crate::AlertBoard {
+        &self.node().shared.alerts
+    }
+
+    /// Checks this node's disk space, certificate, ledger and feeds, and raises their alerts. Blocks the thread.
+    pub fn check_own_alerts(&self) {
+        crate::alerts::check_own(self.node());
+    }
+
+    /// This node's name.
+    pub fn node_name(&self) -> &str {
+        &self.node().record.name
     }
 
     /// Fetches all files that the state references and this node lacks, as a backup requires. The error is the hash of

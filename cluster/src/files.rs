@@ -220,7 +220,7 @@ impl Node {
             let node = Arc::clone(self);
             let written = blocking(move || node.files.write(&bytes)).await;
             if let Err(error) = &written {
-                tracing::error!(%hash, %error, "cannot write a replicated file");
+                tracing::error!(alert = "node_disk", %hash, %error, "cannot write a replicated file");
             }
             return written.is_ok();
         }

@@ -6,6 +6,7 @@
 //!
 //! It must not depend on SIP, RTP, actors or HTTP. It is the only crate that uses openraft and sled.
 
+mod alerts;
 mod cluster;
 mod config;
 mod feed;
@@ -25,6 +26,7 @@ pub mod sim;
 mod storage;
 mod version;
 
+pub use alerts::AlertBoard;
 pub use cluster::{
     Cluster, Committed, HashError, InviteError, MemberError, ProposeError, ReadError, RotateError, StartError,
 };
@@ -54,4 +56,6 @@ pub use rpc::net::bind_with_retry;
 pub use rpc::peer::{PeerError, PeerFuture, PeerHandler};
 pub use security::storage_key::{DataDirectory, KeyLocation, STORAGE_KEY_FILE, create_storage_key};
 pub use storage::archive::Archive;
+#[cfg(feature = "faults")]
+pub use storage::files::limit_free_space;
 pub use storage::{archive, disk};

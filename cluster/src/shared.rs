@@ -28,6 +28,7 @@ pub(crate) struct Shared {
     pub(crate) pending: Pending,
     pub(crate) call_metrics: crate::reports::call_metrics::CallMetrics,
     pub(crate) leases: Arc<Leases>,
+    pub(crate) alerts: crate::AlertBoard,
     /// The progress of a snapshot or archive transfer.
     pub(crate) joining: Mutex<Option<Joining>>,
     /// Why the cluster refuses this node, if it does.
@@ -57,6 +58,7 @@ impl Shared {
             feed: broadcast::Sender::new(FEED_ITEMS),
             pending: Pending::new(node, incarnation),
             call_metrics: Default::default(),
+            alerts: Default::default(),
             leases: Arc::new(Leases::new(node, incarnation, terms)),
             joining: Mutex::default(),
             refused: Mutex::default(),
@@ -149,6 +151,8 @@ impl Shared {
     /// Sends a batch's events to the feed's subscribers. Some commands wake them even without an event: BLF follows a
     /// call's checkpoints, and chat actions change the messages that wait for phones.
     pub(crate) fn feed(&self, position: u64, time: ClusterTime, batch: &Batch, events: Vec<Event>) {
+        let view = self.view.load();
+        events.iter().for_each(|event| self.alerts.follow(&view, event));
         let wakes = |proposal: &Proposal| match &proposal.command {
             Command::Integration(action) => matches!(**action, IntegrationAction::Chat(_)),
             command => matches!(command, Command::Checkpoint { .. }),

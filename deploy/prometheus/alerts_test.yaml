@@ -26,10 +26,7 @@ tests:
             exp_annotations:
               summary: "a member has been down for two minutes: the next loss may stop the cluster"
               runbook: deploy/runbooks/node-lost.md
-      - eval_time: 4m
-        alertname: TandemNoQuorum
-        exp_alerts: []
-  - name: a healthy witness, a lost non-voting node, and then the last full node drains
+  - name: a healthy witness, a lost non-voting node
     interval: 30s
     input_series:
       - {series: 'tandem_quorum{job="tandem",instance="w1"}', values: '1x20'}
@@ -41,29 +38,6 @@ tests:
     alert_rule_test:
       - {eval_time: 4m, alertname: TandemNotReady, exp_alerts: []}
       - {eval_time: 4m, alertname: TandemSurvivesNoLoss, exp_alerts: []}
-      - {eval_time: 4m, alertname: TandemNoNodeReady, exp_alerts: []}
-      - eval_time: 7m
-        alertname: TandemNoNodeReady
-        exp_alerts:
-          - exp_labels: {severity: page}
-            exp_annotations:
-              summary: "the cluster has a quorum, but no node accepts calls: start or undrain a full node"
-              runbook: deploy/runbooks/node-lost.md
-  - name: a balance that is not what its ledger says
-    interval: 5s
-    input_series:
-      - {series: 'tandem_books_wrong{job="tandem",instance="n1"}', values: '0x3 1x10'}
-    alert_rule_test:
-      - eval_time: 10s
-        alertname: TandemBooksDiffer
-        exp_alerts: []
-      - eval_time: 30s
-        alertname: TandemBooksDiffer
-        exp_alerts:
-          - exp_labels: {severity: page, job: tandem, instance: n1}
-            exp_annotations:
-              summary: "n1 finds balances that are not what their ledger says"
-              runbook: deploy/runbooks/books-differ.md
   - name: a site is cut off, and Prometheus still reaches both
     interval: 5s
     input_series:
@@ -81,33 +55,12 @@ tests:
             exp_annotations:
               summary: "n3 answers but is cut off from the others: phones that reach no other node can't call"
               runbook: deploy/runbooks/site-cut-off.md
-      - eval_time: 1m
-        alertname: TandemNoQuorum
-        exp_alerts: []
   - name: two of three are gone
     interval: 5s
     input_series:
       - {series: 'tandem_quorum{job="tandem",instance="n3"}', values: '1x3 0x20'}
-      - {series: 'tandem_cluster_other_forks{job="tandem",instance="n3"}', values: '0x10 1x20'}
       - {series: 'tandem_ready{job="tandem",instance="n3"}', values: '1x3 0x20'}
     alert_rule_test:
-      - eval_time: 40s
-        alertname: TandemNoQuorum
-        exp_alerts:
-          - exp_labels: {severity: page}
-            exp_annotations:
-              summary: "no node sees a quorum: no new call or registration is taken"
-              runbook: deploy/runbooks/quorum-lost.md
-      - eval_time: 40s
-        alertname: TandemTwoForks
-        exp_alerts: []
-      - eval_time: 90s
-        alertname: TandemTwoForks
-        exp_alerts:
-          - exp_labels: {severity: page, instance: n3}
-            exp_annotations:
-              summary: "n3 sees another cluster of its name: two survivors were forced apart, and both act"
-              runbook: deploy/runbooks/quorum-lost.md
       - eval_time: 90s
         alertname: TandemNotReady
         exp_alerts: []
@@ -119,39 +72,18 @@ tests:
     input_series:
       - {series: 'tandem_quorum{job="tandem",instance="n1"}', values: '1x30'}
       - {series: 'tandem_ready{job="tandem",instance="n1"}', values: '0x30'}
-      - {series: 'tandem_storage_trouble{job="tandem",instance="n1",kind="full"}', values: '1x30'}
       - {series: 'tandem_raft_log_sync_seconds_bucket{job="tandem",instance="n1",le="0.2"}', values: '0+1x30'}
       - {series: 'tandem_raft_log_sync_seconds_bucket{job="tandem",instance="n1",le="0.5"}', values: '0+100x30'}
       - {series: 'tandem_raft_log_sync_seconds_bucket{job="tandem",instance="n1",le="+Inf"}', values: '0+100x30'}
       - {series: 'tandem_rtp_ports_exhausted_total{job="tandem",instance="n1"}', values: '0x10 4x20'}
       - {series: 'tandem_lease_renewals_missed_total{job="tandem",instance="n1"}', values: '0+10x30'}
       - {series: 'tandem_raft_term{job="tandem",instance="n1"}', values: '1+1x30'}
-      - {series: 'tandem_sip_overload_total{job="tandem",instance="n1"}', values: '0+90x30'}
-      - {series: 'tandem_calls_shed_total{job="tandem",instance="n2"}', values: '0+90x30'}
       - {series: 'tandem_commit_seconds_bucket{job="tandem",instance="n1",le="0.5"}', values: '0+1x30'}
       - {series: 'tandem_commit_seconds_bucket{job="tandem",instance="n1",le="1"}', values: '0+100x30'}
       - {series: 'tandem_commit_seconds_bucket{job="tandem",instance="n1",le="+Inf"}', values: '0+100x30'}
       - {series: 'tandem_actor_given_up_total{job="tandem",instance="n1"}', values: '0x10 1x20'}
-      - {series: 'tandem_calls_not_taken_over_total{job="tandem",instance="n1"}', values: '0x10 3x20'}
       - {series: 'tandem_takeover_untold_total{job="tandem",instance="n1"}', values: '0x10 2x20'}
-      - {series: 'tandem_takeover_audio_seconds_bucket{job="tandem",instance="n1",le="2.5"}', values: '0x10 80x20'}
-      - {series: 'tandem_takeover_audio_seconds_bucket{job="tandem",instance="n1",le="10"}', values: '0x10 100x20'}
-      - {series: 'tandem_takeover_audio_seconds_bucket{job="tandem",instance="n1",le="+Inf"}', values: '0x10 100x20'}
     alert_rule_test:
-      - eval_time: 6m
-        alertname: TandemCallsNotTakenOver
-        exp_alerts:
-          - exp_labels: {severity: page, job: tandem, instance: n1}
-            exp_annotations:
-              summary: "n1 could not go on with calls of a lost node, for want of RTP ports or by a fault: they ended"
-              runbook: deploy/runbooks/node-lost.md
-      - eval_time: 6m
-        alertname: TandemTakeoverSilent
-        exp_alerts:
-          - exp_labels: {severity: ticket, instance: n1}
-            exp_annotations:
-              summary: "one call in ten that n1 took over was heard again only after 2.5 s"
-              runbook: deploy/runbooks/node-lost.md
       - eval_time: 9m
         alertname: TandemTakeoverUntold
         exp_alerts:
@@ -170,13 +102,6 @@ tests:
           - exp_labels: {severity: ticket, instance: n1}
             exp_annotations:
               summary: n1 takes more than 0.2 s to bring an entry to its disk
-              runbook: deploy/runbooks/disk-full.md
-      - eval_time: 1m
-        alertname: TandemDiskTrouble
-        exp_alerts:
-          - exp_labels: {severity: page, job: tandem, instance: n1, kind: full}
-            exp_annotations:
-              summary: "the disk of n1 is full"
               runbook: deploy/runbooks/disk-full.md
       - eval_time: 12m
         alertname: TandemCommitsSlow
@@ -202,17 +127,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: tandem, instance: n1}
             exp_annotations: {summary: the leader changes again and again, runbook: deploy/runbooks/node-lost.md}
-      - eval_time: 10m
-        alertname: TandemRefusesWork
-        exp_alerts:
-          - exp_labels: {severity: ticket, instance: n1}
-            exp_annotations:
-              summary: "n1 answers 503 because it is overloaded"
-              runbook: deploy/runbooks/overload.md
-          - exp_labels: {severity: ticket, instance: n2}
-            exp_annotations:
-              summary: "n2 answers 503 because it is overloaded"
-              runbook: deploy/runbooks/overload.md
       - eval_time: 8m
         alertname: TandemActorsGivenUp
         exp_alerts:
@@ -220,20 +134,6 @@ tests:
             exp_annotations:
               summary: "n1 ended a call or registration that panicked again and again: report data/fixtures"
               runbook: docs/operations/monitoring.md
-  - interval: 1m
-    input_series:
-      - series: tandem_stir_certificate_remaining_seconds{job="tandem", instance="n1"}
-        values: 1209660 1209600 1209540
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: TandemStirCertificateExpires
-      - eval_time: 2m
-        alertname: TandemStirCertificateExpires
-        exp_alerts:
-          - exp_labels: {severity: ticket}
-            exp_annotations:
-              summary: a STIR/SHAKEN certificate expires within 14 days; after that, calls go out unsigned
-              runbook: docs/guide/stir-shaken.md
   - interval: 1m
     input_series:
       - series: tandem_service_restarts_total{job="tandem", instance="n1", service="mail"}
@@ -248,49 +148,20 @@ tests:
             exp_annotations:
               summary: "n1 restarted the service mail after a panic: report its log"
               runbook: docs/operations/monitoring.md
-  - interval: 1m
+  - name: a generated rule is a ticket for a warning, and a page once the alert is critical
+    interval: 30s
     input_series:
-      - series: tandem_backup_age_seconds{job="tandem", instance="n1", store="archive"}
-        values: 0+60x10 0+60x5
-      - series: tandem_backup_max_age_seconds{job="tandem", instance="n1", store="archive"}
-        values: 120x16
+      - {series: 'tandem_alerts{job="tandem",instance="n1",kind="clock_skew"}', values: '0x3 1x20'}
+      - {series: 'tandem_alerts_critical{job="tandem",instance="n1",kind="clock_skew"}', values: '0x10 1x10'}
     alert_rule_test:
-      - eval_time: 2m
-        alertname: TandemBackupTooOld
-      - eval_time: 10m
-        alertname: TandemBackupTooOld
+      - {eval_time: 1m, alertname: TandemClockSkew, exp_alerts: []}
+      - eval_time: 4m
+        alertname: TandemClockSkew
         exp_alerts:
-          - exp_labels: {severity: ticket, store: archive}
-            exp_annotations:
-              summary: the last backup in object store archive is too old
-              runbook: deploy/runbooks/backup-too-old.md
-      - eval_time: 12m
-        alertname: TandemBackupTooOld
-  - interval: 1m
-    input_series:
-      - series: tandem_erasure_open_seconds{job="tandem", instance="n1"}
-        values: 43140 43200 43260
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: TandemErasureStalled
-      - eval_time: 2m
-        alertname: TandemErasureStalled
-        exp_alerts:
-          - exp_labels: {severity: ticket}
-            exp_annotations:
-              summary: an erased person's data is still on some node's disk after 12 hours
-              runbook: deploy/runbooks/erasure-stalled.md
-  - interval: 1m
-    input_series:
-      - series: tandem_audio_alarm{job="tandem", instance="n1", cause="cpu_steal"}
-        values: 0 1 0 1 1 1
-    alert_rule_test:
-      - eval_time: 1m
-        alertname: TandemAudioAtRisk
-      - eval_time: 5m
-        alertname: TandemAudioAtRisk
-        exp_alerts:
-          - exp_labels: {severity: page, job: tandem, instance: n1, cause: cpu_steal}
-            exp_annotations:
-              summary: "calls on n1 may sound choppy because of cpu_steal"
-              runbook: deploy/runbooks/audio-at-risk.md
+          - exp_labels: {severity: ticket, kind: clock_skew}
+            exp_annotations: &clock
+              summary: A clock or cluster time is wrong, or a downtime is not confirmed
+              runbook: deploy/runbooks/clock-wrong.md
+      - eval_time: 8m
+        alertname: TandemClockSkew
+        exp_alerts: [{exp_labels: {severity: page, kind: clock_skew}, exp_annotations: *clock}]

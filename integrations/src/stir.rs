@@ -9,6 +9,7 @@ mod profile;
 mod sign;
 mod verify;
 
+pub use certificate::expiry_of_der;
 pub use profile::{check_certificates, published_chain};
 pub use sign::{Signer, date};
 pub use verify::{Inbound, Verifier};

@@ -44,7 +44,7 @@ fn key_of(secret: &str) -> Vec<u8> {
 /// An event for a webhook.
 #[derive(Debug, Clone)]
 pub struct Message {
-    /// `None` for a test event.
+    /// `None` for a test event or an alert.
     pub event: Option<EventId>,
     pub name: &'static str,
     pub at: ClusterTime,
@@ -56,6 +56,7 @@ impl Message {
     fn id(&self) -> String {
         match self.event {
             Some(EventId { position, index }) => format!("evt_{position}_{index}"),
+            None if self.name.starts_with("alert.") => format!("alert_{}", Timestamp::now().as_nanosecond()),
             None => format!("test_{}", Timestamp::now().as_microsecond()),
         }
     }

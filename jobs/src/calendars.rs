@@ -179,6 +179,7 @@ pub(crate) struct Fetch(pub(crate) Arc<Calendars>);
 impl Job for Fetch {
     type Key = Source;
     const NAME: &'static str = "calendars";
+    const HAS_OWN_ALERT: bool = true;
     const INTERVAL: Duration = Duration::from_secs(5);
     const PAUSE: Duration = Duration::from_secs(300);
     const RETRY: Duration = Duration::from_secs(30);

@@ -38,6 +38,7 @@ impl CallLogging {
 impl Job for CallLogging {
     type Key = Key;
     const NAME: &'static str = "crm-logging";
+    const HAS_OWN_ALERT: bool = true;
     const INTERVAL: Duration = Duration::from_millis(500);
     const RETRY: Duration = Duration::from_secs(2);
     const RETRY_MAX: Duration = Duration::from_secs(300);
@@ -190,6 +191,10 @@ impl Run<'_> {
         let now = self.outside.cluster().view().nodes.clock.confirmed(self.outside.cluster().now());
         if call.end.is_some_and(|end| now.since_ms(end) > KEPT_MS) {
             count("expired");
+            tracing::warn!(
+                alert = "message_lost",
+                "a call is not logged to its CRM, which has failed for seven days"
+            );
             return Ok(());
         }
         if !template.started.is_empty() || !template.answered.is_empty() {

@@ -7,6 +7,7 @@
 //!
 //! This crate never knows SIP, calls or actors.
 
+mod alerts;
 mod calendars;
 mod cdr_catalog;
 mod cdr_feeds;
@@ -34,6 +35,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use tandem_cluster::Cluster;
+use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::{Command, Outcome, Principal, Role};
 
 pub use crate::mail::direct::TextMail;
@@ -54,11 +56,19 @@ impl Service {
     fn of<J: Job>(cluster: &Cluster, job: J) -> Service {
         let (cluster, job) = (cluster.clone(), Arc::new(job));
         let start = move || -> JobFuture {
-            let cluster = cluster.clone();
-            Box::pin(runner::run(Arc::clone(&job), move || runs_leader_jobs(&cluster)))
+            let (cluster, own) = (cluster.clone(), cluster.clone());
+            let alert = move |error: Option<&str>| {
+                own.alert_board().set(J::NAME, error.map(|error| failing::<J>(&own, error)))
+            };
+            Box::pin(runner::run(Arc::clone(&job), move || runs_leader_jobs(&cluster), alert))
         };
         Service { name: J::NAME, start: Box::new(start) }
     }
+}
+
+fn failing<J: Job>(cluster: &Cluster, error: &str) -> Alert {
+    let message = format!("The job {} keeps failing on node {}: {error}", J::NAME, cluster.node_name());
+    Alert::warning(AlertKind::JobFailing, J::NAME, message)
 }
 
 /// A witness leads only until a full node takes over, and starts no job meanwhile.
@@ -109,6 +119,18 @@ pub fn webhooks(
         cluster,
         webhooks::Webhooks { outside: tandem_integrations::Outside::new(cluster.clone()), render },
     )
+}
+
+/// The collection of alerts, and their delivery to operators. `render` gives an alert as the API shows it.
+pub fn alerts(
+    cluster: &Cluster,
+    render: fn(&tandem_state::State, &Alert) -> serde_json::Value,
+) -> [Service; 2] {
+    let alerting = alerts::Alerting::new(cluster, render);
+    [
+        Service::of(cluster, alerts::Survey(Arc::clone(&alerting))),
+        Service::of(cluster, alerts::Notify(alerting)),
+    ]
 }
 
 /// Opens the billing days and months that are due, without waiting for the job's interval.

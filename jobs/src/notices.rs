@@ -48,7 +48,7 @@ impl Worker for Notices {
             // A supplier's mail stays in the outbox, because the customer would otherwise wait for a lost order.
             Err(error) if error.is_permanent && !is_for_supplier(topic) => {
                 metrics::counter!("tandem_mails_refused_total").increment(1);
-                tracing::warn!(%tenant, ?topic, why = error.why, "a notice was rejected, and is dropped");
+                tracing::warn!(alert = "message_lost", %tenant, ?topic, why = error.why, "a notice was rejected, and is dropped");
                 Ok(())
             }
             Err(error) => {

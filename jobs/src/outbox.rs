@@ -108,6 +108,7 @@ impl<W: Worker> Outbox<W> {
 impl<W: Worker> Job for Outbox<W> {
     type Key = Key;
     const NAME: &'static str = W::NAME;
+    const HAS_OWN_ALERT: bool = true;
     const INTERVAL: Duration = Duration::from_millis(250);
     const RETRY: Duration = Duration::from_secs(1);
     const RETRY_MAX: Duration = Duration::from_secs(600);

@@ -28,6 +28,8 @@ pub trait Job: Send + Sync + 'static {
     const RETRY_MAX: Duration = Self::RETRY;
     /// The most tasks that run at once.
     const CONCURRENCY: usize = usize::MAX;
+    /// Whether a failure shows in an alert of its own. If not, a task that keeps failing raises `job_failing`.
+    const HAS_OWN_ALERT: bool = false;
 
     /// The tasks that exist now, in the order in which they start.
     fn keys(&self) -> Vec<Self::Key>;
@@ -64,7 +66,12 @@ pub struct Failure {
 struct Finished {
     not_before: Instant,
     failure: Option<Failure>,
+    /// When its present series of failures began.
+    failing_since: Option<Instant>,
 }
+
+/// A task that has failed for this long raises an alert. A shorter failure is often an election.
+const FAILING_MAX: Duration = Duration::from_secs(10);
 
 struct Runner<J: Job> {
     job: Arc<J>,
@@ -74,8 +81,9 @@ struct Runner<J: Job> {
     next_round: Instant,
 }
 
-/// Runs a job for ever. Dropping the future cancels its tasks.
-pub async fn run<J: Job>(job: Arc<J>, is_leader: impl Fn() -> bool) {
+/// Runs a job for ever. Dropping the future cancels its tasks. After each round, `alert` gets the error of a task that
+/// keeps failing.
+pub async fn run<J: Job>(job: Arc<J>, is_leader: impl Fn() -> bool, alert: impl Fn(Option<&str>)) {
     let mut runner = Runner {
         job,
         tasks: JoinSet::new(),
@@ -91,6 +99,7 @@ pub async fn run<J: Job>(job: Arc<J>, is_leader: impl Fn() -> bool) {
             () = tokio::time::sleep_until(runner.next_round) => runner.next_round = Instant::now() + J::INTERVAL,
         }
         runner.start_due(!J::LEADER_ONLY || is_leader());
+        alert(runner.lasting_error().filter(|_| !J::HAS_OWN_ALERT));
     }
 }
 
@@ -135,7 +144,15 @@ impl<J: Job> Runner<J> {
         let wait = failure.as_ref().map_or(J::PAUSE, |failure| failure.wait);
         // Never before the next round: a task that ends at once must not spin.
         let not_before = (Instant::now() + wait).max(self.next_round);
-        self.finished.insert(key, Finished { not_before, failure });
+        let known = self.finished.get(&key).and_then(|last| last.failing_since);
+        let failing_since = failure.as_ref().map(|_| known.unwrap_or_else(Instant::now));
+        self.finished.insert(key, Finished { not_before, failure, failing_since });
+    }
+
+    fn lasting_error(&self) -> Option<&str> {
+        let lasts = |last: &&Finished| last.failing_since.is_some_and(|since| since.elapsed() >= FAILING_MAX);
+        let mut failures = self.finished.values().filter(lasts).filter_map(|last| last.failure.as_ref());
+        failures.find(|failure| failure.count > 1).map(|failure| failure.error.as_str())
     }
 
     fn failure_of(&self, key: &J::Key, error: String) -> Failure {
@@ -212,7 +229,7 @@ mod tests {
                 is_leader: AtomicBool::new(true),
             });
             let shared_job = Arc::clone(&job);
-            tokio::spawn(run(Arc::clone(&job), move || shared_job.is_leader.load(Ordering::SeqCst)));
+            tokio::spawn(run(Arc::clone(&job), move || shared_job.is_leader.load(Ordering::SeqCst), |_| ()));
             job
         }
 

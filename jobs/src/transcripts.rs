@@ -39,6 +39,7 @@ pub(crate) struct Transcripts {
 impl Job for Transcripts {
     type Key = Task;
     const NAME: &'static str = "transcripts";
+    const HAS_OWN_ALERT: bool = true;
     const INTERVAL: Duration = Duration::from_secs(1);
     const RETRY: Duration = Duration::from_secs(5);
     const RETRY_MAX: Duration = Duration::from_secs(600);

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::json;
-use tandem_api::views::{ClusterKeyView, HashView, JoinTokenView, MemberView, StatusView};
+use tandem_api::views::{AlertSeverity, ClusterKeyView, HashView, JoinTokenView, MemberView, StatusView};
 
 use super::owner::switch_to_owner;
 use crate::cli::{Format, RoleArg};
@@ -234,7 +234,18 @@ fn format_status(status: &StatusView) -> String {
         "RTT", "VERSION",
     ];
     let notes: String = status.nodes.iter().flat_map(notes).map(|note| format!("{note}\n")).collect();
-    head + &table(columns, status.nodes.iter().map(member)) + &notes
+    let alerts = status.alerts.iter().map(|alert| {
+        let severity =
+            if alert.severity == AlertSeverity::Critical { bold("CRITICAL") } else { "warning".to_owned() };
+        format!(
+            "{severity} {}: {} (tandem runbook {})\n",
+            alert.kind,
+            escape_controls(&alert.message),
+            alert.runbook
+        )
+    });
+    let gap = if status.alerts.is_empty() { "" } else { "\n" };
+    head + &table(columns, status.nodes.iter().map(member)) + &notes + gap + &alerts.collect::<String>()
 }
 
 /// The notes about a node that are printed below the table.

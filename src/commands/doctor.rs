@@ -1,6 +1,6 @@
 //! `tandem doctor`: collects the results of each node's checks of itself and its peers.
 
-use tandem_api::views::{DoctorView, FindingView, PeerView};
+use tandem_api::views::{AlertKind, DoctorView, FindingView, PeerView};
 use tokio::task::JoinSet;
 
 use crate::cli::Format;
@@ -20,7 +20,7 @@ pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
     reports.insert(0, first);
     reports.sort_by(|a, b| a.node.cmp(&b.node));
     show(format, &reports, |reports| format_reports(reports))?;
-    let failures = reports.iter().flat_map(|one| &one.findings).filter(|one| one.level == FAILURE).count();
+    let failures = distinct(&reports).iter().filter(|(_, one)| one.level == FAILURE).count();
     match failures {
         0 => Ok(()),
         1 => Err(refused("one check failed", "see the suggested fixes above")),
@@ -48,6 +48,15 @@ async fn query_node(client: &Client, other: &PeerView) -> DoctorView {
     })
 }
 
+/// The findings with their nodes. Every node reports all alerts, so those are listed once, at the end.
+fn distinct(reports: &[DoctorView]) -> Vec<(&str, &FindingView)> {
+    let all = reports.iter().flat_map(|report| report.findings.iter().map(|one| (report.node.as_str(), one)));
+    let (alerts, own): (Vec<_>, Vec<_>) = all.partition(|(_, one)| AlertKind::named(&one.check).is_some());
+    let mut seen = std::collections::BTreeSet::new();
+    let alerts = alerts.into_iter().filter(|(_, one)| seen.insert((&one.check, &one.what)));
+    own.into_iter().chain(alerts.map(|(_, one)| ("cluster", one))).collect()
+}
+
 fn format_reports(reports: &[DoctorView]) -> String {
     let row = |node: &str, one: &FindingView| {
         let level = match one.level.as_str() {
@@ -56,13 +65,12 @@ fn format_reports(reports: &[DoctorView]) -> String {
         };
         [node.to_owned().into(), level, one.check.clone().into(), one.what.clone().into()]
     };
-    let rows = reports.iter().flat_map(|report| report.findings.iter().map(|one| row(&report.node, one)));
-    let listed = table(["NODE", "LEVEL", "CHECK", "FOUND"], rows);
+    let found = distinct(reports);
+    let listed = table(["NODE", "LEVEL", "CHECK", "FOUND"], found.iter().map(|(node, one)| row(node, one)));
     let todo = |(node, one): (&str, &FindingView)| {
         format!("{node}, {}: {}\n", one.check, escape_controls(&one.todo))
     };
-    let bad = reports.iter().flat_map(|report| report.findings.iter().map(|one| (report.node.as_str(), one)));
-    let todos: String = bad.filter(|(_, one)| !one.todo.is_empty()).map(todo).collect();
+    let todos: String = found.into_iter().filter(|(_, one)| !one.todo.is_empty()).map(todo).collect();
     if todos.is_empty() { listed + "\nno action is needed\n" } else { listed + "\n" + &todos }
 }
 

@@ -12,12 +12,16 @@ macro_rules! runbooks {
 }
 
 runbooks! {
+    "account-blocked",
     "audio-at-risk",
     "backup-too-old",
     "books-differ",
+    "certificate-expiring",
+    "clock-wrong",
     "disk-full",
     "disk-rot",
     "erasure-stalled",
+    "integration-failing",
     "maintenance",
     "node-lost",
     "overload",
@@ -26,6 +30,8 @@ runbooks! {
     "quorum-lost",
     "restore",
     "site-cut-off",
+    "trunk-failing",
+    "work-lost",
 }
 
 pub(super) fn show(name: Option<&str>) -> anyhow::Result<()> {

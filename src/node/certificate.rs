@@ -13,6 +13,8 @@ use rustls::sign::CertifiedKey;
 use rustls::{ServerConfig, version};
 use tandem_actors::{Certificate, ClientCertificate, Services};
 use tandem_cluster::Cluster;
+use tandem_state::alerts::{Alert, AlertKind};
+use tandem_state::nodes::clock::span;
 
 use self::files::File;
 use crate::config::{Config, Tls};
@@ -20,6 +22,9 @@ use crate::failure::refused;
 
 /// The interval for checking whether a certificate has changed.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(5);
+/// ACME clients renew 30 days before the expiry, so a working renewal never reaches these.
+const WARNING_S: u64 = 21 * 86_400;
+const CRITICAL_S: u64 = 3 * 86_400;
 
 /// The certificates that are in use.
 #[derive(Clone, Default)]
@@ -83,7 +88,9 @@ impl Loader {
     /// Puts a renewed certificate into use.
     async fn reload(self, mut used: RawCertificate) {
         let (setting, _) = self.settings();
+        let mut expires_s = expiry_s(&used);
         loop {
+            self.check_expiry(expires_s);
             tokio::time::sleep(RELOAD_INTERVAL).await;
             let now = match self.read() {
                 Ok(now) if now != used => now,
@@ -95,12 +102,30 @@ impl Loader {
             };
             used = now.clone();
             match self.install(now) {
-                Ok(()) => tracing::info!(setting, "reloaded the TLS certificate"),
+                Ok(()) => {
+                    expires_s = expiry_s(&used);
+                    tracing::info!(setting, "reloaded the TLS certificate");
+                }
                 Err(error) => {
                     tracing::error!(%error, "the new certificate is invalid: keeping the previous one")
                 }
             }
         }
+    }
+
+    fn check_expiry(&self, expires_s: Option<u64>) {
+        let ((setting, _), node) = (self.settings(), self.cluster.node_name());
+        let now_s = u64::try_from(jiff::Timestamp::now().as_second()).unwrap_or(0);
+        let Some(left_s) = expires_s.map(|expires_s| expires_s.saturating_sub(now_s)) else { return };
+        metrics::gauge!("tandem_tls_certificate_remaining_seconds", "setting" => setting).set(left_s as f64);
+        let condition = match left_s {
+            0 => "has expired, so phones, browsers and carriers refuse it".to_owned(),
+            _ => format!("expires in {}", span(left_s.saturating_mul(1_000))),
+        };
+        let message = format!("The certificate {setting} of node {node} {condition}.");
+        let alert =
+            Alert::warning(AlertKind::CertificateExpiring, node, message).critical_if(left_s < CRITICAL_S);
+        self.cluster.alert_board().set(setting, (left_s < WARNING_S).then_some(alert));
     }
 
     /// The configuration keys that name the certificate and its key.
@@ -141,6 +166,13 @@ impl Loader {
         }
         Ok(())
     }
+}
+
+/// When the first certificate of the chain expires. The cluster watches its own certificate itself.
+fn expiry_s(read: &RawCertificate) -> Option<u64> {
+    let RawCertificate::Files(certificate, key) = read else { return None };
+    let (chain, _) = files::parse(certificate, key).ok()?;
+    chain.iter().filter_map(|der| tandem_integrations::stir::expiry_of_der(der)).min()
 }
 
 fn read_file(setting: &'static str, path: &Path) -> anyhow::Result<File> {

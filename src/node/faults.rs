@@ -3,7 +3,7 @@
 //!
 //! - `panic CALL` makes that call's actor panic at its next step. `panic follower` does so for the actor that follows
 //!   the Raft log, and `panic service NAME` for a background service.
-//! - `disk full`, `disk slow MS` and `disk eio COUNT` inject disk faults. `disk ok` clears them.
+//! - `disk full`, `disk free MB`, `disk slow MS` and `disk eio COUNT` inject disk faults. `disk ok` clears them.
 //! - `power` or `power TORN` simulates a power cut. The process exits and unsynced data is lost, except for the first
 //!   TORN bytes of each file's tail.
 //! - `cut NODE`, `cut-in NODE`, `cut-out NODE`, `delay NODE MS`, `loss NODE PERCENT` and `rate NODE KBIT` inject faults
@@ -120,6 +120,10 @@ fn inject_link_fault(fault: &str, node: Option<NodeId>, size: Option<&&str>) -> 
 fn inject_disk_fault(command: &[&str], disk: &Faults) -> bool {
     match *command {
         ["full"] => disk.full(true),
+        ["free", mb] => match mb.parse::<u64>() {
+            Ok(mb) => tandem_cluster::limit_free_space(mb.saturating_mul(1_000_000)),
+            Err(_) => return false,
+        },
         ["slow", ms] => match ms.parse() {
             Ok(ms) => disk.slow_sync(Duration::from_millis(ms)),
             Err(_) => return false,
@@ -130,6 +134,7 @@ fn inject_disk_fault(command: &[&str], disk: &Faults) -> bool {
         },
         ["ok"] => {
             disk.full(false);
+            tandem_cluster::limit_free_space(u64::MAX);
             disk.slow_sync(Duration::ZERO);
             disk.fail_syncs(0);
         }

@@ -2,6 +2,7 @@
 //! forge a line. Node IDs are replaced with node names.
 
 mod changes;
+pub(super) mod incidents;
 
 use std::fmt;
 use std::io::IsTerminal;
@@ -10,8 +11,10 @@ use std::time::Duration;
 
 use tandem_cluster::Cluster;
 use tracing::{Event, Subscriber};
+use tracing_subscriber::filter::Targets;
 use tracing_subscriber::fmt::format::{DefaultFields, Format, Json, Writer};
 use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields, MakeWriter};
+use tracing_subscriber::layer::{Layer as _, SubscriberExt as _};
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, field::RecordFields};
@@ -31,10 +34,14 @@ fn log(
     colours: bool,
     to: impl for<'a> MakeWriter<'a> + Send + Sync + 'static,
 ) -> Box<dyn Subscriber + Send + Sync> {
-    let log = tracing_subscriber::fmt().with_env_filter(filter).with_writer(to);
+    // RUST_LOG does not filter the lines that raise alerts.
+    let incidents =
+        incidents::Incidents.with_filter(Targets::new().with_target("tandem", tracing::Level::WARN));
+    let (registry, log) =
+        (tracing_subscriber::registry().with(incidents), tracing_subscriber::fmt::layer().with_writer(to));
     match json {
-        true => Box::new(log.json().map_event_format(PlainJson).finish()),
-        false => Box::new(log.with_ansi(colours).fmt_fields(PlainFields).finish()),
+        true => Box::new(registry.with(log.json().map_event_format(PlainJson).with_filter(filter))),
+        false => Box::new(registry.with(log.with_ansi(colours).fmt_fields(PlainFields).with_filter(filter))),
     }
 }
 

@@ -43,7 +43,18 @@ const GROUPS: &[(&str, &[Event])] = &[
     ("Orders, payments and invoices", COMMERCE),
     ("Trunks", TRUNKS),
     ("Nodes", NODES),
+    ("Alerts", ALERTS),
     ("The stream", STREAM),
+];
+
+const ALERTS: &[Event] = &[
+    (
+        "alert.raised",
+        "An [alert](alerts.md) has begun, or has become critical. Only the provider's webhooks get it, also without a \
+         quorum. Its data is an item of `GET /v1/alerts`.",
+        &[],
+    ),
+    ("alert.cleared", "The alert has ended. It is delivered like `alert.raised`.", &[]),
 ];
 
 const SMS: &[Event] = &[

@@ -26,7 +26,9 @@
 //! - [`commerce`]: the catalogue, orders, porting, payments, dunning and sign-up
 //! - [`integrations`]: webhooks, CRMs, speech, push and single sign-on
 //! - [`privacy`]: retention, and the erasure of one person's data
+//! - [`alerts`]: the table of alerts, and those that the state shows
 
+pub mod alerts;
 pub mod apply;
 pub mod archive;
 pub mod billing;

@@ -96,7 +96,7 @@ fn a_node_with_clock_skew_neither_shifts_cluster_time_nor_stays_leader() {
     demo.restart_with_env(2, &clock_offset("+2h"));
     eventually(LONG, "doctor reports the skew of n2", || {
         let (level, text) = demo.doctor_finding(1, 1, "clock")?;
-        (level == "failure" && text.contains("off n2's clock")).then_some(())
+        (level == "warning" && text.contains("off n2's clock")).then_some(())
     });
     // n2 detects its own clock skew and transfers leadership again.
     let (code, _, error) = demo.cli(1, &["cluster", "transfer-leader", "n2"]);

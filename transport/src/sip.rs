@@ -349,7 +349,7 @@ impl Shared {
     /// Opens sockets at an address that may not be on an interface yet.
     fn listen_at(&self, address: IpAddr) -> Vec<AbortHandle> {
         let failed = |at: SocketAddr, transport, error: io::Error| {
-            tracing::error!(%at, transport, %error, "cannot listen on a service address");
+            tracing::error!(alert = "calls_lost", %at, transport, %error, "cannot listen on a service address");
         };
         for port in ports(&self.udp_locals) {
             let at = SocketAddr::new(address, port);

@@ -327,7 +327,7 @@ fn resolve_targets(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, targe
 
 fn apply(call: CallId, media: &Session, plan: MediaPlan) {
     if let Err(error) = media.apply(plan) {
-        tracing::error!(%call, %error, "cannot apply the media plan");
+        tracing::error!(alert = "calls_lost", %call, %error, "cannot apply the media plan");
     }
 }
 

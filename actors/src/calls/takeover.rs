@@ -36,7 +36,7 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
     let takeover = TakeoverPlan::new(&ctx, record, is_proven);
     let is_answered = takeover.as_ref().is_some_and(TakeoverPlan::is_answered);
     let Some((call, media)) = takeover.and_then(|takeover| resume(calls, &ctx, takeover)) else {
-        tracing::error!(call = %id, "cannot take over a call from a failed node; ending it");
+        tracing::error!(alert = "calls_lost", call = %id, "cannot take over a call from a failed node; ending it");
         metrics::counter!("tandem_calls_not_taken_over_total").increment(1);
         return calls.write_final_cdr(id);
     };

@@ -117,7 +117,7 @@ pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
             }
             PromptSource::File(hash) => {
                 let bytes = cache.cluster.file(*hash).await.unwrap_or_else(|error| {
-                    tracing::error!(%hash, %error, "cannot read an audio file");
+                    tracing::error!(alert = "audio_lost", %hash, %error, "cannot read an audio file");
                     None
                 });
                 tokio::task::spawn_blocking(move || Audio::from_wav(&bytes?).ok())
@@ -125,7 +125,11 @@ pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
         };
         match decoded.await.ok().flatten() {
             Some(audio) => cache.insert(file, audio),
-            None => tracing::error!(?file, "the prompt is missing or is not a playable WAV file"),
+            None => tracing::error!(
+                alert = "audio_lost",
+                ?file,
+                "the prompt is missing or is not a playable WAV file"
+            ),
         }
     }
 }

@@ -169,6 +169,7 @@ impl Recordings {
         if !self.node.cluster.has_free_space() {
             metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
             return tracing::error!(
+                alert = "audio_lost",
                 recording = name,
                 "dropped a second of a recording on this node: the disk is full"
             );
@@ -178,6 +179,7 @@ impl Recordings {
         if self.jobs.try_send(DiskJob::Write(name.clone(), [&length[..], &bytes].concat())).is_err() {
             metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
             return tracing::error!(
+                alert = "audio_lost",
                 recording = name,
                 "dropped a second of a recording: the disk is too slow"
             );
@@ -226,7 +228,7 @@ impl Recordings {
         let pieces = match read.await {
             Ok(Ok(pieces)) => pieces,
             Ok(Err(error)) => {
-                return tracing::error!(recording = name, %error, "cannot read a spooled recording");
+                return tracing::error!(alert = "audio_lost", recording = name, %error, "cannot read a spooled recording");
             }
             Err(_) => return,
         };
@@ -241,7 +243,11 @@ impl Recordings {
         }
         if recording::is_outdated(&view, &taken) {
             lock(&self.files).remove(name);
-            return tracing::error!(recording = name, "recording too old to commit; its file stays on disk");
+            return tracing::error!(
+                alert = "audio_lost",
+                recording = name,
+                "recording too old to commit; its file stays on disk"
+            );
         }
         let sorted = pieces.into_iter().map(|piece| {
             let Piece { taken: metadata, epoch, number, audio: narrow, wideband: wide, .. } = piece;
@@ -293,7 +299,7 @@ async fn propose_recording(local: &LocalNode, tenant: TenantId, taken: StoredAud
                     tracing::warn!(id, %refusal, "discarding a recording whose owner was deleted");
                 }
                 Err(refusal) => {
-                    tracing::error!(id, %refusal, "a recording was refused; will retry");
+                    tracing::error!(alert = "audio_lost", id, %refusal, "a recording was refused; will retry");
                     return false;
                 }
             }
@@ -343,7 +349,7 @@ fn run_disk_jobs(directory: &Path, jobs: &Receiver<DiskJob>) {
                 let file = OpenOptions::new().create(true).append(true).open(directory.join(&name));
                 if let Err(error) = file.and_then(|mut file| file.write_all(&bytes)) {
                     metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
-                    tracing::error!(recording = name, %error, "cannot write a second of a recording");
+                    tracing::error!(alert = "audio_lost", recording = name, %error, "cannot write a second of a recording");
                 }
             }
             // The requester may be gone.

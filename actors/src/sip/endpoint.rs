@@ -265,6 +265,7 @@ impl EndpointState {
         let session = self.dispatch.calls.media.engine.open(new.ends()).ok();
         if session.is_none() {
             metrics::counter!("tandem_rtp_ports_exhausted_total").increment(1);
+            tracing::warn!(alert = "calls_lost", "a call is refused for lack of RTP ports; widen rtp.ports");
         }
         let key = new.request.key.clone();
         let view = self.dispatch.client.node.cluster.view();

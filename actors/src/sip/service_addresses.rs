@@ -83,7 +83,7 @@ pub(crate) async fn serve(node: Arc<LocalNode>, service: ServiceAddresses) {
                 // `NotInForce` lasts until the last node of an older release is upgraded.
                 Some(Err(Refusal::NotInForce { .. })) | None => {}
                 Some(Err(error @ Refusal::Taken { .. })) => {
-                    tracing::error!(%error, "cannot claim the service address; check [service] in the config");
+                    tracing::error!(alert = "calls_lost", %error, "cannot claim the service address; check [service] in the config");
                     announced = epoch;
                 }
                 Some(Err(error)) => {

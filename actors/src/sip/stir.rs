@@ -32,7 +32,7 @@ pub(crate) fn sign(calls: &Calls, slot: &Slot<Call>, output: &mut Output) {
     let Some(signed) =
         identities(&view, &order, call, now_s).and_then(|all| with_identities(message, &all, now_s))
     else {
-        tracing::warn!(%call, profile = order.claims.profile, "cannot sign the call, so it goes out unsigned");
+        tracing::warn!(alert = "internal_error", %call, profile = order.claims.profile, "cannot sign the call, so it goes out unsigned");
         return;
     };
     let kind = if order.diverts.is_some() { "div" } else { order.claims.attestation.letter() };

@@ -177,7 +177,7 @@ impl TenantState {
             self.supervision.save_fixture(kind, &name, poison);
         }
         if !intensity.allow(self.supervision.node.now().steady_ms) {
-            tracing::error!(call = %name, kind, "too many panics: giving up on the actor");
+            tracing::error!(alert = "calls_lost", call = %name, kind, "too many panics: giving up on the actor");
             metrics::counter!("tandem_actor_given_up_total").increment(1);
             child.on_given_up();
             return Ok(());

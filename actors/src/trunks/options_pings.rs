@@ -105,16 +105,23 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
         });
     }
     let cluster = &pings.client.node.cluster;
-    if trunk.teams.is_some() && cluster.is_leader() {
-        tokio::spawn(report_teams(Outside::new(cluster.clone()), trunk.name.clone(), best_status));
+    if cluster.is_leader() {
+        tokio::spawn(report(
+            Outside::new(cluster.clone()),
+            trunk.name.clone(),
+            trunk.teams.is_some(),
+            best_status,
+        ));
     }
 }
 
-/// Teams carries no calls for an SBC whose pings it refuses, so the trunk shows that as its last error.
-async fn report_teams(outside: Outside, trunk: String, best_status: Arc<AtomicU16>) {
+/// Stores the result as the trunk's last error, which raises an alert. A carrier may respond with any status, but Teams
+/// carries no calls for an SBC whose pings it refuses.
+async fn report(outside: Outside, trunk: String, is_teams: bool, best_status: Arc<AtomicU16>) {
     tokio::time::sleep(PING_TIMEOUT).await;
     let error = match best_status.load(Ordering::Relaxed) {
-        ..300 => None,
+        NO_RESPONSE if !is_teams => Some("none of its addresses responds to OPTIONS".to_owned()),
+        status if status < 300 || !is_teams => None,
         NO_RESPONSE => {
             Some("no Teams host responds to OPTIONS; check DNS, the firewall and the certificates".to_owned())
         }

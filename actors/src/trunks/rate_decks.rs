@@ -44,7 +44,7 @@ pub(crate) async fn serve(node: Arc<LocalNode>, cache: Arc<RateDeckCache>) {
                     loaded.insert(file, Arc::new(rates));
                 }
                 None if failed.insert(file) => {
-                    tracing::error!(%file, "cannot load a rate deck; calls are rated with its previous version");
+                    tracing::error!(alert = "money_at_risk", %file, "cannot load a rate deck; calls are rated with its previous version");
                 }
                 None => {}
             }

@@ -4,10 +4,8 @@ use std::time::Duration;
 
 use serde::Serialize;
 use tandem_integrations::buckets::Buckets;
-use tandem_state::config::ObjectStore;
 use tandem_state::integrations::IntegrationAction;
 use tandem_state::integrations::object_store::ObjectStoreAction;
-use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
@@ -17,8 +15,6 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{RouteTable, routes};
-use crate::time::rfc3339;
-use crate::views::{AlertKind, AlertSeverity, AlertView};
 
 /// Shorter than the API's own timeout.
 const TEST_TIMEOUT: Duration = Duration::from_secs(20);
@@ -74,33 +70,4 @@ async fn request_backup(
     let done = execute(&api, &session, key, request.into()).await?;
     write_audit_record(&api, &session, None, format!("request a backup to object store {name}")).await?;
     Ok(NoContent { position: done.position })
-}
-
-/// An alert for each store whose last backup is too old.
-pub(super) fn alerts(view: &State) -> impl Iterator<Item = AlertView> {
-    let stores = view.all_of::<ObjectStore>(TenantId::PROVIDER);
-    stores.filter(|store| view.is_backup_overdue(store, view.time)).filter_map(|store| overdue(view, store))
-}
-
-fn overdue(view: &State, store: &ObjectStore) -> Option<AlertView> {
-    let (name, contents) = (&store.name, view.store_contents(&store.name)?);
-    let last = contents.backups.first().map(|last| last.time);
-    let fault = match last {
-        Some(_) => format!("The last backup in object store {name} is too old."),
-        None => format!("Object store {name} has no backup yet."),
-    };
-    let cause = match contents.backup_error.as_str() {
-        _ if store.read_only => " The store is read-only.".to_owned(),
-        "" => String::new(),
-        error => format!(" The last attempt failed: {error}"),
-    };
-    let since = last.or(contents.scheduled_since)?.plus_ms(store.backup_max_age_ms()?);
-    Some(AlertView {
-        kind: AlertKind::BackupTooOld,
-        severity: AlertSeverity::Warning,
-        tenant: None,
-        subject: name.clone(),
-        message: fault + &cause,
-        since: Some(rfc3339(since)),
-    })
 }

@@ -147,7 +147,7 @@ async fn send_link(
     admit(api, &quotas)?;
     send_mail(api, link::mail(api, view, page, request)?).await.map_err(|why| {
         api.link_limits.signup.refund(&quotas);
-        tracing::warn!(page = page.name, why, "cannot send a sign-up link by e-mail");
+        tracing::warn!(alert = "message_lost", page = page.name, why, "cannot send a sign-up link by e-mail");
         Problem::unavailable(
             "the confirmation e-mail cannot be sent; check the address, and try again shortly",
         )

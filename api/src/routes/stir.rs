@@ -4,14 +4,13 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tandem_integrations::stir::published_chain;
 use tandem_state::config::StirShaken;
-use tandem_state::{State, TenantId};
+use tandem_state::TenantId;
 
 use super::Shared;
 use crate::api::Api;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::route_table::{RouteTable, routes};
-use crate::views::{AlertKind, AlertSeverity, AlertView};
 
 pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
     router.routes(routes!(certificate))
@@ -34,24 +33,4 @@ async fn certificate(api: Shared, Path(file): Path<String>) -> Result<Response, 
     let headers =
         [(header::CONTENT_TYPE, "text/plain"), (header::CACHE_CONTROL, "public, max-age=86400, immutable")];
     Ok((headers, published_chain(profile)).into_response())
-}
-
-/// An alert for each signing profile whose certificate expires soon, or has expired.
-pub(super) fn alerts(view: &State) -> impl Iterator<Item = AlertView> {
-    view.all_of::<StirShaken>(TenantId::PROVIDER).filter_map(|profile| {
-        let left_s =
-            profile.signing_left_s(view.time).filter(|left_s| *left_s < StirShaken::RENEW_WITHIN_S)?;
-        let (severity, state) = match left_s {
-            0 => (AlertSeverity::Critical, "has expired, so calls go out unsigned".to_owned()),
-            _ => (AlertSeverity::Warning, format!("expires on {}", profile.expires?.rfc3339().get(..10)?)),
-        };
-        Some(AlertView {
-            kind: AlertKind::StirCertificateExpiring,
-            severity,
-            tenant: None,
-            subject: profile.name.clone(),
-            message: format!("The certificate of the STIR/SHAKEN profile {} {state}.", profile.name),
-            since: None,
-        })
-    })
 }

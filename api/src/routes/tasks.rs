@@ -1,8 +1,7 @@
 //! The outbox of tasks at other systems.
 
+use tandem_state::State;
 use tandem_state::commerce::{Work, WorkStatus};
-use tandem_state::config::Handset;
-use tandem_state::{State, TenantId};
 
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
@@ -51,24 +50,8 @@ fn view_of(view: &State, work: &Work, status: &WorkStatus) -> TaskView {
         kind,
         tenant: tenant.map(|tenant| view.tenant_name(*tenant)),
         subject,
-        destination: destination(view, work),
+        destination: work.destination(view).to_owned(),
         since: rfc3339(status.since),
         error: view.work_error(work).map(str::to_owned),
     }
-}
-
-/// The name of the system that a task talks to.
-pub(super) fn destination(view: &State, work: &Work) -> String {
-    let name = match work {
-        Work::Order(tenant, id) => (view.order(*tenant, *id).into_iter().flat_map(|order| &order.items))
-            .find_map(|item| Some(item.line.offer.as_ref()?.supplier.as_str())),
-        Work::Port(tenant, id) => view.port_order(*tenant, *id).map(|port| port.supplier.as_str()),
-        Work::Release(number) => view.commerce.numbers.get(number).map(|held| held.supplier.as_str()),
-        Work::Payment(tenant, id) => view.payment(*tenant, *id).map(|payment| payment.gateway.as_str()),
-        Work::DetachCard(gateway, _) => Some(gateway.as_str()),
-        Work::Redirect(mac) => (view.find::<Handset>(TenantId::PROVIDER, mac))
-            .and_then(|handset| Some(view.redirect_service_of(handset)?.name.as_str())),
-        Work::Mail(..) => Some("e-mail"),
-    };
-    name.unwrap_or_default().to_owned()
 }

@@ -1,39 +1,12 @@
 //! The JSON types of alerts.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::State;
+use tandem_state::alerts::Alert;
+pub use tandem_state::alerts::{AlertKind, AlertSeverity};
 use utoipa::ToSchema;
 
-/// The condition that an alert reports. Later releases can add kinds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum AlertKind {
-    NoQuorum,
-    NoNodeReady,
-    NodeDown,
-    NodeDisk,
-    AudioAtRisk,
-    NodeOverloaded,
-    TrunkDown,
-    TrunkUnregistered,
-    TrunkDemoted,
-    FraudBlock,
-    SpendLimit,
-    LowBalance,
-    TaskFailing,
-    InvoiceOverdue,
-    PortActionRequired,
-    IntegrationFailing,
-    StirCertificateExpiring,
-    BackupTooOld,
-}
-
-/// How urgent an alert is: `critical` if calls fail or money is at risk now, and otherwise `warning`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum AlertSeverity {
-    Critical,
-    Warning,
-}
+use crate::time::rfc3339;
 
 /// A condition that needs attention. The alert disappears when the condition ends.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -52,4 +25,26 @@ pub struct AlertView {
     /// Since. When the condition began. `null` if Tandem does not record it.
     #[schema(format = DateTime)]
     pub since: Option<String>,
+    /// Runbook. What to do: `tandem runbook NAME` prints it. Example: `"node-lost"`.
+    #[serde(default)]
+    pub runbook: String,
+}
+
+impl AlertView {
+    pub(crate) fn of(view: &State, alert: &Alert) -> AlertView {
+        AlertView {
+            kind: alert.kind,
+            severity: alert.severity,
+            tenant: alert.tenant.map(|tenant| view.tenant_name(tenant)),
+            subject: alert.subject.clone(),
+            message: alert.message.clone(),
+            since: alert.since.map(rfc3339),
+            runbook: alert.kind.declaration().runbook.to_owned(),
+        }
+    }
+}
+
+/// An alert as the API shows it, for a webhook.
+pub fn render_alert(view: &State, alert: &Alert) -> serde_json::Value {
+    serde_json::to_value(AlertView::of(view, alert)).unwrap_or_default()
 }

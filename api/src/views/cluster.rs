@@ -44,7 +44,25 @@ pub struct StatusView {
     pub survives: FaultToleranceView,
     /// Nodes. All members, ordered by name.
     pub nodes: Vec<MemberView>,
+    /// Alerts. The first 20 alerts on which an operator has to act. `/v1/alerts` lists all.
+    #[serde(default)]
+    pub alerts: Vec<StatusAlertView>,
 }
+
+/// An alert in the cluster's status.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct StatusAlertView {
+    /// Kind. The condition. Example: `"disk_low"`.
+    pub kind: String,
+    /// Severity. How urgent the alert is. Example: `"critical"`.
+    pub severity: super::AlertSeverity,
+    /// Message. The condition and its effect, in words. Example: `"Node n2 is down."`.
+    pub message: String,
+    /// Runbook. What to do: `tandem runbook NAME` prints it. Example: `"disk-full"`.
+    pub runbook: String,
+}
+
+const STATUS_ALERTS_MAX: usize = 20;
 
 /// The results of a node's health checks of itself and its peers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -229,6 +247,13 @@ pub struct JoinTokenView {
 
 impl From<Status> for StatusView {
     fn from(status: Status) -> StatusView {
+        let alerts =
+            status.alerts.into_iter().filter(|alert| alert.is_for_operators()).map(|alert| StatusAlertView {
+                kind: alert.kind.name().to_owned(),
+                severity: alert.severity,
+                message: alert.message,
+                runbook: alert.kind.declaration().runbook.to_owned(),
+            });
         StatusView {
             cluster_id: status.cluster_id.to_string(),
             generation: status.generation,
@@ -240,6 +265,7 @@ impl From<Status> for StatusView {
                 site: status.survives.site,
             },
             nodes: status.nodes.into_iter().map(MemberView::from).collect(),
+            alerts: alerts.take(STATUS_ALERTS_MAX).collect(),
         }
     }
 }

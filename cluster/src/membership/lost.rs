@@ -27,7 +27,7 @@ pub(crate) struct Forks(Mutex<BTreeMap<NodeId, (Fork, Instant)>>);
 impl Forks {
     pub(crate) fn record(&self, node: NodeId, fork: Fork) {
         if self.lock().insert(node, (fork, Instant::now())).is_none() {
-            tracing::error!(
+            tracing::error!(alert = "cluster_forked",
                 %node, %fork,
                 "another fork is running: two survivors were forced apart; see deploy/runbooks/quorum-lost.md"
             );

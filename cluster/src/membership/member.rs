@@ -136,7 +136,11 @@ async fn propose_start(node: &Node) {
                 let refused = committed.outcome.err().map(|refusal| refusal.to_string());
                 if node.shared.note_refused(refused.clone()) {
                     match &refused {
-                        Some(why) => tracing::error!(why, "the cluster refused this node; retrying"),
+                        Some(why) => tracing::error!(
+                            alert = "node_down",
+                            why,
+                            "the cluster refused this node; retrying"
+                        ),
                         None => tracing::info!("the cluster accepted this node"),
                     }
                 }

@@ -218,7 +218,7 @@ impl LogIo {
             }
         }
         if let Some(why) = failed.as_deref() {
-            tracing::error!(why, "cannot write the raft log");
+            tracing::error!(alert = "node_disk", why, "cannot write the raft log");
         }
         for done in round.done {
             done.complete(failed.as_deref());

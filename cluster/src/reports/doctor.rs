@@ -10,6 +10,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
+use tandem_state::alerts::{Alert, AlertSeverity};
 use tandem_state::{Demotion, NodeRecord, State};
 
 use crate::leadership::clock::{wall_ms, wall_s};
@@ -17,6 +18,7 @@ use crate::membership::identity::Fork;
 use crate::node::{Node, PeerProbe};
 use crate::reports::sites;
 use crate::reports::status::{MemberState, NodeStatus};
+use crate::storage::files::{DiskSpace, RESERVE};
 use crate::version;
 
 /// The severity of a finding.
@@ -92,11 +94,6 @@ const CLOCK_BAD_MS: u64 = 2_000;
 const FLUSH_GOOD: Duration = Duration::from_millis(20);
 /// A flush this slow uses up the whole p99 target for commit latency.
 const FLUSH_BAD: Duration = Duration::from_millis(250);
-/// Free space is sufficient at this percentage of the disk, or at `FREE_GOOD_BYTES` on a large disk.
-const FREE_GOOD_PERCENT: u64 = 10;
-const FREE_GOOD_BYTES: u64 = 16 * 1024 * 1024 * 1024;
-/// With less, the disk may fill up within a day.
-const FREE_BAD_BYTES: u64 = 512 * 1024 * 1024;
 /// Each call uses two sockets, and each TCP phone one.
 const FILES_GOOD: u64 = 65_536;
 /// The limit on open files that the packaged systemd unit sets.
@@ -114,7 +111,8 @@ impl Node {
         let mut found = vec![quorum(status.quorum, status.leader.as_deref(), status.survives.any_one_node)];
         found.extend(sites::findings(&status));
         found.extend(answers.iter().map(|(peer, answer)| reachability(peer, answer.as_ref())));
-        found.push(clock(&clock_offsets(&answers)));
+        let is_in_step = self.shared.now().0.abs_diff(wall_ms()) <= CLOCK_BAD_MS;
+        found.push(clock(&clock_offsets(&answers), is_in_step));
         found.push(cluster_time(self.shared.now().0, wall_ms()));
         found.push(versions(&self.record.version, &answers, view.apply_version));
         found.push(self.lease_finding());
@@ -144,6 +142,7 @@ impl Node {
         let measured =
             tokio::task::spawn_blocking(move || [flush(&measure_flush(&data)), space(&data), files()]);
         found.extend(measured.await.into_iter().flatten());
+        found.extend(of_alerts(&status.alerts));
         found
     }
 
@@ -159,6 +158,23 @@ impl Node {
             ),
         }
     }
+}
+
+/// The first alerts of each kind on which an operator has to act. A tenant's alert does not fail the check.
+fn of_alerts(alerts: &[Alert]) -> impl Iterator<Item = Finding> {
+    let first = alerts
+        .chunk_by(|one, next| one.kind == next.kind)
+        .flat_map(|of_kind| of_kind.iter().filter(|alert| alert.is_for_operators()).take(NAMED_MAX));
+    first.map(|alert| {
+        let fails = alert.severity == AlertSeverity::Critical && alert.tenant.is_none();
+        let todo = format!("see `tandem runbook {}`", alert.kind.declaration().runbook);
+        Finding::bad(
+            alert.kind.name(),
+            if fails { Level::Failure } else { Level::Warning },
+            &alert.message,
+            todo,
+        )
+    })
 }
 
 fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool) -> Finding {
@@ -191,7 +207,7 @@ fn non_voting(nodes: &[NodeStatus]) -> Option<Finding> {
 }
 
 /// `None` if no quorum was forced and no other fork is running.
-fn forks(generation: u64, own: Fork, others: &[(String, Fork)]) -> Option<Finding> {
+pub(crate) fn forks(generation: u64, own: Fork, others: &[(String, Fork)]) -> Option<Finding> {
     let (check, here) = ("forks", format!("generation {generation}, fork {own}"));
     let named: Vec<String> = others.iter().map(|(name, fork)| format!("{name} (fork {fork})")).collect();
     if others.is_empty() {
@@ -226,7 +242,8 @@ fn clock_offsets(answers: &[(&NodeRecord, Option<PeerProbe>)]) -> Vec<(String, i
     answers.iter().filter_map(|(peer, answer)| Some((peer.name.clone(), answer.as_ref()?.ahead_ms))).collect()
 }
 
-fn clock(peers: &[(String, i64)]) -> Finding {
+/// `is_in_step`: this node's clock agrees with cluster time, so the peer's clock is the one that fails.
+fn clock(peers: &[(String, i64)], is_in_step: bool) -> Finding {
     let off = |(name, ahead_ms): &(String, i64)| (ahead_ms.unsigned_abs(), name.clone());
     let Some((worst_ms, name)) = peers.iter().map(off).max() else {
         return Finding::ok("clock", "no peer to compare with");
@@ -235,7 +252,7 @@ fn clock(peers: &[(String, i64)]) -> Finding {
     let todo = "run chrony or systemd-timesyncd on every node; billing uses the leader's clock";
     match worst_ms {
         0..=CLOCK_GOOD_MS => Finding::ok("clock", format!("within {worst_ms} ms of every peer")),
-        ms if ms <= CLOCK_BAD_MS => Finding::bad("clock", Level::Warning, what, todo),
+        ms if ms <= CLOCK_BAD_MS || is_in_step => Finding::bad("clock", Level::Warning, what, todo),
         _ => Finding::bad("clock", Level::Failure, what, todo),
     }
 }
@@ -315,7 +332,7 @@ fn integrations(view: &State) -> Option<Finding> {
 }
 
 /// The certificate is renewed automatically when a third of its lifetime, 30 days, is left.
-fn certificate(until_s: u64, now_s: u64) -> Finding {
+pub(crate) fn certificate(until_s: u64, now_s: u64) -> Finding {
     let days = until_s.saturating_sub(now_s) / 86_400;
     let what = format!("valid for {days} more days");
     let todo = "automatic renewal failed: see the node's log; a witness needs a reachable full node";
@@ -404,11 +421,8 @@ fn flush(took: &io::Result<Vec<Duration>>) -> Finding {
 }
 
 fn space(data: &Path) -> Finding {
-    match rustix::fs::statvfs(data) {
-        Ok(disk) => evaluate_space(
-            disk.f_bavail.saturating_mul(disk.f_frsize),
-            disk.f_blocks.saturating_mul(disk.f_frsize),
-        ),
+    match DiskSpace::of(data) {
+        Ok(space) => evaluate_space(space),
         Err(error) => Finding::bad(
             "disk space",
             Level::Failure,
@@ -418,14 +432,13 @@ fn space(data: &Path) -> Finding {
     }
 }
 
-fn evaluate_space(free: u64, total: u64) -> Finding {
+fn evaluate_space(space @ DiskSpace { free, total }: DiskSpace) -> Finding {
     let what = format!("{:.1} of {:.1} GB free", free as f64 / 1e9, total as f64 / 1e9);
-    let todo =
-        "free up space or enlarge the data directory's disk: a node that cannot write acknowledges nothing";
-    if free < FREE_BAD_BYTES {
+    let todo = "free up space or enlarge the data directory's disk: below 2 GB a node stores no recordings or voicemail";
+    if free <= RESERVE {
         return Finding::bad("disk space", Level::Failure, what, todo);
     }
-    if free < (total / 100 * FREE_GOOD_PERCENT).min(FREE_GOOD_BYTES) {
+    if space.is_low() {
         return Finding::bad("disk space", Level::Warning, what, todo);
     }
     Finding::ok("disk space", what)
@@ -466,11 +479,12 @@ mod tests {
     fn the_clock_check_uses_the_largest_skew() {
         let peers = |ms| [("n2".to_owned(), 0), ("n3".to_owned(), ms)];
         assert_eq!(
-            levels([-400, 1_000, -3_000].map(|ms| clock(&peers(ms)))),
+            levels([-400, 1_000, -3_000].map(|ms| clock(&peers(ms), false))),
             [Level::Ok, Level::Warning, Level::Failure]
         );
-        assert_eq!(clock(&peers(-3_000)).what, "3000 ms off n3's clock");
-        assert_eq!(clock(&[]).level, Level::Ok);
+        let in_step = clock(&peers(-3_000), true);
+        assert_eq!((in_step.level, in_step.what.as_str()), (Level::Warning, "3000 ms off n3's clock"));
+        assert_eq!(clock(&[], true).level, Level::Ok);
     }
 
     #[test]
@@ -486,8 +500,8 @@ mod tests {
         let gb = 1_000_000_000;
         assert_eq!(
             levels(
-                [(50 * gb, 100 * gb), (24 * gb, 271 * gb), (5 * gb, 100 * gb), (gb / 10, gb)]
-                    .map(|(free, total)| evaluate_space(free, total))
+                [(50 * gb, 100 * gb), (24 * gb, 271 * gb), (5 * gb, 100 * gb), (2 * gb, 8 * gb)]
+                    .map(|(free, total)| evaluate_space(DiskSpace { free, total }))
             ),
             [Level::Ok, Level::Ok, Level::Warning, Level::Failure]
         );

@@ -63,7 +63,11 @@ impl ReconciliationResult {
         metrics::gauge!("tandem_books_wrong").set(u32::try_from(mismatches.len()).unwrap_or(u32::MAX));
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if !mismatches.is_empty() && known.as_ref() != Some(&mismatches) {
-            tracing::error!(accounts = mismatches.join("; "), "balances, ledger and CDRs do not match");
+            tracing::error!(
+                alert = "books_differ",
+                accounts = mismatches.join("; "),
+                "balances, ledger and CDRs do not match"
+            );
         }
         *known = Some(mismatches);
     }

@@ -24,6 +24,9 @@ pub struct Status {
     pub survives: Survives,
     /// All members, sorted by name.
     pub nodes: Vec<NodeStatus>,
+    /// All alerts, the critical ones first.
+    #[serde(skip)]
+    pub alerts: Vec<tandem_state::alerts::Alert>,
 }
 
 /// The failures that the cluster survives without an operator.
@@ -89,6 +92,8 @@ pub struct NodeStatus {
     pub version: String,
     /// The round-trip time of the ping; absent when it can't be reached, and 0 for the reporting node.
     pub rtt_ms: Option<f64>,
+    /// How far its wall clock is ahead of cluster time; absent when it can't be reached.
+    pub clock_ahead_ms: Option<i64>,
 }
 
 /// The state of a member.

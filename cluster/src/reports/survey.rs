@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tandem_encoding::encode;
-use tandem_state::{Command, DiskProgress, NodeId, Principal, Role, State};
+use tandem_state::{ClusterTime, Command, DiskProgress, NodeId, Principal, Role, State};
 use tokio::time::Instant;
 
+use crate::alerts::PeerAlert;
 use crate::cluster::HashError;
 use crate::membership::identity::{Fork, to_hex};
 use crate::node::Node;
@@ -29,10 +30,16 @@ impl Node {
         let requests = ids.into_iter().map(|id| async move {
             let sent_at = Instant::now();
             let pong = self.ping(id).await;
+            let half_ms = u64::try_from(sent_at.elapsed().as_millis() / 2).unwrap_or(0);
+            let clock = pong.as_ref().map(|pong| ClusterTime(pong.wall_ms).plus_ms(half_ms));
+            let ahead_ms = clock.map(|clock| clock.ahead_of_ms(self.shared.now()));
             let rtt_ms = if id == self.id() { 0.0 } else { sent_at.elapsed().as_secs_f64() * 1000.0 };
-            (id, pong, (rtt_ms * 100.0).round() / 100.0)
+            ((id, pong, (rtt_ms * 100.0).round() / 100.0), (id, ahead_ms))
         });
-        let answers = futures_util::future::join_all(requests).await;
+        let (answers, clocks): (Vec<_>, BTreeMap<_, _>) =
+            futures_util::future::join_all(requests).await.into_iter().unzip();
+        let reported = answers.iter().flat_map(|(_, pong, _)| pong).flat_map(|pong| &pong.alerts);
+        let reported = reported.filter_map(PeerAlert::to_alert).collect();
         let unreachable = unreachable_leader(&answers, &voters, self.id());
         let leader = leader_of(&answers, &voters).or(unreachable);
         let last_log =
@@ -51,8 +58,9 @@ impl Node {
             .collect();
         let mut nodes: Vec<NodeStatus> = answers
             .into_iter()
-            .map(|(id, pong, rtt_ms)| {
-                self.node_status(&view, id, voters.contains(&id), (pong, rtt_ms), leadership)
+            .map(|(id, pong, rtt_ms)| NodeStatus {
+                clock_ahead_ms: clocks.get(&id).copied().flatten(),
+                ..self.node_status(&view, id, voters.contains(&id), (pong, rtt_ms), leadership)
             })
             .collect();
         nodes.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id)));
@@ -71,7 +79,7 @@ impl Node {
                 survives.site.entry(node.site.clone()).or_insert(quorum);
             }
         }
-        Status {
+        let status = Status {
             cluster_id: self.identity.cluster,
             generation: self.identity.generation,
             fork: (self.identity.fork != Fork::default()).then(|| self.identity.fork.to_string()),
@@ -79,7 +87,9 @@ impl Node {
             quorum,
             survives,
             nodes,
-        }
+            alerts: Vec::new(),
+        };
+        Status { alerts: crate::alerts::all(self, &status, reported), ..status }
     }
 
     fn node_status(
@@ -141,6 +151,7 @@ impl Node {
                 (None, None) => String::new(),
             },
             rtt_ms: pong.map(|_| rtt_ms),
+            clock_ahead_ms: None,
         }
     }
 
@@ -302,6 +313,7 @@ mod tests {
             audio_alarm: None,
             overload: None,
             timestamp: None,
+            alerts: Vec::new(),
             joining: None,
             index_percent: None,
             has_quorum: None,

@@ -80,6 +80,9 @@ pub(crate) struct Pong {
     /// Its estimate of the leader's timestamp, once it has seen cluster time running.
     #[n(20)]
     pub(crate) timestamp: Option<tandem_state::ClusterTime>,
+    /// The alerts that it has raised itself.
+    #[n(21)]
+    pub(crate) alerts: Vec<crate::alerts::PeerAlert>,
 }
 
 impl Pong {
@@ -310,6 +313,7 @@ impl Node {
             audio_alarm: self.warnings.text_of(crate::AUDIO_CHECK),
             overload: self.warnings.text_of(crate::OVERLOAD_CHECK),
             timestamp: self.shared.running_timestamp(),
+            alerts: self.shared.alerts.report(self.shared.now()),
         }
     }
 

@@ -148,12 +148,42 @@ impl Files {
 }
 
 /// The free space that files leave for the Raft log, without which the node cannot work.
-const RESERVE: u64 = 2_000_000_000;
+pub(crate) const RESERVE: u64 = 2_000_000_000;
+
+/// The size of a file system, in bytes.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct DiskSpace {
+    pub(crate) free: u64,
+    pub(crate) total: u64,
+}
+
+impl DiskSpace {
+    pub(crate) fn of(directory: &Path) -> std::io::Result<DiskSpace> {
+        let disk = rustix::fs::statvfs(directory)?;
+        let [free, total] = [disk.f_bavail, disk.f_blocks].map(|blocks| blocks.saturating_mul(disk.f_frsize));
+        #[cfg(feature = "faults")]
+        let free = free.min(FREE_MAX.load(std::sync::atomic::Ordering::Relaxed));
+        Ok(DiskSpace { free, total })
+    }
+
+    /// Whether what is left above [`RESERVE`] is less than a tenth of the disk, within 1 to 14 GB.
+    pub(crate) fn is_low(self) -> bool {
+        self.free < RESERVE + (self.total / 10).clamp(1_000_000_000, 14_000_000_000)
+    }
+}
+
+#[cfg(feature = "faults")]
+static FREE_MAX: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(u64::MAX);
+
+/// Makes this process see at most this much free disk space.
+#[cfg(feature = "faults")]
+pub fn limit_free_space(bytes: u64) {
+    FREE_MAX.store(bytes, std::sync::atomic::Ordering::Relaxed);
+}
 
 /// Whether the disk has free space beyond [`RESERVE`].
 pub(crate) fn has_free_space(directory: &Path) -> bool {
-    let free = rustix::fs::statvfs(directory).map(|disk| disk.f_bavail.saturating_mul(disk.f_frsize));
-    free.is_ok_and(|free| free > RESERVE)
+    DiskSpace::of(directory).is_ok_and(|space| space.free > RESERVE)
 }
 
 /// The hash that names a file.

@@ -79,7 +79,7 @@ impl Health {
         let Some(slot) = inner.errors.get_mut(part as usize) else { return Err(error) };
         let since = slot.as_ref().filter(|known| known.state == state).map(|known| known.since);
         if since.is_none() {
-            tracing::error!(?part, %error, state = state.as_str(), "the disk takes no writes: nothing is acknowledged");
+            tracing::error!(alert = "node_disk", ?part, %error, state = state.as_str(), "the disk takes no writes: nothing is acknowledged");
         }
         let since = since.unwrap_or_else(Instant::now);
         *slot = Some(DiskError { state, why: error.to_string(), since });
@@ -121,7 +121,9 @@ impl Health {
         if was_slow != is_slow {
             let ms = u64::try_from(took.as_millis()).unwrap_or(u64::MAX);
             match is_slow {
-                true => tracing::error!(ms, "the disk is slow: its flushes delay commits"),
+                true => {
+                    tracing::error!(alert = "node_disk", ms, "the disk is slow: its flushes delay commits")
+                }
                 false => tracing::warn!(ms, "the disk's flush latency is normal again"),
             }
             self.update_gauges();

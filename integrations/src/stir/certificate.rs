@@ -73,6 +73,11 @@ fn describe(error: &webpki::Error) -> String {
     }
 }
 
+/// When an X.509 certificate expires, in seconds since the Unix epoch.
+pub fn expiry_of_der(der: &[u8]) -> Option<u64> {
+    x509_parser::parse_x509_certificate(der).ok().map(|(_, certificate)| expiry_s(&certificate))
+}
+
 pub(super) fn expiry_s(certificate: &X509Certificate<'_>) -> u64 {
     u64::try_from(certificate.validity().not_after.timestamp()).unwrap_or(0)
 }

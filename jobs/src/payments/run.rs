@@ -51,7 +51,11 @@ impl Run<'_> {
             Ok(Some(news)) => self.report(news).await,
             Ok(None) => Ok(()),
             Err(WrongAmount) => {
-                tracing::error!(payment = self.payment.id, "the gateway charged another amount or currency");
+                tracing::error!(
+                    alert = "money_at_risk",
+                    payment = self.payment.id,
+                    "the gateway charged another amount or currency"
+                );
                 self.fail("The payment gateway charged another amount or currency. Contact your provider.")
                     .await
             }

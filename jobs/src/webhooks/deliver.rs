@@ -128,7 +128,7 @@ fn events_after(
 ) -> Result<(Vec<Event>, Option<EventId>), ArchiveError> {
     let mut read = archive.events(Some(after), tenant, limit)?;
     if let EventsRead::Reset { oldest } = read {
-        tracing::warn!(%after, %oldest, "the archive no longer has the events at a webhook's cursor");
+        tracing::warn!(alert = "message_lost", %after, %oldest, "the archive no longer has the events at a webhook's cursor");
         read = archive.events(None, tenant, limit)?;
     }
     Ok(match read {

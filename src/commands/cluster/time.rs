@@ -14,7 +14,7 @@ pub(crate) async fn time(client: Client, set: bool, format: Format) -> anyhow::R
     let time: ClusterTimeView =
         if set { client.post(PATH, &[], &json!({})).await? } else { client.get_status(PATH).await? };
     show(format, &time, |time| {
-        let clocks = time.nodes.iter().map(|node| [node.name.clone().into(), node.clock.clone().into()]);
+        let clocks = time.nodes.iter().map(|node| [node.name.clone(), node.clock.clone()]);
         format!(
             "cluster time: {}\n\n{}\n{}\n",
             time.cluster_time,

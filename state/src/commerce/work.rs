@@ -4,7 +4,7 @@ use tandem_encoding::Record;
 
 use super::{DunningAction, PortState};
 use crate::bounds::{ACTION_MAX, MESSAGES_MAX, truncate};
-use crate::config::{Kind, MailRelay};
+use crate::config::{Handset, Kind, MailRelay};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -32,6 +32,24 @@ pub enum Work {
     /// Sends an e-mail, which has a unique ID.
     #[n(7)]
     Mail(#[n(1)] u64, #[n(2)] TenantId, #[n(3)] Topic),
+}
+
+impl Work {
+    /// The name of the system that a task talks to.
+    pub fn destination<'a>(&'a self, view: &'a State) -> &'a str {
+        let name = match self {
+            Work::Order(tenant, id) => (view.order(*tenant, *id).into_iter().flat_map(|order| &order.items))
+                .find_map(|item| Some(item.line.offer.as_ref()?.supplier.as_str())),
+            Work::Port(tenant, id) => view.port_order(*tenant, *id).map(|port| port.supplier.as_str()),
+            Work::Release(number) => view.commerce.numbers.get(number).map(|held| held.supplier.as_str()),
+            Work::Payment(tenant, id) => view.payment(*tenant, *id).map(|payment| payment.gateway.as_str()),
+            Work::DetachCard(gateway, _) => Some(gateway.as_str()),
+            Work::Redirect(mac) => (view.find::<Handset>(TenantId::PROVIDER, mac))
+                .and_then(|handset| Some(view.redirect_service_of(handset)?.name.as_str())),
+            Work::Mail(..) => Some("e-mail"),
+        };
+        name.unwrap_or_default()
+    }
 }
 
 /// The subject of an e-mail. The job writes the text. Numbers are IDs of the tenant's records.

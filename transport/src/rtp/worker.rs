@@ -288,7 +288,7 @@ impl Worker {
         let Some(slot) = self.current.take() else { return };
         let Some(live) = self.slots.get(slot).and_then(Option::as_ref) else { return };
         let session = live.shared.id;
-        tracing::error!(session = session.0, "a media session failed and was closed");
+        tracing::error!(alert = "calls_lost", session = session.0, "a media session failed and was closed");
         live.shared.closed.store(true, Ordering::SeqCst);
         super::lock(&self.context.sessions).remove(&session);
         self.remove(slot);

@@ -72,7 +72,7 @@ impl Writer {
         let count = appends.len() as u64;
         let result = self.write(appends, !syncs.is_empty() || stop.is_some()).map_err(|e| e.to_string());
         if let Err(why) = &result {
-            tracing::error!(why, "cannot write the archive");
+            tracing::error!(alert = "node_disk", why, "cannot write the archive");
         }
         let mut progress = self.shared.progress();
         progress.indexed += count;

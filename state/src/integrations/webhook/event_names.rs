@@ -8,6 +8,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "agent.back",
     "agent.left",
     "agent.paused",
+    "alert.cleared",
+    "alert.raised",
     "appointment.due",
     "appointment.missed",
     "ban.added",

@@ -175,7 +175,7 @@ impl Worker {
         for (socket, rtcp) in [(&sockets.rtp, false), (&sockets.rtcp, true)] {
             let token = EventData::new_u64(Socket { slot, end, rtcp }.token());
             if let Err(error) = epoll::add(&self.epoll, socket, token, EventFlags::IN) {
-                tracing::error!(session = session.0, %error, "cannot add a media socket to epoll");
+                tracing::error!(alert = "calls_lost", session = session.0, %error, "cannot add a media socket to epoll");
             }
         }
         live.ends.push(sockets);

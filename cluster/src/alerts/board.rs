@@ -1,0 +1,176 @@
+//! The alerts that this node has raised: conditions that last, and incidents that are held for a while.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use tandem_encoding::Record;
+use tandem_state::alerts::{Alert, AlertKey, AlertKind, AlertSeverity};
+use tandem_state::{ClusterTime, Event, EventKind, State, TenantId};
+
+/// The most incidents of one kind. The oldest makes room, so no kind and no tenant can crowd out another kind.
+const INCIDENTS_MAX: usize = 200;
+/// The most alerts that a node reports to a peer.
+const REPORTED_MAX: usize = 50;
+
+/// The alerts that this node has raised.
+#[derive(Debug, Default)]
+pub struct AlertBoard(Mutex<Raised>);
+
+#[derive(Debug, Default)]
+struct Raised {
+    /// By the name of the check that has found them.
+    conditions: BTreeMap<&'static str, Vec<Alert>>,
+    incidents: BTreeMap<AlertKey, Incident>,
+}
+
+#[derive(Debug)]
+struct Incident {
+    alert: Alert,
+    last: ClusterTime,
+    /// Every node has it from the Raft log, so peers need no report.
+    is_replicated: bool,
+}
+
+impl Incident {
+    fn is_held(&self, now: ClusterTime) -> bool {
+        // An operator may have set the time back.
+        now.0.abs_diff(self.last.0) < self.alert.kind.declaration().hold_minutes * 60_000
+    }
+}
+
+impl AlertBoard {
+    fn raised(&self) -> MutexGuard<'_, Raised> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Replaces the conditions that one check has found.
+    pub fn set(&self, check: &'static str, alerts: impl IntoIterator<Item = Alert>) {
+        let alerts = alerts.into_iter().collect();
+        self.raised().conditions.insert(check, alerts);
+    }
+
+    /// Raises an alert for something that has happened at the time `at`. It ends after its kind's hold time.
+    pub fn happened(&self, alert: Alert, at: ClusterTime) {
+        self.add(alert, at, false);
+    }
+
+    fn add(&self, alert: Alert, at: ClusterTime, is_replicated: bool) {
+        let incidents = &mut self.raised().incidents;
+        let since = incidents.remove(&alert.key()).filter(|known| known.is_held(at));
+        let since = since.and_then(|known| known.alert.since).unwrap_or(at);
+        let of_kind = incidents.iter().filter(|((kind, ..), _)| *kind == alert.kind);
+        if of_kind.clone().count() >= INCIDENTS_MAX
+            && let Some(oldest) =
+                of_kind.min_by_key(|(_, incident)| incident.last).map(|(key, _)| key.clone())
+        {
+            incidents.remove(&oldest);
+        }
+        incidents.insert(alert.key(), Incident { alert: alert.since(since), last: at, is_replicated });
+    }
+
+    /// Raises the alert for a call that a spend limit or cap has refused. A change of the tenant ends it.
+    pub(crate) fn follow(&self, view: &State, event: &Event) {
+        let alert = match (&event.kind, event.tenant) {
+            (EventKind::LimitHit(limit), tenant) if limit.ends_with(" spending") => match tenant {
+                Some(tenant) => {
+                    let name = view.tenant_name(tenant);
+                    let message = format!("A call of {name} was refused by a spend limit ({limit}).");
+                    Alert::critical(AlertKind::SpendLimit, &name, message).of(tenant)
+                }
+                None => {
+                    let message = format!("A call was refused by the provider's spend cap ({limit}).");
+                    Alert::critical(AlertKind::SpendCap, "cluster", message)
+                }
+            },
+            (EventKind::TenantChanged(name) | EventKind::TenantRemoved(name), tenant) => {
+                self.raised().incidents.remove(&(AlertKind::SpendLimit, tenant, name.clone()));
+                return;
+            }
+            _ => return,
+        };
+        self.add(alert, event.at, true);
+    }
+
+    pub(crate) fn list(&self, now: ClusterTime) -> Vec<Alert> {
+        self.select(now, |_| true)
+    }
+
+    /// The alerts that only this node knows.
+    pub(crate) fn report(&self, now: ClusterTime) -> Vec<PeerAlert> {
+        let own = tandem_state::alerts::sorted(self.select(now, |incident| !incident.is_replicated));
+        own.into_iter().take(REPORTED_MAX).map(PeerAlert::from).collect()
+    }
+
+    fn select(&self, now: ClusterTime, is_wanted: impl Fn(&Incident) -> bool) -> Vec<Alert> {
+        let mut raised = self.raised();
+        raised.incidents.retain(|_, incident| incident.is_held(now));
+        let incidents = raised.incidents.values().filter(|incident| is_wanted(incident));
+        raised
+            .conditions
+            .values()
+            .flatten()
+            .chain(incidents.map(|incident| &incident.alert))
+            .cloned()
+            .collect()
+    }
+}
+
+/// An alert in a message between nodes. The kind is text, so that an older node can skip one that it does not know.
+#[derive(Debug, Clone, Record)]
+pub(crate) struct PeerAlert {
+    #[n(1)]
+    kind: String,
+    #[n(2)]
+    is_critical: bool,
+    #[n(3)]
+    tenant: Option<TenantId>,
+    #[n(4)]
+    subject: String,
+    #[n(5)]
+    message: String,
+    #[n(6)]
+    since: Option<ClusterTime>,
+}
+
+impl From<Alert> for PeerAlert {
+    fn from(Alert { kind, severity, tenant, subject, message, since }: Alert) -> PeerAlert {
+        let is_critical = severity == AlertSeverity::Critical;
+        PeerAlert { kind: kind.name().to_owned(), is_critical, tenant, subject, message, since }
+    }
+}
+
+impl PeerAlert {
+    pub(crate) fn to_alert(&self) -> Option<Alert> {
+        let alert = Alert::warning(AlertKind::named(&self.kind)?, &self.subject, self.message.clone());
+        Some(Alert { tenant: self.tenant, since: self.since, ..alert.critical_if(self.is_critical) })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MINUTE: u64 = 60_000;
+
+    fn lost(subject: &str) -> Alert {
+        Alert::critical(AlertKind::AudioLost, subject, "A recording was dropped.")
+    }
+
+    #[test]
+    fn an_incident_is_held_from_its_last_occurrence_and_dated_by_its_first() {
+        let board = AlertBoard::default();
+        board.happened(lost("n1"), ClusterTime(MINUTE));
+        board.happened(lost("n1"), ClusterTime(10 * MINUTE));
+        assert_eq!(board.list(ClusterTime(24 * MINUTE)), [lost("n1").since(ClusterTime(MINUTE))]);
+        assert_eq!(board.list(ClusterTime(25 * MINUTE)), []);
+    }
+
+    #[test]
+    fn a_flood_of_one_kind_displaces_no_other() {
+        let board = AlertBoard::default();
+        board.happened(Alert::critical(AlertKind::CallsLost, "n1", "A call has ended."), ClusterTime(1));
+        (0..500).for_each(|at| board.happened(lost(&at.to_string()), ClusterTime(at + 2)));
+        let all = board.list(ClusterTime(600));
+        assert_eq!((all.len(), all[0].kind), (INCIDENTS_MAX + 1, AlertKind::CallsLost));
+    }
+}

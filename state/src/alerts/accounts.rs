@@ -1,0 +1,79 @@
+//! The alerts of a tenant's account.
+
+use super::{Alert, AlertKind};
+use crate::billing::money::Money;
+use crate::commerce::{DunningAction, PortState};
+use crate::config::{AccountSettings, Tenant};
+use crate::ids::TenantId;
+use crate::{Account, State};
+
+pub(super) fn of_account(state: &State, id: TenantId, account: &Account) -> Vec<Alert> {
+    let Some(tenant) = state.tenant(id) else { return Vec::new() };
+    let limits = tenant.account.as_deref().into_iter().flat_map(|settings| {
+        let of_balance = low_balance(tenant, settings, account);
+        fraud_blocks(tenant, account).chain(of_balance).chain(spend_limit(tenant, settings, account))
+    });
+    let ports = state.port_orders(id).filter(|port| port.state() == PortState::ActionRequired).map(|port| {
+        let message = format!("A port order of {} must be corrected and submitted again.", tenant.name);
+        Alert::warning(AlertKind::PortActionRequired, &port.id.to_string(), message).since(port.changed)
+    });
+    limits.chain(overdue_invoice(state, id, tenant)).chain(ports).map(|alert| alert.of(id)).collect()
+}
+
+fn fraud_blocks(tenant: &Tenant, account: &Account) -> impl Iterator<Item = Alert> {
+    account.callers.iter().filter_map(|(number, caller)| {
+        let (block, name) = (caller.blocked?, &tenant.name);
+        let message = format!(
+            "Extension {number} of {name} is blocked for suspected toll fraud: {}.",
+            block.why.as_text()
+        );
+        Some(Alert::critical(AlertKind::FraudBlock, number, message).since(block.since))
+    })
+}
+
+/// The tenant's oldest overdue invoice.
+fn overdue_invoice(state: &State, id: TenantId, Tenant { name, currency, .. }: &Tenant) -> Option<Alert> {
+    let (number, unpaid) = state.receivables(id).find(|(_, unpaid)| unpaid.due < state.time)?;
+    let effect = match state.customer(id).dunning.action {
+        None | Some(DunningAction::Remind) => "",
+        Some(DunningAction::Restrict) => " Outbound calls are refused until it is paid.",
+        Some(DunningAction::Suspend) => " Calls are refused until it is paid.",
+    };
+    let open = unpaid.open.in_currency(currency);
+    let message = format!("Invoice {number} of {name} is overdue with {open} {currency}.{effect}");
+    Some(
+        Alert::warning(AlertKind::InvoiceOverdue, number, message)
+            .critical_if(!effect.is_empty())
+            .since(unpaid.due),
+    )
+}
+
+fn low_balance(tenant: &Tenant, settings: &AccountSettings, account: &Account) -> Option<Alert> {
+    let (name, currency, balance) = (&tenant.name, &tenant.currency, account.balance);
+    let shown = || format!("The balance of {name} is {} {currency}", in_cents(balance));
+    if balance.0.saturating_add(settings.credit_limit.0) <= 0 {
+        let message = format!("{}. Its credit is used up, so charged calls are refused.", shown());
+        return Some(Alert::critical(AlertKind::LowBalance, name, message));
+    }
+    let threshold = settings.warn_below.filter(|threshold| balance < *threshold)?;
+    let message = format!("{}, below the threshold of {threshold} {currency}.", shown());
+    Some(Alert::warning(AlertKind::LowBalance, name, message))
+}
+
+fn spend_limit(tenant: &Tenant, settings: &AccountSettings, account: &Account) -> Option<Alert> {
+    let limits = [
+        ("monthly", settings.spend_limits.monthly, account.month.spent),
+        ("daily", settings.spend_limits.daily, account.day.spent),
+    ];
+    limits.into_iter().find_map(|(period, limit, spent)| {
+        let (name, limit) = (&tenant.name, limit.filter(|limit| spent >= *limit)?);
+        let message =
+            format!("Tenant {name} has reached its {period} spend limit of {limit} {}.", tenant.currency);
+        Some(Alert::critical(AlertKind::SpendLimit, name, message))
+    })
+}
+
+/// Drops the decimal places after the second.
+fn in_cents(amount: Money) -> Money {
+    Money(amount.0 - amount.0 % 10_000)
+}
