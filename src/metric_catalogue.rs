@@ -338,6 +338,12 @@ const SIP: &[Metric] = &[
         "Received SIP datagrams that the transport layer dropped because its queue was full.",
     ),
     counter(
+        "tandem_emergency_calls_total",
+        "Emergency calls at this node. `state` is `dialled` when a call goes to a carrier, and `failed` when it is \
+         refused or does not get through.",
+    )
+    .by(&["state"]),
+    counter(
         "tandem_calls_shed_total",
         "New calls that overload control refused with 503, before authentication and without a CDR.",
     ),

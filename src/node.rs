@@ -154,8 +154,8 @@ fn start_services(services: &Services, config: &Config, cluster: &Cluster, prome
     services.spawn("metrics", move || upkeep(prometheus.clone()));
 }
 
-/// Starts SIP once the cluster has committed this node's start. Runs until a signal or a fatal error, such as a disk
-/// failure.
+/// Starts SIP once the cluster has committed this node's start, or has no quorum. Runs until a signal or a fatal
+/// error, such as a disk failure.
 async fn run_until_ended(
     config: &Config,
     cluster: &Cluster,
@@ -164,6 +164,12 @@ async fn run_until_ended(
 ) -> anyhow::Result<()> {
     let serve_phones = async {
         while !cluster.announced(ANNOUNCED_WAIT).await {
+            // Without a lease, the switch takes only emergency calls. A node that has never run has nothing to route by.
+            let has_run = cluster.view().nodes.records.contains_key(&cluster.node_id());
+            if has_run && !cluster.has_quorum() {
+                tracing::warn!("no quorum has committed this node's start: it takes only emergency calls");
+                break;
+            }
             tracing::warn!("waiting for a quorum to commit this node's start: phones are not served");
         }
         if cluster.role() == Role::Full {
@@ -183,8 +189,8 @@ async fn run_until_ended(
     }
 }
 
-/// The interval of the warning that this node is still waiting for a quorum.
-const ANNOUNCED_WAIT: Duration = Duration::from_secs(10);
+/// How long a node waits for a quorum before it serves emergency calls from its last state.
+const ANNOUNCED_WAIT: Duration = Duration::from_secs(4);
 
 fn service(config: &Config) -> ServiceAddresses {
     let own = config.service.as_ref().map(|service| service.addresses.clone());

@@ -80,6 +80,14 @@ impl Calls {
         self.supervision.adopt(member);
     }
 
+    /// Hands an emergency call, or its failure, to the job that commits it and sends its e-mails.
+    pub(crate) fn report_emergency(&self, call: tandem_state::emergency::EmergencyCall) {
+        let state = if call.failure.is_some() { "failed" } else { "dialled" };
+        metrics::counter!("tandem_emergency_calls_total", "state" => state).increment(1);
+        tracing::warn!(call = %call.id, tenant = %call.tenant, location = call.location, state, "emergency call");
+        self.node.cluster.emergency_outbox().report(call);
+    }
+
     pub(crate) fn call(&self, id: CallId) -> Option<Arc<Slot<Call>>> {
         self.registry.get(&id).map(|member| member.slot)
     }

@@ -69,6 +69,7 @@ pub(crate) fn documented() -> RouteTable<Api> {
     let groups = [
         resources::add_to,
         cluster_time::add_to,
+        crate::routes::emergency::add_to,
         inventory::add_to,
         catalog::add_to,
         orders::add_to,

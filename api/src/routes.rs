@@ -22,6 +22,7 @@ pub(crate) mod credentials;
 pub(crate) mod crm;
 pub(crate) mod deck_rates;
 pub(crate) mod devices;
+pub(crate) mod emergency;
 pub(crate) mod erasures;
 pub(crate) mod events;
 pub(crate) mod explain;

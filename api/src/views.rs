@@ -11,6 +11,7 @@ pub mod chat;
 mod cluster;
 pub mod cluster_time;
 pub(crate) mod crm;
+pub mod emergency;
 pub mod erasure;
 mod event;
 mod explain;

@@ -4,6 +4,7 @@ use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, ReferenceReport};
+use tandem_state::emergency::setup;
 use tandem_state::{Command, Refusal, State};
 
 use crate::api::Api;
@@ -70,11 +71,22 @@ pub(crate) async fn configure(
     changes: Vec<ConfigChange>,
 ) -> Result<Warned<u64>, Problem> {
     printable::check_changes(&session.view, &changes).await?;
+    check_emergency_references(session, &changes)?;
     let done = execute(api, session, key, Command::Configure { changes: changes.clone() }).await;
     let done = done.map_err(|problem| with_all_references(session, &changes, problem))?;
     let after = api.cluster.view();
     let warnings = report(session, &after).warnings(&session.view, changes.iter());
     Ok(Warned { value: done.position, warnings })
+}
+
+/// `apply` cannot check these references, because a large apply file is committed in parts. Any other refusal is left
+/// to `apply`, which may have the stored response of an idempotent request.
+fn check_emergency_references(session: &Session, changes: &[ConfigChange]) -> Result<(), Problem> {
+    let is_affected = changes.iter().any(|change| setup::affected_tenant(change).is_some());
+    if is_affected && session.view.check_changes(changes.iter()).is_ok() {
+        report(session, &session.view).preview(changes.iter())?;
+    }
+    Ok(())
 }
 
 /// The stored refusal of a removal names only the first references, so a dry run finds all of them.

@@ -80,9 +80,16 @@ async fn a_file_is_applied_once_and_exported_without_passwords() {
         {"number": "101", "name": "Ann", "password": "very-secret"},
             {"number": "102", "password": "a-long-one-please"}]}]});
     let dry = node.request("POST", "/v1/config?dry_run=true", &operator, Some(&file), &[]).await;
-    assert_eq!(dry.body, json!({"changes": ["+ extension acme/102"], "dry_run": true}));
+    let warnings = json!([
+        "tenant acme has no emergency numbers: set dial_rules with its country",
+        "tenant acme has no location for emergency calls: add one under locations"
+    ]);
+    assert_eq!(dry.body, json!({"changes": ["+ extension acme/102"], "dry_run": true, "warnings": warnings}));
     let done = node.request("POST", "/v1/config", &operator, Some(&file), &[]).await;
-    assert_eq!(done.body, json!({"changes": ["+ extension acme/102"], "dry_run": false}));
+    assert_eq!(
+        done.body,
+        json!({"changes": ["+ extension acme/102"], "dry_run": false, "warnings": warnings})
+    );
     let again = node.request("POST", "/v1/config", &operator, Some(&file), &[]).await;
     assert_eq!(again.body["changes"], json!([]));
     let exported = node.get("/v1/config").await;
@@ -147,7 +154,10 @@ async fn tenants_extensions_and_numbers_are_created_updated_and_deleted() {
 
     let number = "/v1/tenants/initech/numbers/+443";
     assert_eq!(put(number, json!({"to": {"extension": "7"}})).await.status, 200);
-    assert_eq!(node.get(number).await.body, json!({"number": "+443", "to": {"extension": "7"}}));
+    assert_eq!(
+        node.get(number).await.body,
+        json!({"number": "+443", "to": {"extension": "7"}, "emergency_registration": null})
+    );
     let taken = put("/v1/tenants/initech/numbers/+441", json!({"to": {"extension": "7"}})).await;
     assert_eq!(taken.status, 409, "the number belongs to acme");
 

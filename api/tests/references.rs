@@ -16,6 +16,13 @@ async fn delete(node: &Node, path: &str) -> Reply {
 #[tokio::test]
 async fn a_forward_without_a_target_gets_a_warning_on_every_path() {
     let node = Node::with_tenants().await;
+    let address = json!({"name": "Acme", "street": "4 Park Row", "postcode": "LS1 5HD", "city": "Leeds", "country": "GB"});
+    let without_other_warnings = json!({"tenants": [{
+        "name": "acme", "dial_rules": {"country": "44"}, "default_location": "leeds",
+        "numbers": [{"number": "+441134960700", "to": {"extension": "101"}}],
+        "locations": [{"name": "leeds", "callback": "+441134960700", "address": address}],
+    }]});
+    assert_eq!(send(&node, "POST", "/v1/config", without_other_warnings).await.status, 200);
     let nowhere = "extension acme/101: forward.busy names 102, which is not an extension, a number of the tenant or \
         a PSTN number";
     let forwarded =

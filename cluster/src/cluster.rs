@@ -382,6 +382,11 @@ impl Cluster {
         crate::alerts::check_own(self.node());
     }
 
+    /// The emergency calls that this node has yet to report.
+    pub fn emergency_outbox(&self) -> &crate::EmergencyOutbox {
+        &self.node().shared.emergency_outbox
+    }
+
     /// This node's name.
     pub fn node_name(&self) -> &str {
         &self.node().record.name

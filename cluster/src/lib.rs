@@ -9,6 +9,7 @@
 mod alerts;
 mod cluster;
 mod config;
+mod emergency_outbox;
 mod feed;
 mod files;
 mod leadership;
@@ -31,6 +32,7 @@ pub use cluster::{
     Cluster, Committed, HashError, InviteError, MemberError, ProposeError, ReadError, RotateError, StartError,
 };
 pub use config::{NodeConfig, Timing};
+pub use emergency_outbox::EmergencyOutbox;
 pub use feed::{Feed, FeedClosed, FeedItem};
 pub use files::{RemoteFiles, StoreFileError};
 pub use leadership::clock::set_wall_clock_offset;

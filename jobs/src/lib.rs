@@ -13,6 +13,7 @@ mod cdr_catalog;
 mod cdr_feeds;
 mod cdr_files;
 mod crm;
+mod emergency;
 mod http;
 mod invoices;
 mod mail;
@@ -80,6 +81,7 @@ fn runs_leader_jobs(cluster: &Cluster) -> bool {
 pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
     let calendars = calendars::Calendars::new(cluster.clone());
     vec![
+        Service::of(cluster, emergency::Reports::new(cluster.clone())),
         Service::of(cluster, mail::Outbox::new(cluster.clone())),
         Service::of(cluster, transcripts::Transcripts::new(cluster)),
         Service::of(cluster, object_stores::Mover::new(cluster)),

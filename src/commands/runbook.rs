@@ -20,6 +20,7 @@ runbooks! {
     "clock-wrong",
     "disk-full",
     "disk-rot",
+    "emergency-call",
     "erasure-stalled",
     "integration-failing",
     "maintenance",

@@ -134,6 +134,12 @@ const CONTROL: &[Event] = &[
 ];
 
 const CALLS: &[Event] = &[
+    (
+        "call.emergency",
+        "An extension has dialled an [emergency number](../guide/emergency-calls.md), whether or not the call gets \
+         through. Without a quorum, the event follows when the quorum returns.",
+        &["call", "extension", "callback", "location"],
+    ),
     ("call.created", "Tandem created a call.", &["call"]),
     ("call.ringing", "The call's destination is ringing.", &["call"]),
     (

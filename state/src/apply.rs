@@ -101,6 +101,7 @@ impl State {
         } else {
             self.dispatch_idempotent(&mut step, proposal)
         };
+        crate::emergency::calls::record_failures(self, &mut step);
         let effects = step.effects;
         self.publish(&proposal.principal, effects, applied);
         if !is_lease_command {
@@ -132,6 +133,7 @@ impl State {
             Command::Tick => self.tick(step),
             Command::StepTime { to } => self.step_time(*to),
             Command::Time(to) => crate::nodes::clock::apply_step(self, step, *to),
+            Command::Emergency(call) => crate::emergency::calls::apply_report(self, step, call),
             Command::RaiseApplyVersion { to } => self.raise_apply_version(*to),
             Command::NodeStarted { node } => self.node_started(step, node),
             Command::NodeRemoved { node } => self.node_removed(step, *node),

@@ -438,6 +438,9 @@ pub enum Command {
     /// Steps cluster time after a downtime, or for an operator.
     #[n(38, since = 5)]
     Time(#[n(1)] crate::nodes::clock::TimeStep),
+    /// Reports an emergency call, or what has become of it.
+    #[n(39, since = 5)]
+    Emergency(#[n(1)] Box<crate::emergency::EmergencyCall>),
 }
 
 impl From<Action> for Command {
@@ -487,6 +490,7 @@ impl Command {
             | Command::SetRecording { .. }
             | Command::Privacy(_)
             | Command::Time(_)
+            | Command::Emergency(_)
             | Command::UseClusterKey { .. } => true,
         }
     }
@@ -531,6 +535,7 @@ impl Command {
             | Command::Moderate { .. }
             | Command::Privacy(_)
             | Command::Time(_)
+            | Command::Emergency(_)
             | Command::UseClusterKey { .. } => None,
         }
     }

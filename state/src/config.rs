@@ -10,7 +10,7 @@ mod holdings;
 mod index;
 mod mentions;
 mod reference_report;
-mod resource;
+pub(crate) mod resource;
 pub mod submitted;
 
 use tandem_encoding::Record;

@@ -215,6 +215,9 @@ pub enum EventKind {
         #[n(2)]
         extension: String,
     },
+    /// `call.emergency`
+    #[n(60, since = 5)]
+    Emergency(#[n(1)] Box<crate::emergency::EmergencyEvent>),
 }
 
 impl EventKind {
@@ -235,6 +238,7 @@ impl EventKind {
             EventKind::Monitor(event) => Some(&mut event.call),
             EventKind::Stream(event) => Some(&mut event.call),
             EventKind::Control(event) => Some(&mut event.call),
+            EventKind::Emergency(event) => Some(&mut event.call),
             _ => None,
         }
     }
@@ -291,6 +295,7 @@ impl EventKind {
             EventKind::Chat(event) => event.kind.name(),
             EventKind::Sms(event) => event.name(),
             EventKind::QualityReported(_) => "quality.reported",
+            EventKind::Emergency(_) => "call.emergency",
             EventKind::VoicemailReceived { .. } => "voicemail.received",
         }
     }

@@ -37,6 +37,8 @@ pub(crate) fn tenant(name: &str) -> Tenant {
         brand: None,
         language: None,
         speech: None,
+        main_number: None,
+        default_location: None,
     }
 }
 

@@ -17,6 +17,7 @@
 //! - [`phones`]: phone models and firmware, the phones' quality reports and the deny list
 //! - [`trunks`]: SIP trunks, channel limits and carrier health
 //! - [`calls`]: active calls, legs, attempts, CDRs, failover, monitoring and scheduled calls
+//! - [`emergency`]: emergency numbers, locations, and the calls of the last hour
 //! - [`callflows`]: call flows (IVR) and their prompts
 //! - [`queues`]: call queues (ACD), agents and statistics
 //! - [`conferences`]: conference rooms and participants
@@ -39,6 +40,7 @@ pub mod command;
 pub mod commerce;
 pub mod conferences;
 pub mod config;
+pub mod emergency;
 pub mod escape;
 pub mod event;
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Phone numbers: DIDs, the inventory with its ranges and suppliers, country calling codes and number classes.
 
+pub mod caller_id;
 pub(crate) mod calling_code;
 pub(crate) mod class;
 pub(crate) mod dialled;
@@ -26,7 +27,6 @@ impl State {
 
     /// Whether `dialled` is one of the tenant's emergency numbers. Emergency calls bypass all restrictions and limits.
     pub fn is_emergency(&self, tenant: TenantId, dialled: &str) -> bool {
-        let rules = self.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
-        rules.is_some_and(|rules| rules.emergency.iter().any(|number| number == dialled))
+        crate::emergency::numbers::resolve(self, tenant, dialled).is_some()
     }
 }

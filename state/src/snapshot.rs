@@ -130,6 +130,8 @@ tables! {
     72 integrations.line_tests,
     65 integrations.moved_files,
     66 integrations.store_contents,
+    80 emergency_calls,
+    81 tenants.did_added_at,
 }
 
 /// A resource table's number is this offset plus the number of its resource type.
@@ -288,6 +290,12 @@ impl<K: Record + Ord + Clone, V: Record + Clone> Table for OrdMap<K, V> {
 }
 
 impl<K: Record + Ord + Clone, V: Record + Clone> Table for SharedRows<K, V> {
+    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
+        self.0.read_row(from)
+    }
+}
+
+impl Table for crate::emergency::RecentCalls {
     fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
         self.0.read_row(from)
     }

@@ -59,6 +59,7 @@ pub struct State {
     pub integrations: IntegrationTables,
     pub chat: ChatTables,
     pub privacy: PrivacyTables,
+    pub emergency_calls: crate::emergency::RecentCalls,
 }
 
 impl Default for State {
@@ -84,6 +85,7 @@ impl Default for State {
             integrations: IntegrationTables::default(),
             chat: ChatTables::default(),
             privacy: PrivacyTables::default(),
+            emergency_calls: Default::default(),
         }
     }
 }

@@ -26,6 +26,7 @@ pub use pin_failures::PinFailures;
 /// The replicated tables of tenants.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TenantTables {
+    pub(crate) did_added_at: crate::numbers::caller_id::AddedAt,
     /// The last tenant ID assigned. IDs are never reused.
     pub last_id: TenantId,
     /// Derived, not in snapshots: tenants by name.

@@ -262,6 +262,8 @@ fn put_tenant(name: &str) -> ConfigChange {
         brand: None,
         language: None,
         speech: None,
+        main_number: None,
+        default_location: None,
     })
 }
 

@@ -98,6 +98,8 @@ pub enum Output {
     Join(Box<JoinRequest>),
     /// The call was refused: run [`task::WriteCdr`] for it.
     Refused(Box<RefusedCall>),
+    /// An emergency call was refused: report it.
+    Emergency(Box<tandem_state::emergency::EmergencyCall>),
     /// Queue this task. It holds a slot in the pacer, starts on [`task::Input::Start`], and must release the slot with
     /// [`RegisterPacer::release`].
     QueueTask(Box<dyn RequestTask>),

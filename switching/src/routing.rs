@@ -4,6 +4,7 @@
 pub(crate) mod caller_id;
 mod consultation;
 mod dial_plan;
+pub(crate) mod emergency;
 pub mod explain;
 pub(crate) mod feature_codes;
 mod named_targets;

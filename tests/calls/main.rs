@@ -28,6 +28,7 @@ mod invoices;
 mod ipv6;
 mod ivr;
 mod lcr;
+mod locations;
 mod mails;
 mod media_timeout;
 mod outage;

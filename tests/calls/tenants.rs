@@ -213,7 +213,8 @@ fn apply_keeps_omitted_resources_and_prune_removes_them_once_their_calls_end() {
     b.await_bye(&inc);
     DEMO.await_no_calls(&caller);
     let (code, stdout, first) = apply(&["--prune"]);
-    assert_eq!((code, stdout), (0, format!("{gone}\n1 changed\n")));
+    let changes: Vec<&str> = stdout.lines().filter(|line| !line.starts_with("warning: ")).collect();
+    assert_eq!((code, changes), (0, vec![gone.as_str(), "1 changed"]));
     assert!(first.contains(&gone[2..]), "{first}");
     DEMO.await_registrations(3, &callee, 0);
 }

@@ -3,6 +3,7 @@
 #![allow(dead_code, missing_docs, unreachable_pub, reason = "each test binary uses a part of it")]
 #![allow(clippy::panic, clippy::indexing_slicing, reason = "a test must panic on unexpected input")]
 
+pub mod alerts;
 pub mod baresip;
 pub mod bot;
 pub mod browser;

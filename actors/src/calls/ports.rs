@@ -148,6 +148,7 @@ impl CallPorts {
             Effect::ForwardHangUp(cause) => self.forward_hangup(self.call, cause),
             Effect::HangUpConsultation(call) => self.hang_up(call, Cause::NormalClearing),
             Effect::AvoidAddress(address) => self.calls.env.hops.avoid(address),
+            Effect::Emergency(call) => self.calls.report_emergency(*call),
             Effect::Push(request) => crate::registrations::push::notify(&self.calls, slot, *request),
             Effect::UnregisterLeg(leg) => self.calls.env.dialogs.remove(leg.into(), slot),
         }

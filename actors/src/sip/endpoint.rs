@@ -204,6 +204,7 @@ impl EndpointState {
             requests::Output::Answer(request, answer) => self.input(Input::Answer { request, answer }),
             requests::Output::Begin(new) => self.look_up_and_start(*new),
             requests::Output::Join(joins) => self.join_call(*joins),
+            requests::Output::Emergency(call) => self.dispatch.calls.report_emergency(*call),
             requests::Output::Refused(refused) => {
                 refused
                     .faults

@@ -8,6 +8,7 @@ use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::diff::{PlanError, plan};
 use tandem_state::config::{ConfigChange, ReferenceReport};
+use tandem_state::emergency::setup;
 use tandem_state::{Command, Reply, State};
 use utoipa::{IntoParams, ToSchema};
 
@@ -63,7 +64,8 @@ pub(crate) struct WarningsView {
 
 /// List references that lead nowhere
 ///
-/// Checks the numbers in the tenant's forwards, speed dials, BLF keys, call flows, dial-out lists and scheduled calls.
+/// Checks the numbers in the tenant's forwards, speed dials, BLF keys, call flows, dial-out lists and scheduled calls,
+/// and its settings for emergency calls.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/warnings", tag = "config",
     params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = WarningsView)))]
 pub(crate) async fn dangling(
@@ -71,7 +73,9 @@ pub(crate) async fn dangling(
     Path(tenant): Path<String>,
 ) -> Result<JsonResponse<WarningsView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
-    Ok(session.respond(WarningsView { warnings: report(&session, &session.view).dangling(id) }))
+    let mut warnings = report(&session, &session.view).dangling(id);
+    warnings.extend(setup::warnings(&session.view, id));
+    Ok(session.respond(WarningsView { warnings }))
 }
 
 /// Options for exporting the configuration.
@@ -181,11 +185,25 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
     let changes = || parts.iter().flatten();
     let preview = ReferenceReport { state: view, is_for_operator: true }.preview(changes());
     let warnings = match preview {
-        Ok(after) => ReferenceReport { state: &after, is_for_operator: true }.warnings(view, changes()),
+        Ok(after) => {
+            let mut warnings =
+                ReferenceReport { state: &after, is_for_operator: true }.warnings(view, changes());
+            let of_tenants = emergency_warnings(file, &after).filter(|one| !warnings.contains(one));
+            warnings.extend(of_tenants.take(EMERGENCY_WARNINGS_MAX).collect::<Vec<_>>());
+            warnings
+        }
         Err(refusal) if plan.busy.is_empty() => return Err(refusal.into()),
         Err(_) => Vec::new(),
     };
     Ok(ApplyPlan { lines: plan.lines, warnings, busy: plan.busy, parts })
+}
+
+const EMERGENCY_WARNINGS_MAX: usize = 100;
+
+/// What is wrong with the emergency calls of the file's tenants, also of those that it does not change.
+fn emergency_warnings<'a>(file: &'a ApplyFile, after: &'a State) -> impl Iterator<Item = String> + 'a {
+    let tenants = file.tenant_names().filter_map(|name| after.tenant_by_name(&name));
+    tenants.flat_map(|(tenant, _)| setup::warnings(after, tenant))
 }
 
 /// Commits the parts in order, and returns the log position of the last.

@@ -3,8 +3,8 @@
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tandem_integrations::stir::published_chain;
-use tandem_state::config::StirShaken;
 use tandem_state::TenantId;
+use tandem_state::config::StirShaken;
 
 use super::Shared;
 use crate::api::Api;

@@ -123,6 +123,12 @@ pub struct EventView {
     /// SMS. The message that the event concerns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sms: Option<super::sms::SmsView>,
+    /// Callback number. The number that an emergency call presents. Example: `"+441134960700"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub callback: Option<String>,
+    /// Location. The name of an emergency call's location. Example: `"leeds"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 /// The call that an event concerns.
@@ -174,6 +180,8 @@ impl EventView {
             event: event.kind.name().to_owned(),
             at: rfc3339(event.at),
             tenant: event.tenant.map(|id| tenant_name(state, id)),
+            callback: None,
+            location: None,
             call: None,
             registration: None,
             party: None,
@@ -310,6 +318,12 @@ impl EventView {
             },
             EventKind::VoicemailReceived { id, extension } => {
                 (self.voicemail, self.extension) = (Some(id.clone()), Some(extension.clone()));
+            }
+            EventKind::Emergency(event) => {
+                let text = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+                self.call = Some(EventCallView::of(state, &event.call));
+                (self.extension, self.callback) = (text(&event.extension), text(&event.callback));
+                self.location = text(&event.location);
             }
             EventKind::Control(event) => self.fill_control(state, event),
             EventKind::Chat(event) => {

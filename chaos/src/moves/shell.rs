@@ -66,6 +66,7 @@ impl Sim {
                 self.endpoint(id, Input::Answer { request, answer });
             }
             requests::Output::Begin(new) => self.begin(id, *new),
+            requests::Output::Emergency(_) => {}
             requests::Output::Refused(refused) => {
                 let task = self.decide(id, |_, ctx| WriteCdr::of_refused(ctx, *refused));
                 self.start_task(id, Box::new(task));
@@ -196,6 +197,7 @@ impl Sim {
                 | Effect::SetMedia(_)
                 | Effect::Record { .. }
                 | Effect::RecordingEnded(_)
+                | Effect::Emergency(_)
                 | Effect::AvoidAddress(_),
             ) => {}
         }

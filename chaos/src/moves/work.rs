@@ -110,6 +110,8 @@ impl Work for Calls {
             brand: None,
             language: None,
             speech: None,
+            main_number: None,
+            default_location: None,
         };
         let extensions = (1..=PHONES_MAX).map(|nth| {
             let extension = extension((100 + nth).to_string());

@@ -30,6 +30,8 @@ pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
         brand: None,
         language: None,
         speech: None,
+        main_number: None,
+        default_location: None,
     })
 }
 

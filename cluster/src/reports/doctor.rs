@@ -121,6 +121,7 @@ impl Node {
         found.push(carriers(&view));
         found.extend(calendars(&view));
         found.extend(integrations(&view));
+        found.push(emergency_calls(&view));
         found.extend(super::stir::findings(&view, self.shared.now()));
         found.extend(super::object_stores::findings(&view, self.shared.now()));
         found.extend(self.warnings.all());
@@ -329,6 +330,19 @@ fn integrations(view: &State) -> Option<Finding> {
     let what = format!("{} failing: {}", errors.len(), named.collect::<Vec<_>>().join(", "));
     let todo = "check the other system and its settings; the console's alerts list them all";
     (!errors.is_empty()).then(|| Finding::bad("integrations", Level::Warning, what, todo))
+}
+
+fn emergency_calls(view: &State) -> Finding {
+    let tenants = view.tenants.by_name.values();
+    let all: Vec<String> =
+        tenants.flat_map(|tenant| tandem_state::emergency::setup::warnings(view, *tenant)).collect();
+    if all.is_empty() {
+        return Finding::ok("emergency calls", "every tenant has emergency numbers and a location");
+    }
+    let more =
+        if all.len() > NAMED_MAX { format!("; and {} more", all.len() - NAMED_MAX) } else { String::new() };
+    let what = all.into_iter().take(NAMED_MAX).collect::<Vec<_>>().join("; ") + &more;
+    Finding::bad("emergency calls", Level::Warning, what, "see docs/guide/emergency-calls.md")
 }
 
 /// The certificate is renewed automatically when a third of its lifetime, 30 days, is left.

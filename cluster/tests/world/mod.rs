@@ -328,6 +328,8 @@ pub(crate) fn tenant(name: &str) -> Command {
             brand: None,
             language: None,
             speech: None,
+            main_number: None,
+            default_location: None,
         })],
     }
 }

@@ -60,6 +60,10 @@ macro_rules! kinds {
 }
 
 kinds! {
+    EmergencyCallFailed "emergency_call_failed" "TandemEmergencyCallFailed" Page 60 "emergency-call"
+        "An emergency call has not reached the emergency service",
+    EmergencyCallFlood "emergency_call_flood" "TandemEmergencyCallFlood" Page 10 "emergency-call"
+        "One tenant has made ten emergency calls in ten minutes",
     NoQuorum "no_quorum" "TandemNoQuorum" Page 0 "quorum-lost"
         "The cluster has no quorum, and refuses new calls except emergency calls",
     NoNodeReady "no_node_ready" "TandemNoNodeReady" Page 0 "node-lost"

@@ -78,7 +78,8 @@ impl State {
             self.allow_emergency_callback(new_call.tenant);
         }
         let used = self.tenants.usage.get(&new_call.tenant).map_or(0, |usage| usage.calls);
-        if let Some(limit) = limits.calls.filter(|_| !is_emergency)
+        let is_called_back = || !self.emergency_calls.called_back_at(call.tenant, &call.to.number).is_empty();
+        if let Some(limit) = limits.calls.filter(|_| !is_emergency && !is_called_back())
             && used >= limit
         {
             return Err(step.limit_hit(new_call.tenant, "calls", limit));

@@ -145,7 +145,8 @@ impl State {
     pub fn is_call_suspended(&self, tenant: TenantId, direction: CallDirection, to: &str) -> bool {
         let customer = self.customer(tenant);
         let may_be_callback = direction == CallDirection::Inbound
-            && customer.callback_until.is_some_and(|until| self.time < until);
+            && (customer.callback_until.is_some_and(|until| self.time < until)
+                || self.emergency_calls.of_tenant(tenant).next().is_some());
         customer.standing() >= Standing::Suspended && !may_be_callback && !self.is_emergency(tenant, to)
     }
 

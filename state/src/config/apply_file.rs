@@ -38,6 +38,10 @@ macro_rules! file {
                 append(&mut self.tenants, other.tenants);
                 $(append(&mut self.$list, other.$list);)*
             }
+
+            pub fn tenant_names(&self) -> impl Iterator<Item = String> {
+                self.tenants.iter().flatten().map(|tenant| tenant.own.key())
+            }
         }
 
         impl State {

@@ -221,6 +221,13 @@ impl State {
         if T::KIND == Kind::VoicemailMessage && former.is_none() {
             self.announce_voicemail(step, id, submitted.key());
         }
+        if T::KIND == Kind::Number
+            && former.is_none()
+            && self.apply_version >= 5
+            && submitted.claim().is_some()
+        {
+            self.tenants.did_added_at.insert(submitted.key().to_owned(), step.position);
+        }
         if T::KIND == Kind::CdrFeed {
             self.sync_feed_positions();
         }

@@ -72,7 +72,10 @@ impl State {
                 self.stop_meters(former, tenant);
             }
             HoldingChange::NumberPut(number) => self.number_assigned(tenant, &number),
-            HoldingChange::NumberRemoved(number) => self.number_released(step, tenant, &number),
+            HoldingChange::NumberRemoved(number) => {
+                self.tenants.did_added_at.remove(&number);
+                self.number_released(step, tenant, &number);
+            }
             HoldingChange::Tenant(_) | HoldingChange::Quantity => {}
         }
         billed.insert(tenant);
@@ -81,7 +84,11 @@ impl State {
     /// Releases the numbers, handsets and records of a tenant that is being removed.
     pub(super) fn release_holdings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         let numbers: Vec<String> = self.all_of::<Number>(tenant).map(|one| one.number.clone()).collect();
-        numbers.iter().for_each(|number| self.number_released(step, tenant, number));
+        for number in &numbers {
+            self.tenants.did_added_at.remove(number);
+            self.number_released(step, tenant, number);
+        }
+        self.emergency_calls.remove_tenant(tenant);
         let macs: Vec<String> = self.all_of::<Device>(tenant).map(|one| one.mac.clone()).collect();
         macs.iter().for_each(|mac| self.redirect_handset(mac));
         self.remove_business(step, tenant);

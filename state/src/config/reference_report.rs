@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use super::mentions::{self, Expected, Mention, Target};
 use crate::bounds::excerpt;
 use crate::config::*;
+use crate::emergency::setup;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -25,13 +26,15 @@ pub struct ReferenceReport<'a> {
 impl<'a> ReferenceReport<'a> {
     /// The state that the changes would produce. A refused removal names every reference to the resource.
     pub fn preview<'c>(self, changes: impl Iterator<Item = &'c ConfigChange>) -> Result<State, Refusal> {
-        let mut draft = self.state.clone();
+        let (mut draft, mut affected) = (self.state.clone(), BTreeSet::new());
         for change in changes {
+            affected.extend(setup::affected_tenant(change));
             if let Err(refusal) = draft.draft_change(change) {
                 let report = ReferenceReport { state: &draft, is_for_operator: self.is_for_operator };
                 return Err(report.completed(change, refusal));
             }
         }
+        affected.into_iter().try_for_each(|tenant| setup::check_references(self.state, &draft, tenant))?;
         Ok(draft)
     }
 
@@ -41,14 +44,18 @@ impl<'a> ReferenceReport<'a> {
         before: &State,
         changes: impl Iterator<Item = &'c ConfigChange>,
     ) -> Vec<String> {
-        let (mut warnings, mut renumbered) = (BTreeSet::new(), BTreeSet::new());
+        let (mut warnings, mut renumbered, mut numbered) =
+            (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for change in changes {
             match change {
                 ConfigChange::Put { resource: AnyResource::Tenant(tenant), .. } => {
                     renumbered.insert(tenant.name.as_str());
                 }
                 ConfigChange::Put { tenant, resource } => {
-                    warnings.extend(self.of_put(before, tenant, resource))
+                    warnings.extend(self.of_put(before, tenant, resource));
+                    if matches!(resource, AnyResource::Extension(_) | AnyResource::Number(_)) {
+                        numbered.insert(tenant.as_str());
+                    }
                 }
                 ConfigChange::Remove { tenant, kind, key } => {
                     warnings.extend(cancelled_calls(
@@ -61,6 +68,11 @@ impl<'a> ReferenceReport<'a> {
                     }
                 }
             }
+        }
+        for (tenant, _) in numbered.union(&renumbered).filter_map(|name| self.state.tenant_by_name(name)) {
+            let known = setup::clashes(before, tenant);
+            warnings
+                .extend(setup::clashes(self.state, tenant).into_iter().filter(|one| !known.contains(one)));
         }
         warnings.extend(renumbered.into_iter().flat_map(|tenant| self.of_new_numbering(before, tenant)));
         warnings.into_iter().collect()

@@ -42,6 +42,7 @@ pub use crate::commerce::payment::gateway::{GatewayKind, PaymentGateway};
 pub use crate::commerce::signup::{ProbationTerms, SignupPage};
 pub use crate::conferences::room::Conference;
 pub use crate::config::credentials::Login;
+pub use crate::emergency::location::Location;
 pub use crate::integrations::crm::{Contact, Crm, CrmTemplate};
 pub use crate::integrations::hep::{HepCollector, HepTransport};
 pub use crate::integrations::identity::IdentityProvider;
@@ -77,8 +78,8 @@ pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{User, UserRole, is_password_hash};
 pub use crate::trunks::trunk::{
-    Dialect, DialledIn, DirectRouting, ForwardedCallerId, FromUser, IdentityHeader, Network, NumberFormat,
-    Proxy, QualityThresholds, Trunk, TrunkPreset,
+    Dialect, DialledIn, DirectRouting, EmergencyLocation, ForwardedCallerId, FromUser, IdentityHeader,
+    Network, NumberFormat, Proxy, QualityThresholds, Trunk, TrunkPreset,
 };
 
 /// Calls a macro with one row for each resource type of a tenant. A row has the type's number, which is never reused;
@@ -92,6 +93,7 @@ macro_rules! for_each_tenant_resource {
     ($then:ident; $($before:tt)*) => {
         $then! {
             $($before)*
+            58 locations Location,
             3 extensions Extension,
             23 queues Queue,
             24 rooms Conference,

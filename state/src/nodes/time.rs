@@ -20,6 +20,7 @@ impl State {
         self.extend_stream_charges(step);
         self.expire_recordings(step);
         self.expire_aging_numbers();
+        self.emergency_calls.expire(step.now);
         Ok(Reply::Done)
     }
 

@@ -217,6 +217,7 @@ fn numbers_in(kind: &mut EventKind) -> Vec<&mut String> {
         | EventKind::ScheduledCallMissed(number)
         | EventKind::ScheduledCallDue { id: number, .. }
         | EventKind::VoicemailReceived { extension: number, .. } => vec![number],
+        EventKind::Emergency(event) => vec![&mut event.extension],
         EventKind::Queue(event) => match &mut event.kind {
             QueueEventKind::Offered { to: agents, .. } | QueueEventKind::Missed(agents) => {
                 agents.iter_mut().collect()

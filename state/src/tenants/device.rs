@@ -10,6 +10,7 @@ use crate::bounds::NAME_MAX;
 use crate::config::{
     Digests, KeyLayout, Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError,
 };
+use crate::emergency::location::{Location, complete_name};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -61,6 +62,11 @@ pub struct Device {
     #[n(10, since = 2)]
     #[serde(skip)]
     pub fetched: Option<ClusterTime>,
+    /// Location. Where the phone is, for emergency calls. If omitted, an existing device keeps its location; an empty
+    /// string removes it. Example: `"leeds"`.
+    #[n(20, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
 }
 
 /// How long the previous SIP password stays valid for a phone that has not fetched the new one.
@@ -139,6 +145,7 @@ impl Resource for Device {
         domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
+        complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
         if self.secret.is_none() {
             self.secret =
                 former.map_or_else(|| Secret(edge.generate_secret()), |former| former.secret.clone());
@@ -166,7 +173,9 @@ impl Resource for Device {
     }
 
     fn refers_to(&self) -> Vec<Reference> {
-        self.extension.iter().map(|key| Reference { kind: Kind::Extension, key: key.clone() }).collect()
+        let extension =
+            self.extension.iter().map(|key| Reference { kind: Kind::Extension, key: key.clone() });
+        extension.chain(Location::reference(self.location.as_deref())).collect()
     }
 }
 

@@ -14,6 +14,7 @@ use crate::config::{
     Calendar, Forward, Kind, LiveField, NumberTarget, Pbx, RecordingMode, Reference, Resource, ResourceEnv,
     Secret, StatField, ValidationError, check_e164, check_email, check_name, is_number,
 };
+use crate::emergency::location::{Location, complete_name};
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
 use crate::tables::State;
@@ -36,8 +37,8 @@ pub struct Extension {
     #[serde(rename = "password_digest", skip_serializing_if = "Digests::is_none")]
     #[schema(write_only)]
     pub secret: Digests,
-    /// Caller ID. The E.164 number that outbound calls present. If empty, Tandem uses the first DID that routes to the
-    /// extension, or else the tenant's first DID. A tenant can set only one of its DIDs, or a number that the provider
+    /// Caller ID. The E.164 number that outbound calls present. If empty, Tandem uses the oldest DID that routes to the
+    /// extension, or else the tenant's main number. A tenant can set only one of its DIDs, or a number that the provider
     /// has set on one of its extensions. Example: `"+442079460101"`.
     #[n(4)]
     pub caller_id: String,
@@ -143,6 +144,12 @@ pub struct Extension {
     #[n(25, since = 2)]
     #[serde(skip)]
     pub remote_pin_failures: crate::tenants::PinFailures,
+    /// Location. Where the extension's phones are, for emergency calls, unless a phone's device or network says
+    /// otherwise. If omitted, an existing extension keeps its location; an empty string removes it.
+    /// Example: `"leeds"`.
+    #[n(40, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
     /// Teams number. The user's E.164 phone number in Microsoft Teams. The extension's calls also ring Teams, and calls
     /// from that user count as the extension's. It needs a trunk with the preset `teams` for the tenant.
     /// Example: `"+442079460101"`.
@@ -232,6 +239,7 @@ impl Resource for Extension {
         },
     }];
     const LIVE_FIELDS: &'static [LiveField] = &[
+        crate::emergency::Whereabouts::FIELD,
         LiveField {
             name: "busy_until",
             description: "Busy until. The end of the calendar's busy period, or null. \
@@ -318,6 +326,7 @@ impl Resource for Extension {
         domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
+        complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
         if let Some(pbx) = &mut self.pbx {
             pbx.address =
                 pbx.static_address().map_or_else(|| pbx.address.clone(), |address| address.to_string());
@@ -359,7 +368,8 @@ impl Resource for Extension {
 
     fn refers_to(&self) -> Vec<Reference> {
         let guest = Some(&self.guest).filter(|guest| !guest.is_empty());
-        guest.map(|key| Reference { kind: Kind::Extension, key: key.clone() }).into_iter().collect()
+        let guest = guest.map(|key| Reference { kind: Kind::Extension, key: key.clone() });
+        guest.into_iter().chain(Location::reference(self.location.as_deref())).collect()
     }
 
     fn claim(&self) -> Option<&str> {

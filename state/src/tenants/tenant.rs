@@ -10,6 +10,7 @@ use crate::bounds::{HOST_MAX, NAME_MAX, excerpt};
 use crate::config::{
     AccountSettings, Brand, RecordingQuota, Reference, Resource, ResourceEnv, StatField, ValidationError,
 };
+use crate::emergency::location::complete_name;
 use crate::tables::State;
 
 /// A tenant: one customer, with its own SIP domain and numbering plan. Only an operator or the tenant's reseller can
@@ -71,6 +72,17 @@ pub struct Tenant {
     #[n(12, since = 4)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub speech: Option<Box<crate::config::SpeechSettings>>,
+    /// Main number. The DID that extensions present if they have neither a `caller_id` nor a DID of their own. Without
+    /// it, they present the tenant's oldest DID. If omitted, an existing tenant keeps its main number; an empty string
+    /// removes it. Example: `"+442079460100"`.
+    #[n(13, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub main_number: Option<String>,
+    /// Default location. The location of an emergency call for which no other is known. If omitted, an existing tenant
+    /// keeps its default; an empty string removes it. Example: `"london"`.
+    #[n(14, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub default_location: Option<String>,
 }
 
 /// A tenant's usage limits. A call or registration over a limit gets 503 with `Retry-After`.
@@ -121,7 +133,8 @@ pub struct DialRules {
     #[serde(default)]
     pub national: String,
     /// Emergency numbers. Up to 16 numbers of 1 to 8 digits. Calls to them are free, and bypass credit, limits, number
-    /// classes, PINs and fraud blocks. If the list is empty, **emergency calls do not work**. Example: `["999","112"]`.
+    /// classes, PINs and fraud blocks. If the list is empty, the country's numbers apply, except those that are
+    /// internal numbers. Example: `["999","112"]`.
     #[n(4)]
     #[serde(default)]
     pub emergency: Vec<String>,
@@ -142,6 +155,8 @@ impl Default for Tenant {
             brand: None,
             language: None,
             speech: None,
+            main_number: None,
+            default_location: None,
         }
     }
 }
@@ -192,6 +207,9 @@ impl Resource for Tenant {
         if !(1..=NAME_MAX).contains(&self.timezone.len()) || !self.timezone.bytes().all(in_zone) {
             return Err(ValidationError::new("timezone", "is no IANA name, such as Europe/London"));
         }
+        self.main_number.as_ref().map_or(Ok(()), |did| crate::config::check_e164("main_number", did))?;
+        let location = self.default_location.as_ref();
+        location.map_or(Ok(()), |name| crate::config::resource::check_name("default_location", name))?;
         check_currency(&self.currency)?;
         self.speech.as_deref().map_or(Ok(()), crate::config::SpeechSettings::check)?;
         let brand = self.brand.as_deref().map_or(Ok(()), Brand::check);
@@ -209,6 +227,8 @@ impl Resource for Tenant {
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         self.domain.make_ascii_lowercase();
+        complete_name(&mut self.main_number, former.and_then(|former| former.main_number.as_ref()));
+        complete_name(&mut self.default_location, former.and_then(|former| former.default_location.as_ref()));
         self.language = self.language.or(former.and_then(|former| former.language));
         let former_speech = former.and_then(|former| former.speech.as_deref());
         self.speech = crate::config::SpeechSettings::completed(self.speech.take(), former_speech);

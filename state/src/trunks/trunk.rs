@@ -181,6 +181,29 @@ pub struct Trunk {
     #[n(29, since = 4)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub teams: Option<Box<DirectRouting>>,
+    /// Emergency location. How the INVITE of an emergency call carries the caller's address: `pidf_lo` (RFC 6442), or
+    /// `none`, which is the default. If omitted, an existing trunk keeps its setting. Example: `"pidf_lo"`.
+    #[n(40, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub emergency_location: Option<EmergencyLocation>,
+    /// Preferred for emergency calls. The trunk is tried first for the emergency calls of the countries in its
+    /// `prefixes`, or of all countries if it has none. The other trunks remain the fallback. If omitted, an existing
+    /// trunk keeps its setting.
+    #[n(41, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub emergency_preferred: Option<bool>,
+}
+
+/// How an INVITE carries the address of an emergency caller.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum EmergencyLocation {
+    /// The carrier looks up the address by the callback number.
+    #[n(1)]
+    None,
+    /// A `Geolocation` header, and a PIDF-LO beside the SDP.
+    #[n(2)]
+    PidfLo,
 }
 
 const BACKUP_PROXIES_MAX: usize = 7;
@@ -373,6 +396,10 @@ impl Resource for Trunk {
     ) -> Result<(), ValidationError> {
         credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
         self.complete_teams();
+        let location = self.emergency_location.or_else(|| former?.emergency_location);
+        self.emergency_location = location.filter(|location| *location != EmergencyLocation::None);
+        self.emergency_preferred =
+            self.emergency_preferred.or_else(|| former?.emergency_preferred).filter(|is| *is);
         Ok(())
     }
 

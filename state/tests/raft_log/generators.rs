@@ -138,6 +138,8 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             brand: None,
             language: None,
             speech: None,
+            main_number: None,
+            default_location: None,
         })
     });
     let extension = (tenant_name(), number(), text(), 0u8..3).prop_map(|(tenant, number, name, digit)| {
@@ -275,6 +277,7 @@ pub(super) fn change() -> impl Strategy<Value = CallChange> {
             paid_s: longer,
             faults: BTreeMap::new(),
             verification: None,
+            time_offset_ms: 0,
         },
     )
 }
@@ -467,6 +470,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         Command::Tick
         | Command::StepTime { .. }
         | Command::Time(_)
+        | Command::Emergency(_)
         | Command::RaiseApplyVersion { .. }
         | Command::NodeRemoved { .. }
         | Command::Configure { .. }

@@ -70,6 +70,8 @@ fn tenant(name: &str) -> Tenant {
         brand: None,
         language: None,
         speech: None,
+        main_number: None,
+        default_location: None,
     }
 }
 

@@ -1,7 +1,10 @@
 //! A sample log for state machine version 5.
 
+use serde_json::json;
+use tandem_state::config::{ConfigChange, Location};
+use tandem_state::emergency::EmergencyCall;
 use tandem_state::nodes::clock::TimeStep;
-use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal};
+use tandem_state::{Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Proposal, TenantId};
 
 use crate::sample_log::{create, genesis, node, node_proposal, renew};
 
@@ -11,11 +14,28 @@ fn raise() -> Vec<Proposal> {
     started.chain([node_proposal(1, 6, Command::RaiseApplyVersion { to: 5 }), renew(1, 2)]).collect()
 }
 
+fn location() -> Location {
+    let address = json!({"name": "Acme Ltd", "street": "4 Park Row", "city": "Leeds", "country": "GB"});
+    let location = json!({"name": "leeds", "callback": "+441134960700", "address": address,
+        "networks": ["203.0.113.0/24"], "notify": ["security@acme.example"]});
+    serde_json::from_value(location).unwrap()
+}
+
 fn commands() -> Vec<Command> {
     vec![
         Command::Time(TimeStep::Downtime(ClusterTime(900_000))),
         create(51, None),
         Command::Time(TimeStep::Set(ClusterTime(500_000))),
+        Command::Configure { changes: vec![ConfigChange::put("acme", location())] },
+        Command::Emergency(Box::new(EmergencyCall {
+            tenant: TenantId(1),
+            id: CallId(52),
+            dialled: "999".into(),
+            location: "leeds".into(),
+            address: Some(location().address),
+            failure: Some(Cause::Unreachable),
+            ..EmergencyCall::default()
+        })),
     ]
 }
 

@@ -106,6 +106,7 @@ impl Call {
         // If the node has just resumed from a stall, the call was last known to be up before the stall.
         let ago_ms = self.outage_ms.max(now.stalled_ms).max(if is_paid { 0 } else { ago_ms });
         let ended = ClusterTime(now.cluster.0.saturating_sub(ago_ms)).max(answered);
+        self.report_emergency_failure(now, cause);
         self.end_attempt(ended, cause);
         self.end_unanswered_attempts(now, Cause::Cancelled);
         self.end_all_answered_attempts(ended, cause);

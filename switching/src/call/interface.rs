@@ -178,6 +178,8 @@ pub enum Output {
 /// An effect that the node performs for a call outside the SIP endpoint.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Effect {
+    /// Report an emergency call, or its failure.
+    Emergency(Box<tandem_state::emergency::EmergencyCall>),
     /// Send a message without a transaction, such as the ACK for a 2xx.
     Send { message: Message, flow: Flow },
     /// Propose a command to the Raft log, and reply with [`Input::Proposed`].

@@ -168,6 +168,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::ExtensionSuspected(..)
         | EventKind::ExtensionBlocked(..)
         | EventKind::Commerce(_)
+        | EventKind::Emergency(_)
         | EventKind::TranscriptReady(_)
         | EventKind::Chat(_)
         | EventKind::Sms(_)

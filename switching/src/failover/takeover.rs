@@ -146,6 +146,12 @@ fn step(ctx: &NodeContext<'_>, record: &state::Call) -> Option<FlowPosition> {
     if let Some(flow_position) = FlowPosition::restore_at_pin(ctx.view, record.tenant, &record.program) {
         return Some(flow_position);
     }
+    if let Some(did) = FlowPosition::called_back_did(&record.program) {
+        let position = routing::emergency::callback(ctx.view, record.tenant, did);
+        return position
+            .map(|position| position.at_step_of(&record.program))
+            .or_else(|| FlowPosition::transfer(did));
+    }
     if let Some(number) = FlowPosition::forwarding_extension(&record.program) {
         let flow_position =
             ctx.view.extension(record.tenant, number).and_then(|own| FlowPosition::forwarding(own, false));
@@ -212,7 +218,9 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
         false => None,
     };
     let is_private = caller_id::requests_privacy(&invite);
-    let routed = || trunks::route_call(ctx, record.tenant, &record.from, &record.to.number, is_private).ok();
+    let (own, request) = (Some(&record.from), Some((&invite, &caller.flow)));
+    let calling = caller_id::Caller { own, is_private, invite: request, ..Default::default() };
+    let routed = || trunks::route_for_caller(ctx, record.tenant, calling, &record.to.number).ok();
     let targets = if flow_position.is_none() { routed().map(|route| route.targets) } else { None };
     let by = signalling_paths(ctx, record.tenant, &phone(caller)).into_iter().next();
     let originate_to =

@@ -10,8 +10,10 @@ use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::bounds::EXTENSION_CALLS;
 use tandem_state::config::{Extension, Trunk};
+use tandem_state::emergency::EmergencyCall;
 use tandem_state::{
-    Call as CallRecord, CallDirection, CallId, Cause, LegId, Party, RefusedCall, State, TenantId,
+    Call as CallRecord, CallDirection, CallId, Cause, InteractionId, LegId, Party, RefusedCall, State,
+    TenantId,
 };
 
 use super::overload::Verdict;
@@ -177,21 +179,21 @@ impl RequestHandler {
             domain = user.domain.clone();
             dialled = Dialled { number: number.into(), host: &domain };
         }
-        let user = match feature_codes::parse(&dialled.number) {
-            // The hot-desking code acts on the phone's own extension, not on its guest.
-            Some(FeatureCode::HotDesk(_)) => user,
-            _ => hot_desk_user(ctx.view, user),
-        };
-        let by = &user.party.number;
+        // The hot-desking code acts on the phone's own extension, not on its guest.
+        let is_hot_desk_code = matches!(feature_codes::parse(&dialled.number), Some(FeatureCode::HotDesk(_)));
+        let by = ctx.view.effective_extension(user.tenant, &user.party.number);
         if let Some(number) = feature_codes::speed_dial(ctx.view, user.tenant, by, &dialled.number) {
-            dialled.number = number.into();
+            dialled.number = number.to_owned().into();
         }
+        // An emergency call comes from where the phone is, whoever is logged in.
+        let is_phones_own = is_hot_desk_code || ctx.view.is_emergency(user.tenant, &dialled.number);
+        let user = if is_phones_own { user } else { hot_desk_user(ctx.view, user) };
         if let Some(code @ (FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull)) =
             feature_codes::parse(&dialled.number)
         {
             return self.on_pickup_code(ctx, code, user, request.clone());
         }
-        match self.route_extension_call(ctx, &user, &dialled, &request.message) {
+        match self.route_extension_call(ctx, &user, &dialled, &request) {
             Ok(route) => self.accept_call(ctx, user, route, request, None),
             Err((to, cause)) => {
                 let is_external = routing::external_number(ctx.view, user.tenant, &to.number).is_some();
@@ -288,15 +290,23 @@ impl RequestHandler {
             .and_then(|trunk_line| ctx.view.find::<Trunk>(TenantId::PROVIDER, &trunk_line.trunk));
         let is_full = trunk.is_some_and(|trunk| ctx.view.free_channels(trunk) == Some(0));
         let refused = is_full.then_some(Cause::LimitReached);
-        let refused = refused.or_else(|| self.limit_cause(ctx, user.tenant, None));
+        // The emergency service must get through, whatever the tenant's limits and credit are.
+        let callback = routing::emergency::callback(ctx.view, user.tenant, &called);
+        let is_excused = |cause: &Cause| callback.is_some() && *cause != Cause::NodeShutdown;
+        let refused =
+            refused.or_else(|| self.limit_cause(ctx, user.tenant, None).filter(|cause| !is_excused(cause)));
         let refused = refused.or_else(|| {
             let trunk_line = Arc::make_mut(trunk_line.as_mut()?);
             rating::inbound(ctx, user.tenant, &trunk_line.called)
                 .map(|charge| trunk_line.charge = charge)
                 .err()
+                .filter(|cause| !is_excused(cause))
         });
         let routed = match refused.or_else(|| unsupported_media_cause(&request.message)) {
             Some(cause) => Err((Party { number: called, name: String::new() }, cause)),
+            None if callback.is_some() => {
+                Ok(Route::to_flow(Party { number: called, name: String::new() }, callback))
+            }
             None => routing::route_with_privacy(
                 ctx.view,
                 ctx.here,
@@ -321,7 +331,7 @@ impl RequestHandler {
         ctx: &NodeContext<'_>,
         user: &User,
         dialled: &Dialled<'_>,
-        invite: &Message,
+        Request { message: invite, flow, .. }: &Request,
     ) -> Result<Route, (Party, Cause)> {
         // The CDR spells a number the same way whether or not the call is refused.
         let outside = || routing::external_number(ctx.view, user.tenant, &dialled.number);
@@ -338,7 +348,7 @@ impl RequestHandler {
         if let Some(cause) = refused.or_else(|| unsupported_media_cause(invite)) {
             return Err(to(cause));
         }
-        if !routing::is_tenant_host(ctx.view, user.tenant, dialled.host) {
+        if !is_emergency && !routing::is_tenant_host(ctx.view, user.tenant, dialled.host) {
             return Err(to(Cause::UnknownNumber));
         }
         let is_private = caller_id::requests_privacy(invite);
@@ -350,6 +360,7 @@ impl RequestHandler {
             is_private,
             asserted_number: asserted_number.as_deref(),
             is_pin_verified: true,
+            invite: Some((invite, flow)),
             ..Caller::default()
         };
         let routed = trunks::route_for_caller(ctx, user.tenant, caller, &dialled.number);
@@ -413,9 +424,23 @@ impl RequestHandler {
         let answer = refusal::response_for_direction(direction, cause);
 
         let retry = answer.retry_after_s.map(|seconds| seconds.to_string());
+        let id = ctx.generate_call_id();
+        let emergency = ctx.view.is_emergency(user.tenant, &to.number).then(|| {
+            let invite = Some((&request.message, &request.flow));
+            let caller = Caller { own: Some(&user.party), invite, ..Caller::default() };
+            let call = routing::emergency::describe(ctx.view, user.tenant, caller, &to.number);
+            EmergencyCall {
+                id,
+                interaction: InteractionId(id.0),
+                at: ctx.now.cluster,
+                failure: Some(cause),
+                ..call
+            }
+        });
         self.answer(request, Answer::of(answer.status).with_optional(Header::RetryAfter, retry));
+        emergency.into_iter().for_each(|call| self.emit(Output::Emergency(Box::new(call))));
         let refused = RefusedCall {
-            id: ctx.generate_call_id(),
+            id,
             tenant: user.tenant,
             direction,
             from: user.party.clone(),

@@ -9,6 +9,8 @@
 //! | external | forwarded, with `shows: caller` | the original caller | forwarder in `Diversion`, `History-Info` |
 //! | any | withheld (`Privacy`) | anonymous | to a carrier, `P-Asserted-Identity` with `Privacy: id` |
 //!
+//! An [emergency call](super::emergency) presents its callback number instead.
+//!
 //! A trunk's [`Dialect`] can change the number format, the user in `From` and the identity header.
 //!
 //! Extension numbers are never presented externally. A phone's own `P-Asserted-Identity`, `Diversion` and
@@ -67,6 +69,8 @@ pub(crate) struct Caller<'a> {
     pub(crate) asserted_number: Option<&'a str>,
     /// The extension's PIN, if it needs one, has been entered or will be requested.
     pub(crate) is_pin_verified: bool,
+    /// The caller's own INVITE and its flow, if the call is routed for that request.
+    pub(crate) invite: Option<(&'a Message, &'a tandem_state::Flow)>,
 }
 
 /// Applies the module's table to a call to `called` at a carrier's `host`, in the trunk's dialect.

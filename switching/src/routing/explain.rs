@@ -4,6 +4,7 @@
 use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::Standing;
+use tandem_state::emergency::{CallingPhone, LocatedBy, Whereabouts};
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
 use super::targets;
@@ -37,7 +38,7 @@ pub enum Outcome {
     Refused(Cause, u16),
 }
 
-/// Routes a call as [`trunks::route_call`] would at this moment.
+/// Routes a call as `trunks::route_for_caller` would at this moment.
 pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &str) -> Explanation {
     let mut steps = Vec::new();
     // Normalise the number as in an INVITE, without visual separators.
@@ -78,10 +79,13 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     match routing::external_number(ctx.view, tenant, dialled) {
         Some(_) if is_emergency => {
             steps.push(("number", format!("{dialled} is an emergency number: no limits or charges apply")));
+            explain_location(ctx, &mut steps, tenant, from);
             explain_trunks(ctx, &mut steps, tenant, from, dialled);
         }
         Some(number) => {
             steps.push(("number", format!("{dialled} is the external number {number}")));
+            let presented = tandem_state::numbers::caller_id::presented(ctx.view, tenant, from);
+            steps.push(("caller_id", presented.unwrap_or("none: the tenant has no DID").to_owned()));
             explain_rating(ctx, &mut steps, tenant, from, &number);
             explain_trunks(ctx, &mut steps, tenant, from, &number);
         }
@@ -107,6 +111,30 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         Err(cause) => Outcome::Refused(cause, refusal::response_for_direction(direction, cause).status),
     };
     Explanation { steps, outcome }
+}
+
+/// The number and address of an emergency call from the extension's phone that has registered last.
+fn explain_location(
+    ctx: &NodeContext<'_>,
+    steps: &mut Vec<(&'static str, String)>,
+    tenant: TenantId,
+    from: &str,
+) {
+    let place = Whereabouts::of(ctx.view, tenant, CallingPhone::of_extension(ctx.view, tenant, from));
+    let location = place.location.map_or_else(String::new, |(location, by)| {
+        let by = match by {
+            LocatedBy::Pbx => "by the PBX's number",
+            LocatedBy::Device => "by the phone's device",
+            LocatedBy::Network => "by the phone's network",
+            LocatedBy::Extension => "the extension's location",
+            LocatedBy::Default => "the default location",
+        };
+        format!("{} ({by}): ", location.name)
+    });
+    let address =
+        place.address.map_or_else(|| "no address is known".to_owned(), |address| address.lines().join(", "));
+    steps.push(("caller_id", place.callback.unwrap_or("none: the tenant has no DID").to_owned()));
+    steps.push(("location", location + &address));
 }
 
 /// Routes the call, and then makes the checks that `apply` would make.

@@ -104,7 +104,10 @@ impl Resolver<'_> {
     }
 
     pub(super) fn resolve(&self, number: &str) -> Destination {
-        if let Some(destination) = super::named_targets::destination(self.ctx.view, self.tenant, number) {
+        let named = super::named_targets::destination(self.ctx.view, self.tenant, number);
+        if let Some(destination) =
+            named.or_else(|| super::emergency::called_back(self.ctx, self.tenant, number))
+        {
             return destination;
         }
         self.resolve_for(&self.request.from, number, &self.request.forwarded)

@@ -19,7 +19,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::commerce::Standing;
-use tandem_state::config::{Login, Network, Number, NumberTarget, Proxy, Trunk};
+use tandem_state::config::{Login, Network, Proxy, Trunk};
 use tandem_state::{CallDirection, CarrierRate, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
 use crate::context::NodeContext;
@@ -62,13 +62,21 @@ pub struct TrunkLine {
     /// How long the caller's audio passes before the answer.
     pub(crate) early_media_ms: Option<u64>,
     pub stir: routing::stir::StirLine,
+    pub(crate) emergency: Option<routing::emergency::EmergencyLine>,
+}
+
+impl TrunkLine {
+    /// The caller's location, if the INVITE carries it.
+    pub(crate) fn location(&self) -> Option<&routing::emergency::Geolocation> {
+        self.emergency.as_ref()?.location.as_deref()
+    }
 }
 
 /// The early media limit of a trunk that sets none. It is enough for the first choices in an IVR that does not answer.
 const EARLY_MEDIA_MS: u64 = 30_000;
 
-/// Routes a call from an extension, within its tenant or to a carrier. `is_private` withholds the caller ID.
-pub fn route_call(
+#[cfg(test)]
+fn route_call(
     ctx: &NodeContext<'_>,
     tenant: TenantId,
     from: &Party,
@@ -78,7 +86,7 @@ pub fn route_call(
     route_for_caller(ctx, tenant, Caller { own: Some(from), is_private, ..Caller::default() }, dialled)
 }
 
-/// Like [`route_call`], with full caller details, such as the original caller of a forwarded call.
+/// Routes a call within its tenant or to a carrier.
 pub(crate) fn route_for_caller(
     ctx: &NodeContext<'_>,
     tenant: TenantId,
@@ -110,6 +118,9 @@ fn route_outbound(
     number: String,
 ) -> Result<Route, NoRoute> {
     let to = Party { number, name: String::new() };
+    if ctx.view.is_emergency(tenant, &to.number) {
+        return routing::emergency::route(ctx, tenant, caller, to);
+    }
     let is_odd = to.number.strip_prefix('+').is_some_and(|digits| {
         !(DIGITS_MIN..=DIGITS_MAX).contains(&digits.len()) || !digits.bytes().all(|b| b.is_ascii_digit())
     });
@@ -130,13 +141,12 @@ fn route_outbound(
     let own =
         caller.asserted_number.map(asserted_caller).or_else(|| outbound_caller_id(ctx.view, tenant, own?));
     let caller = Caller { own: own.as_ref(), ..caller };
-    let is_emergency = ctx.view.is_emergency(tenant, &to.number);
-    if !is_emergency && ctx.view.standing(tenant) != Standing::Active {
+    if ctx.view.standing(tenant) != Standing::Active {
         return Err(NoRoute { to, cause: Cause::AccountSuspended });
     }
     let needs_pin =
         ctx.view.extension(tenant, payer).is_some_and(|own| own.asks_pin) && !caller.is_pin_verified;
-    if !is_emergency && (needs_pin || !rating::may_call(ctx, tenant, payer, &to.number)) {
+    if needs_pin || !rating::may_call(ctx, tenant, payer, &to.number) {
         return Err(NoRoute { to, cause: Cause::ClassNotAllowed });
     }
     // A DID that is hosted here stays on-net: a carrier would only send the call back.
@@ -152,11 +162,7 @@ fn route_outbound(
     if lcr::matching_trunks(ctx, tenant, &to.number).next().is_none() {
         return Err(NoRoute { to, cause: Cause::UnknownNumber });
     }
-    let charge = match is_emergency {
-        true => Ok(None),
-        false => rating::charge(ctx, tenant, payer, &to.number),
-    };
-    let charge = match charge {
+    let charge = match rating::charge(ctx, tenant, payer, &to.number) {
         Ok(charge) => charge,
         Err(cause) => return Err(NoRoute { to, cause }),
     };
@@ -168,8 +174,7 @@ fn route_outbound(
         return Err(NoRoute { to, cause: refused.map_or(Cause::UnknownNumber, SkipReason::cause) });
     }
     let hops = taken.iter().flat_map(|offer| {
-        // An emergency call does not wait for a channel reservation.
-        let has_channel_limit = offer.trunk.channels.is_some() && !is_emergency;
+        let has_channel_limit = offer.trunk.channels.is_some();
         let rate = rating::carrier_rate(ctx, tenant, offer.trunk, &to.number);
         let hops =
             targets(ctx, (tenant, offer.trunk), &to, caller, (charge.as_ref(), rate.as_ref())).into_iter();
@@ -199,7 +204,7 @@ pub fn unavailable_reason(ctx: &NodeContext<'_>, trunk: &Trunk) -> Option<&'stat
         .then_some("recently failed to accept a call")
 }
 
-fn targets(
+pub(super) fn targets(
     ctx: &NodeContext<'_>,
     (tenant, trunk): (TenantId, &Trunk),
     to: &Party,
@@ -227,7 +232,7 @@ fn targets(
     hops(ctx, trunk).into_iter().filter_map(target).collect()
 }
 
-/// The called number as the carrier wants it in a URI. An emergency number is sent as it was dialled.
+/// The called number as the carrier wants it in a URI. An emergency number has no format or prefix.
 fn called_number(trunk: &Trunk, number: &str) -> String {
     let Some(digits) = number.strip_prefix('+') else { return number.to_owned() };
     let formatted = match trunk.dialect().called {
@@ -327,23 +332,8 @@ pub(super) fn reconnect_to_host(
     flow(ctx, hop, trunk.proxies().next()?.host)
 }
 
-/// An extension's outbound caller ID: its `caller_id`, else the first DID that routes to it, else the tenant's first
-/// DID. Extension numbers are never presented.
 fn outbound_caller_id(view: &State, tenant: TenantId, from: &Party) -> Option<Party> {
-    // A tenant must not present another tenant's DID.
-    let is_free = |number: &&str| view.find_did(number).is_none_or(|(owner, _)| owner == tenant);
-    let own = view.extension(tenant, &from.number).map(|extension| extension.caller_id.as_str());
-    let own = own.filter(is_free);
-    let routes_to_extension =
-        |number: &&Number| matches!(&number.to, NumberTarget::Extension(to) if *to == from.number);
-    let numbers = || view.all_of::<Number>(tenant).filter(|number| number.number.starts_with('+'));
-    let first = || {
-        numbers().find(routes_to_extension).or_else(|| numbers().next()).map(|number| number.number.as_str())
-    };
-    // A call flow that was reached through a DID presents that DID.
-    let itself =
-        || numbers().find(|number| number.number == from.number).map(|number| number.number.as_str());
-    let number = own.filter(|own| !own.is_empty()).or_else(itself).or_else(first)?;
+    let number = tandem_state::numbers::caller_id::presented(view, tenant, &from.number)?;
     Some(Party { number: number.to_owned(), name: from.name.clone() })
 }
 
@@ -380,6 +370,7 @@ impl TrunkLine {
             networks: Vec::new(),
             early_media_ms: None,
             stir: Default::default(),
+            emergency: None,
         }
     }
 }

@@ -64,6 +64,9 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::ServeSip { .. }
             | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
+            | Command::Time(_)
+            | Command::Emergency(_)
+            | Command::RegisterAddress(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Privacy(_)

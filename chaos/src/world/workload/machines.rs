@@ -65,6 +65,8 @@ impl Workload for Machines {
             brand: None,
             language: None,
             speech: None,
+            main_number: None,
+            default_location: None,
         });
         let extension = |n: u64| Extension {
             number: (100 + n).to_string(),

@@ -71,6 +71,8 @@ fn put_tenant(name: &str, calls: Option<u32>) -> ConfigChange {
         brand: None,
         language: None,
         speech: None,
+        main_number: None,
+        default_location: None,
     })
 }
 

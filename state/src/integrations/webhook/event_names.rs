@@ -16,6 +16,7 @@ pub const EVENT_NAMES: &[&str] = &[
     "ban.lifted",
     "call.answered",
     "call.created",
+    "call.emergency",
     "call.ended",
     "call.handed_over",
     "call.handover_failed",

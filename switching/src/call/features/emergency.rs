@@ -1,11 +1,15 @@
 //! Emergency calls connect even if Raft cannot commit them. Their proposals are retried in the background.
 
-use tandem_state::{CallEvent, Refusal, Reply};
+use std::sync::Arc;
 
-use crate::call::{Call, Creation, Effect, Phase, Proposal};
+use tandem_state::emergency::EmergencyCall;
+use tandem_state::{CallEvent, Cause, LegId, Refusal, Reply};
+
+use crate::call::{Call, Creation, Effect, Leg, Phase, Proposal};
 use crate::endpoint::dialog::DialogId;
 use crate::machine::Now;
 use crate::refusal;
+use crate::routing::emergency::EmergencyLine;
 
 /// The longest wait for the answer's checkpoint before the parties are connected.
 const COMMIT_WAIT_MS: u64 = 500;
@@ -16,6 +20,49 @@ impl Call {
     /// Whether this is an emergency call that is not in the replicated state.
     pub(in crate::call) fn is_unreplicated_emergency(&self) -> bool {
         self.is_emergency && self.creation != Creation::Created
+    }
+
+    /// Whether this leg goes to the emergency service, also after a transfer or from a call flow.
+    pub(in crate::call) fn is_emergency_leg(&self, id: LegId) -> bool {
+        self.emergency_line(id).is_some()
+    }
+
+    fn emergency_line(&self, id: LegId) -> Option<&EmergencyLine> {
+        self.find_leg(id)?.trunk_line.as_ref()?.emergency.as_ref()
+    }
+
+    /// Reports the leg's emergency call, if it has one.
+    pub(in crate::call) fn report_emergency(&mut self, now: Now, id: LegId, failure: Option<Cause>) {
+        let Some(line) = self.emergency_line(id) else { return };
+        let (id, interaction, at) = (self.id, self.interaction, now.cluster);
+        let call = EmergencyCall { id, interaction, at, failure, ..EmergencyCall::clone(&line.call) };
+        self.emit(Effect::Emergency(Box::new(call)));
+    }
+
+    /// Reports an emergency call that ends without an answer. Its CDR shows that too, but needs a quorum.
+    pub(in crate::call) fn report_emergency_failure(&mut self, now: Now, cause: Cause) {
+        let failure =
+            EmergencyCall::failure_of(cause).filter(|_| self.is_emergency && self.attempt.answer.is_none());
+        if let Some((cause, leg)) = failure.zip(self.callees.first().map(|leg| leg.id)) {
+            self.report_emergency(now, leg, Some(cause));
+        }
+    }
+
+    /// Resends a rejected INVITE without the caller's location. No status tells for certain that the location was not
+    /// the reason.
+    pub(in crate::call) fn retry_without_location(&mut self, now: Now, id: LegId) -> bool {
+        let has_location = |leg: &Leg| leg.trunk_line.as_ref().is_some_and(|line| line.location().is_some());
+        let index =
+            self.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt() && has_location(leg));
+        let Some((index, leg)) = index.and_then(|index| Some((index, self.callees.get_mut(index)?))) else {
+            return false;
+        };
+        let lines = leg.trunk_line.iter_mut().filter_map(|line| Arc::make_mut(line).emergency.as_mut());
+        lines.for_each(|line| line.location = None);
+        // The attempt without the location that was planned for a timeout would be the same.
+        let remote = leg.flow.remote;
+        leg.fallbacks.retain(|next| next.flow.remote != remote || next.trunk_line != leg.trunk_line);
+        self.send_invite(now, index)
     }
 
     /// Whether this node keeps the call even if the Raft log moves or ends it. The log knows this emergency call only

@@ -56,6 +56,8 @@ const FORWARDED: &str = "(forwarded)";
 const SET: &str = "(set)";
 /// A queue callback. The step IDs hold the queue, skill and level; the first has the prefix `accept`.
 const CALLBACK: &str = "(called back)";
+/// A call to the callback number of an emergency call. The step IDs hold the DID; the first has the prefix `rings`.
+const EMERGENCY_CALLBACK: &str = "(emergency callback)";
 /// A PIN-protected call. The step ID is the dialled number; the step that asks for the PIN has the prefix `pin`.
 const PIN_PROTECTED: &str = "(guarded)";
 /// An outgoing fax. The step ID is the document.
@@ -162,6 +164,23 @@ impl FlowPosition {
         menu.then = [("1".to_owned(), waits.clone())].into();
         let steps = [(prompt_id.clone(), menu), (waits, wait.into())].into();
         FlowPosition::first(Arc::new(Callflow { name: CALLBACK.to_owned(), start: prompt_id, steps }), "UTC")
+    }
+
+    /// A flow that rings the targets `first`, and then follows the DID's normal route.
+    pub(crate) fn emergency_callback(did: &str, first: Vec<String>) -> Option<FlowPosition> {
+        let start = format!("rings/{did}");
+        let mut rings = Step::from(Dial { to: first, ring: Some(Span::seconds(25)), ..Dial::default() });
+        let outcomes = ["busy", "declined", "no_answer", "unreachable"];
+        rings.then = outcomes.map(|outcome| (outcome.to_owned(), did.to_owned())).into();
+        let normal = Dial { to: vec![did.to_owned()], ..Dial::default() };
+        let steps = [(start.clone(), rings), (did.to_owned(), normal.into())].into();
+        FlowPosition::first(Arc::new(Callflow { name: EMERGENCY_CALLBACK.to_owned(), start, steps }), "UTC")
+    }
+
+    /// The DID of the emergency callback that the call is in.
+    pub(crate) fn called_back_did(program: &state::Program) -> Option<&str> {
+        let step = program.path.last().filter(|_| program.flow == EMERGENCY_CALLBACK)?;
+        Some(step.id.trim_start_matches("rings/"))
     }
 
     /// A flow that plays the wake-up prompt several times.

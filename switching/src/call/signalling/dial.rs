@@ -100,7 +100,7 @@ impl Call {
         leg.is_ringing = false;
         leg.last_rseqs.clear();
         leg.superseded_answer = None;
-        leg.initial_invite = Some(invite.clone());
+        let is_first = leg.initial_invite.replace(invite.clone()).is_none();
         leg.stage = Stage::Inviting { invite: invite.clone(), provisional: false, cancel: None };
         let (id, flow) = (leg.id, leg.flow.clone());
         if self.notify_phone(now, id) {
@@ -108,6 +108,9 @@ impl Call {
         }
         self.emit(Output::RegisterLeg(id));
         self.invite_when_reserved(id, Output::Request { message: invite, flow });
+        if is_first {
+            self.report_emergency(now, id, None);
+        }
         true
     }
 
@@ -342,10 +345,12 @@ impl Call {
             503 if self.dial_next_teams_host(now, id) => {}
             401 | 407 if self.retry_with_credentials(now, id, &message) => {}
             422 if self.retry_with_longer_session(now, id, &message) => {}
+            400..=699 if self.retry_without_location(now, id) => {}
             415 | 488 | 606 if self.retry_with_own_codecs(now, id) => {}
             488 | 606 if self.retry_with_srtp(now, id) => {}
             // An emergency call tries the next route after any failure.
-            300..=699 if self.is_emergency && self.dial_next_flow(now, id) => {}
+            300..=699 if (self.is_emergency || self.is_emergency_leg(id)) && self.dial_next_flow(now, id) => {
+            }
             // A 408 from a carrier after ringing means no answer, not a route failure.
             408 if self.leg_mut(id).is_some_and(|leg| leg.is_ringing && leg.trunk_line.is_some()) => {
                 self.on_target_failed(now, id, Cause::NoAnswer);

@@ -207,6 +207,7 @@ pub(super) fn effect(effect: &Effect) -> String {
         Effect::CountPackets(end) => format!("count the packets of end {}", end.0),
         Effect::ForwardHangUp(cause) => format!("pass on the hang-up: {cause:?}"),
         Effect::AvoidAddress(address) => format!("avoid: {address}"),
+        Effect::Emergency(call) => format!("report emergency call: {:?}", call.failure),
         Effect::Push(push) => format!("push to {}: {} {}", push.leg, push.from.number, push.from.name),
         Effect::UnregisterLeg(leg) => format!("forget {leg}"),
         Effect::Send { message, .. } => message.method().as_str().to_owned(),

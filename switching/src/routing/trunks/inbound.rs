@@ -88,9 +88,10 @@ fn number_in(invite: &Message, place: DialledIn) -> Option<String> {
 pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> Option<(User, String)> {
     let (tenant, number) = called_did(view, trunk, invite)?;
     let called = match &number.to {
-        // A PBX needs the DID, not its extension number.
+        // A PBX and an emergency callback need the DID, not its extension number.
         NumberTarget::Extension(extension)
-            if view.extension(tenant, extension).is_some_and(|extension| extension.pbx.is_none()) =>
+            if view.extension(tenant, extension).is_some_and(|extension| extension.pbx.is_none())
+                && view.emergency_calls.called_back_at(tenant, &number.number).is_empty() =>
         {
             extension
         }

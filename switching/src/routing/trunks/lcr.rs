@@ -55,7 +55,9 @@ pub(super) fn matching_trunks<'a>(
 ) -> impl Iterator<Item = (usize, &'a Trunk)> + use<'a> {
     let country = emergency_country(ctx.view, tenant, number);
     let like = country.clone().unwrap_or_else(|| number.to_owned());
-    let is_emergency_fallback = move |trunk: &Trunk| country.is_some() && !trunk.prefixes.is_empty();
+    let is_emergency_fallback = move |trunk: &Trunk| {
+        country.is_some() && (!trunk.prefixes.is_empty() || trunk.emergency_preferred.is_some())
+    };
     let fits = move |trunk: &Trunk| {
         trunk.outbound_prefix_len(&like).or_else(|| is_emergency_fallback(trunk).then_some(0))
     };
@@ -91,10 +93,13 @@ pub(crate) fn candidates<'a>(
         let is_demoted = ctx.view.demotion_of(&candidate.trunk.name, ctx.now.cluster).is_some()
             || ctx.view.registration_failure(&candidate.trunk.name).is_some();
         // For an emergency call, a trunk that does not serve the country is the last resort.
-        let is_last_resort = candidate.prefix_length == 0 && is_emergency;
+        let is_last_resort =
+            is_emergency && candidate.prefix_length == 0 && !candidate.trunk.prefixes.is_empty();
+        let is_preferred = is_emergency && candidate.trunk.emergency_preferred.is_some();
         (
             is_last_resort,
             is_demoted,
+            !is_preferred,
             length,
             cost.is_none(),
             cost,

@@ -2,7 +2,9 @@ use super::*;
 use crate::features::linked_calls;
 use crate::fixture::{self, Node};
 use tandem_state::Command;
-use tandem_state::config::{AnyResource, ConfigChange, DialRules, Extension, RateDeck, Tenant};
+use tandem_state::config::{
+    AnyResource, ConfigChange, DialRules, Extension, Number, NumberTarget, RateDeck, Tenant,
+};
 
 fn trunk(name: &str, port: u16, prefixes: &[&str], from: &str) -> ConfigChange {
     let proxy = format!("sip:carrier.example:{port}");

@@ -76,7 +76,10 @@ structs! {
     NewBinding { tenant, number, key, contact, flow, path, call_id, cseq, q_milli, user_agent, expires; device,
         uses_sha256 }
     Flow { node, transport, local, remote, connection }
-    Tenant { name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech }
+    Tenant {
+        name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech,
+        main_number, default_location
+    }
     Limits { calls, calls_per_second, registrations; storage_mb, sms_per_day }
     DialRules { country, international, national, emergency }
     Digests { md5, sha256 }

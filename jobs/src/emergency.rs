@@ -1,0 +1,152 @@
+//! Reports this node's emergency calls: to the Raft log, and by e-mail to the location's contacts. The two do not wait
+//! for each other, so the e-mail goes out without a quorum. The leader sends what a lost node has left.
+
+use std::collections::BTreeSet;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tandem_cluster::Cluster;
+use tandem_state::config::{Location, User, UserRole};
+use tandem_state::emergency::calls::{KEPT_MS, alerts};
+use tandem_state::emergency::{EmergencyCall, SINCE};
+use tandem_state::{CallId, Command, State, TenantId};
+
+use crate::TextMail;
+use crate::runner::{Failure, Job};
+
+/// After this time, the leader also sends the e-mails of a call. A duplicate has the same `Message-ID`.
+const ORPHANED_MS: u64 = 20_000;
+/// The most tasks of one tenant that run at once, so that a flood delays no other tenant's e-mail.
+const PER_TENANT: usize = 4;
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Task {
+    tenant: TenantId,
+    call: CallId,
+    /// The recipient of an e-mail. `None` for the commit.
+    to: Option<String>,
+}
+
+pub(crate) struct Reports {
+    cluster: Cluster,
+    /// The e-mails that are sent, of the calls in the outbox.
+    sent: Mutex<BTreeSet<(CallId, String)>>,
+}
+
+impl Reports {
+    pub(crate) fn new(cluster: Cluster) -> Reports {
+        Reports { cluster, sent: Mutex::default() }
+    }
+
+    fn sent(&self) -> MutexGuard<'_, BTreeSet<(CallId, String)>> {
+        self.sent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Brings a call up to date, and returns what is left to do for it.
+    fn tasks_of(&self, view: &State, call: &mut EmergencyCall) -> Vec<Task> {
+        let stored = view.emergency_calls.get(call.tenant, call.id);
+        let is_over =
+            self.cluster.now().since_ms(call.at) >= KEPT_MS && (stored.is_some() || call.is_notified);
+        stored.into_iter().for_each(|stored| _ = call.merge(stored));
+        let mut unsent = if call.is_notified { BTreeSet::new() } else { contacts(view, call) };
+        unsent.retain(|to| !self.sent().contains(&(call.id, to.clone())));
+        call.is_notified |= unsent.is_empty();
+        let is_news = stored.is_none_or(|stored| stored.clone().merge(call));
+        let commits = is_news && view.apply_version >= SINCE && view.tenant(call.tenant).is_some();
+        let mails = unsent.into_iter().filter(|_| !is_over).map(Some);
+        mails
+            .chain(commits.then_some(None))
+            .map(|to| Task { tenant: call.tenant, call: call.id, to })
+            .collect()
+    }
+}
+
+impl Job for Reports {
+    type Key = Task;
+    const NAME: &'static str = "emergency-reports";
+    const INTERVAL: Duration = Duration::from_millis(200);
+    const LEADER_ONLY: bool = false;
+    const RETRY: Duration = Duration::from_secs(1);
+    const RETRY_MAX: Duration = Duration::from_secs(15);
+
+    fn keys(&self) -> Vec<Task> {
+        let (view, outbox, now) = (self.cluster.view(), self.cluster.emergency_outbox(), self.cluster.now());
+        let orphans = view
+            .emergency_calls
+            .all()
+            .filter(|call| !call.is_notified && now.since_ms(call.at) > ORPHANED_MS);
+        orphans.filter(|_| self.cluster.is_leader()).for_each(|call| outbox.report(call.clone()));
+        let mut tasks = Vec::new();
+        let pending = outbox.pending(|call| {
+            let before = tasks.len();
+            tasks.extend(self.tasks_of(&view, call));
+            // Until the cluster can store a failure, this node keeps it for its alert.
+            let is_kept = view.apply_version < SINCE && now.since_ms(call.at) < KEPT_MS;
+            tasks.len() > before || is_kept
+        });
+        self.sent().retain(|(id, _)| pending.iter().any(|call| call.id == *id));
+        self.cluster.alert_board().set("emergency calls", alerts(&view, pending.iter(), now));
+        tasks
+    }
+
+    fn may_start<'a>(task: &Task, running: impl Iterator<Item = &'a Task>) -> bool {
+        // Commits that wait for a quorum must not hold up the e-mails.
+        let is_alike = |other: &&Task| other.tenant == task.tenant && other.to.is_some() == task.to.is_some();
+        running.filter(is_alike).count() < PER_TENANT
+    }
+
+    async fn run(&self, task: &Task, _: u32) -> Result<(), String> {
+        let Some(call) = self.cluster.emergency_outbox().get(task.call) else { return Ok(()) };
+        let Some(to) = &task.to else {
+            return crate::commit(&self.cluster, Command::Emergency(Box::new(call))).await;
+        };
+        mail(&self.cluster.view(), &call, to).send(&self.cluster).await?;
+        self.sent().insert((call.id, to.clone()));
+        Ok(())
+    }
+
+    fn log_failure(&self, task: &Task, failure: &Failure, is_repeat: bool) {
+        if !is_repeat {
+            tracing::warn!(call = %task.call, why = failure.error, "cannot report an emergency call; will retry");
+        }
+    }
+}
+
+/// The location's contacts, or else the tenant's administrators.
+fn contacts(view: &State, call: &EmergencyCall) -> BTreeSet<String> {
+    let listed = view.find::<Location>(call.tenant, &call.location).map(|location| &location.notify);
+    if let Some(listed) = listed.filter(|listed| !listed.is_empty()) {
+        return listed.iter().cloned().collect();
+    }
+    let name = view.tenant_name(call.tenant);
+    let top_level =
+        view.all_of::<User>(TenantId::PROVIDER).filter(|user| user.tenant.as_ref() == Some(&name));
+    let administrators =
+        view.all_of::<User>(call.tenant).chain(top_level).filter(|user| user.role == UserRole::TenantAdmin);
+    administrators.take(10).map(|user| user.email.clone()).collect()
+}
+
+fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
+    let or_unknown = |text: &str| if text.is_empty() { "not known".to_owned() } else { text.to_owned() };
+    let zone = view.tenant(call.tenant).map_or("UTC", |tenant| &tenant.timezone);
+    let at = i64::try_from(call.at.0)
+        .ok()
+        .and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok()?.in_tz(zone).ok());
+    let address = call.address.as_ref().map(|address| address.lines().join(", ")).unwrap_or_default();
+    let (extension, dialled) = (format!("{} {}", call.from.number, call.from.name), &call.dialled);
+    let failed =
+        if call.failure.is_some() { "\nThe call has NOT reached the emergency service.\n" } else { "" };
+    let text = format!(
+        "Extension {} has dialled the emergency number {dialled}.\n{failed}\nTime: {}\nLocation: {}\nAddress: {}\n\
+         Callback number: {}\n",
+        extension.trim_end(),
+        at.map(|at| at.strftime("%Y-%m-%d %H:%M:%S %Z").to_string()).unwrap_or_default(),
+        or_unknown(&call.location),
+        or_unknown(&address),
+        or_unknown(&call.callback),
+    );
+    let place = if call.location.is_empty() { String::new() } else { format!(" at {}", call.location) };
+    let subject = format!("Emergency call: extension {}{place} has dialled {dialled}", call.from.number);
+    let id = format!("emergency.{}.{}", call.id, to.replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
+    TextMail { id, sender: view.tenant_name(call.tenant), to: to.to_owned(), subject, text }
+}

@@ -1,0 +1,239 @@
+//! The emergency calls of the last hour. They decide the callbacks, the e-mails and the alerts.
+
+use std::collections::BTreeMap;
+
+use imbl::OrdMap;
+use tandem_encoding::Record;
+
+use super::{CallingPhone, SINCE, Whereabouts};
+use crate::alerts::{Alert, AlertKind};
+use crate::apply::{ApplyStep, Publication};
+use crate::bounds::truncate_party;
+use crate::calls::{Cause, Cdr, Party};
+use crate::config::PostalAddress;
+use crate::event::{CallInfo, EventKind};
+use crate::ids::{CallId, ClusterTime, InteractionId, NodeId, TenantId};
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+/// How long a call is kept, and so how long its callback number rings its phone.
+pub const KEPT_MS: u64 = 3_600_000;
+/// The most calls that are kept of one tenant. The oldest makes room.
+pub const PER_TENANT_MAX: usize = 200;
+/// This many calls of one tenant within [`FLOOD_MS`] are a flood.
+const FLOOD_CALLS: usize = 10;
+const FLOOD_MS: u64 = 10 * 60_000;
+/// The most extensions that a callback rings.
+const CALLED_BACK_MAX: usize = 5;
+
+/// An emergency call, as its node reports it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct EmergencyCall {
+    #[n(1)]
+    pub tenant: TenantId,
+    #[n(2)]
+    pub id: CallId,
+    #[n(3)]
+    pub interaction: InteractionId,
+    #[n(4)]
+    pub at: ClusterTime,
+    /// The phone's own extension.
+    #[n(5)]
+    pub from: Party,
+    #[n(6)]
+    pub dialled: String,
+    /// The presented number; empty if there is none.
+    #[n(7)]
+    pub callback: String,
+    /// The location's name; empty if there is none.
+    #[n(8)]
+    pub location: String,
+    #[n(9)]
+    pub address: Option<PostalAddress>,
+    /// Why the call did not reach the emergency service.
+    #[n(10)]
+    pub failure: Option<Cause>,
+    /// All contacts have their e-mail.
+    #[n(11)]
+    pub is_notified: bool,
+}
+
+impl EmergencyCall {
+    /// A call from this phone, without its IDs and time.
+    pub fn of(state: &State, tenant: TenantId, phone: CallingPhone<'_>, dialled: &str) -> EmergencyCall {
+        let Whereabouts { location, callback, address } = Whereabouts::of(state, tenant, phone);
+        let name = state.extension(tenant, phone.extension).map(|own| own.name.clone()).unwrap_or_default();
+        EmergencyCall {
+            tenant,
+            from: truncate_party(&Party { number: phone.extension.to_owned(), name }),
+            dialled: dialled.to_owned(),
+            callback: callback.unwrap_or_default().to_owned(),
+            location: location.map(|(location, _)| location.name.clone()).unwrap_or_default(),
+            address: address.cloned(),
+            ..EmergencyCall::default()
+        }
+    }
+
+    /// Takes over what a later report of the same call adds. Returns whether that is anything.
+    pub fn merge(&mut self, later: &EmergencyCall) -> bool {
+        let before = (self.failure, self.is_notified);
+        (self.failure, self.is_notified) =
+            (self.failure.or(later.failure), self.is_notified || later.is_notified);
+        before != (self.failure, self.is_notified)
+    }
+
+    /// The failure that the end of an unanswered attempt is. A caller who hangs up is none.
+    pub fn failure_of(cause: Cause) -> Option<Cause> {
+        (!matches!(cause, Cause::Cancelled | Cause::AnsweredElsewhere | Cause::NormalClearing))
+            .then_some(cause)
+    }
+}
+
+/// The event `call.emergency`.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct EmergencyEvent {
+    #[n(1)]
+    pub call: CallInfo,
+    #[n(2)]
+    pub extension: String,
+    #[n(3)]
+    pub callback: String,
+    #[n(4)]
+    pub location: String,
+}
+
+/// The emergency calls of the last hour.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RecentCalls(pub(crate) OrdMap<(TenantId, CallId), EmergencyCall>);
+
+impl RecentCalls {
+    pub fn all(&self) -> impl Iterator<Item = &EmergencyCall> {
+        self.0.values()
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&(TenantId, CallId), &EmergencyCall)> {
+        self.0.iter()
+    }
+
+    pub fn get(&self, tenant: TenantId, id: CallId) -> Option<&EmergencyCall> {
+        self.0.get(&(tenant, id))
+    }
+
+    pub fn of_tenant(&self, tenant: TenantId) -> impl Iterator<Item = &EmergencyCall> {
+        self.0.range((tenant, CallId(0))..=(tenant, CallId(u128::MAX))).map(|(_, call)| call)
+    }
+
+    /// The extensions whose phones a call to this DID also rings, the latest caller first.
+    pub fn called_back_at(&self, tenant: TenantId, did: &str) -> Vec<&str> {
+        let mut calls: Vec<&EmergencyCall> =
+            self.of_tenant(tenant).filter(|call| call.callback == did).collect();
+        calls.sort_by_key(|call| std::cmp::Reverse(call.at));
+        let mut seen = std::collections::BTreeSet::new();
+        let extensions = calls.into_iter().map(|call| call.from.number.as_str());
+        extensions.filter(|number| seen.insert(*number)).take(CALLED_BACK_MAX).collect()
+    }
+
+    pub(crate) fn expire(&mut self, now: ClusterTime) {
+        self.remove_if(|call| now.since_ms(call.at) >= KEPT_MS);
+    }
+
+    pub(crate) fn remove_tenant(&mut self, tenant: TenantId) {
+        self.remove_if(|call| call.tenant == tenant);
+    }
+
+    fn remove_if(&mut self, is_removed: impl Fn(&EmergencyCall) -> bool) {
+        let keys: Vec<_> =
+            self.all().filter(|call| is_removed(call)).map(|call| (call.tenant, call.id)).collect();
+        keys.iter().for_each(|key| drop(self.0.remove(key)));
+    }
+
+    /// Stores a report. Returns the event of a call that was not known.
+    fn record(&mut self, call: &EmergencyCall, node: NodeId, now: ClusterTime) -> Option<EventKind> {
+        if let Some(known) = self.0.get_mut(&(call.tenant, call.id)) {
+            known.merge(call);
+            return None;
+        }
+        let is_full = self.of_tenant(call.tenant).count() >= PER_TENANT_MAX;
+        if let Some(oldest) =
+            self.of_tenant(call.tenant).filter(|_| is_full).min_by_key(|one| one.at).map(|one| one.id)
+        {
+            self.0.remove(&(call.tenant, oldest));
+        }
+        // The hour begins now: a node without a quorum reports late, and may not know the time.
+        self.0.insert((call.tenant, call.id), EmergencyCall { at: now, ..call.clone() });
+        let (from, to) = (call.from.clone(), Party { number: call.dialled.clone(), name: String::new() });
+        Some(EventKind::Emergency(Box::new(EmergencyEvent {
+            call: CallInfo { id: call.id, interaction: call.interaction, node, from, to, connected: None },
+            extension: call.from.number.clone(),
+            callback: call.callback.clone(),
+            location: call.location.clone(),
+        })))
+    }
+}
+
+pub(crate) fn apply_report(state: &mut State, step: &mut ApplyStep<'_>, call: &EmergencyCall) -> Outcome {
+    state.tenant(call.tenant).ok_or_else(|| Refusal::NoTenant(call.tenant.to_string()))?;
+    if let Some(event) = state.emergency_calls.record(call, step.origin.node, step.now) {
+        step.event(Some(call.tenant), event);
+    }
+    Ok(Reply::Done)
+}
+
+/// Records the failed emergency calls among a command's CDRs, whatever path has led to them.
+pub(crate) fn record_failures(state: &mut State, step: &mut ApplyStep<'_>) {
+    let failed = |effect: &Publication| match effect {
+        Publication::Cdr(cdr) if state.apply_version >= SINCE => failed_call(state, cdr),
+        _ => None,
+    };
+    for call in step.effects.iter().filter_map(failed).collect::<Vec<_>>() {
+        let _ = apply_report(state, step, &call);
+    }
+}
+
+fn failed_call(state: &State, cdr: &Cdr) -> Option<EmergencyCall> {
+    let failure = EmergencyCall::failure_of(cdr.cause).filter(|_| cdr.answer.is_none())?;
+    // After the loss of a node, its successor dials again.
+    let is_redialled = cdr.cause == Cause::NodeLost && cdr.epoch > crate::CallEpoch(1);
+    let is_recent = state.time.since_ms(cdr.end) < KEPT_MS;
+    (is_recent && !is_redialled && state.is_emergency(cdr.tenant, &cdr.to.number)).then(|| {
+        let phone = CallingPhone::of_extension(state, cdr.tenant, &cdr.from.number);
+        let call = EmergencyCall::of(state, cdr.tenant, phone, &cdr.to.number);
+        EmergencyCall { id: cdr.call, interaction: cdr.interaction, failure: Some(failure), ..call }
+    })
+}
+
+/// The alerts for the failed calls and the floods among these calls.
+pub fn alerts<'a>(
+    state: &State,
+    calls: impl Iterator<Item = &'a EmergencyCall>,
+    now: ClusterTime,
+) -> Vec<Alert> {
+    let (mut alerts, mut recent) = (Vec::new(), BTreeMap::<TenantId, usize>::new());
+    for call in calls {
+        *recent.entry(call.tenant).or_default() += usize::from(now.since_ms(call.at) < FLOOD_MS);
+        alerts.extend(call.failure.map(|cause| failure_alert(state, call, cause)));
+    }
+    let floods = recent.into_iter().filter(|(_, count)| *count >= FLOOD_CALLS).map(|(tenant, count)| {
+        let name = state.tenant_name(tenant);
+        let message =
+            format!("Tenant {name} has made {count} emergency calls in ten minutes. None is refused.");
+        Alert::critical(AlertKind::EmergencyCallFlood, &name, message).of(tenant)
+    });
+    alerts.into_iter().chain(floods).collect()
+}
+
+fn failure_alert(state: &State, call: &EmergencyCall, cause: Cause) -> Alert {
+    let cause = serde_json::to_value(cause).unwrap_or_default();
+    let place =
+        call.address.as_ref().map(|address| format!(" The phone is at {}.", address.lines().join(", ")));
+    let message = format!(
+        "The call of extension {} of {} to {} at {} has failed ({}).{}",
+        call.from.number,
+        state.tenant_name(call.tenant),
+        call.dialled,
+        call.at.rfc3339(),
+        cause.as_str().unwrap_or_default(),
+        place.unwrap_or_default()
+    );
+    Alert::critical(AlertKind::EmergencyCallFailed, &call.from.number, message).since(call.at).of(call.tenant)
+}

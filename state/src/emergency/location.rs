@@ -1,0 +1,87 @@
+//! The location resource: a place where phones are.
+
+use serde::{Deserialize, Serialize};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use crate::config::resource::check_name;
+use crate::config::{
+    Kind, Network, PostalAddress, Reference, Resource, ValidationError, check_e164, check_email,
+};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+const PER_TENANT_MAX: usize = 1_000;
+const NETWORKS_MAX: usize = 64;
+const CONTACTS_MAX: usize = 10;
+
+/// A place where phones are: a civic address with a callback number. An emergency call uses the location of its device,
+/// else of its source address, else of the phone's own extension, else the tenant's `default_location`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct Location {
+    /// Name. Identifies the location in its tenant. 1 to 63 letters, digits, `.`, `_` and `-`. Example: `"leeds"`.
+    #[n(1)]
+    pub name: String,
+    /// Callback number. The DID of the tenant that emergency calls from here present. For an hour after such a call, it
+    /// also rings the phone that called. Required. Example: `"+442079460100"`.
+    #[n(2)]
+    pub callback: String,
+    /// Address. Where emergency services are sent. Give the floor or room in `street_2`. Required.
+    #[n(3)]
+    pub address: PostalAddress,
+    /// Networks. Up to 64 source addresses or networks from which the phones here reach Tandem; behind NAT, the public
+    /// ones. The longest prefix wins. Example: `["203.0.113.0/24"]`.
+    #[n(4)]
+    #[schema(value_type = Vec<String>)]
+    pub networks: Vec<Network>,
+    /// Contacts. Up to 10 e-mail addresses that are notified of each emergency call from here. If empty, the tenant's
+    /// administrators are. Example: `["security@acme.example"]`.
+    #[n(5)]
+    pub notify: Vec<String>,
+}
+
+impl Location {
+    /// The reference that the field `location` of another resource makes.
+    pub(crate) fn reference(name: Option<&str>) -> impl Iterator<Item = Reference> + use<> {
+        Reference::unless_empty(Kind::Location, name.unwrap_or_default())
+    }
+}
+
+/// An omitted field keeps its stored value, and an empty string removes that.
+pub(crate) fn complete_name(field: &mut Option<String>, former: Option<&String>) {
+    *field = field.take().or_else(|| former.cloned()).filter(|name| !name.is_empty());
+}
+
+impl Resource for Location {
+    const NOUN: &'static str = "location";
+    const KEY: &'static str = "name";
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn check(&self) -> Result<(), ValidationError> {
+        check_name("name", &self.name)?;
+        check_e164("callback", &self.callback)?;
+        self.address.check("address")?;
+        if self.networks.len() > NETWORKS_MAX {
+            return Err(ValidationError::new("networks", format!("has more than {NETWORKS_MAX} entries")));
+        }
+        if self.notify.len() > CONTACTS_MAX {
+            return Err(ValidationError::new("notify", format!("has more than {CONTACTS_MAX} addresses")));
+        }
+        self.notify.iter().try_for_each(|address| check_email("notify", address))
+    }
+
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        let others = state.all_of::<Location>(tenant).filter(|other| other.name != self.name);
+        if others.count() >= PER_TENANT_MAX {
+            return Err(ValidationError::new(
+                "name",
+                format!("exceeds the {PER_TENANT_MAX} locations of a tenant"),
+            ));
+        }
+        Ok(())
+    }
+}

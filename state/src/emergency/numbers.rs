@@ -1,0 +1,98 @@
+//! Which dialled numbers are emergency numbers.
+
+use super::SINCE;
+use crate::config::{DialRules, Number};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// A country's numbers for police, fire and ambulance, by its calling code. 933 tests an address in North America.
+fn of_country(code: &str) -> &'static [&'static str] {
+    match code {
+        "1" => &["911", "933"],
+        "7" => &["112", "101", "102", "103"],
+        "20" => &["122", "123", "180", "112"],
+        "27" => &["10111", "10177", "112"],
+        "30" => &["112", "100", "166", "199"],
+        "32" => &["112", "100", "101"],
+        "33" => &["112", "15", "17", "18"],
+        "34" => &["112", "061", "080", "091"],
+        "36" => &["112", "104", "105", "107"],
+        "39" => &["112", "113", "115", "118"],
+        "41" => &["112", "117", "118", "144"],
+        "43" => &["112", "122", "133", "144"],
+        "44" => &["999", "112"],
+        "47" => &["112", "110", "113"],
+        "48" => &["112", "997", "998", "999"],
+        "49" => &["112", "110"],
+        "52" => &["911"],
+        "54" => &["911", "100", "101", "107"],
+        "55" => &["190", "192", "193"],
+        "56" => &["131", "132", "133"],
+        "57" => &["123"],
+        "60" => &["999", "112"],
+        "61" => &["000", "112"],
+        "62" => &["112", "110", "113", "118", "119"],
+        "63" => &["911"],
+        "64" => &["111"],
+        "65" => &["999", "995"],
+        "66" => &["191", "199", "1669"],
+        "81" => &["110", "118", "119"],
+        "82" => &["112", "119"],
+        "86" => &["110", "119", "120"],
+        "91" => &["112", "100", "101", "102"],
+        "254" => &["999", "112"],
+        "352" => &["112", "113"],
+        "353" => &["112", "999"],
+        "380" => &["112", "101", "102", "103"],
+        "420" => &["112", "150", "155", "158"],
+        "421" => &["112", "150", "155", "158"],
+        "852" => &["999"],
+        "886" => &["110", "119"],
+        "966" => &["911", "999", "997", "998"],
+        "971" => &["999", "998", "997"],
+        "972" => &["100", "101", "102"],
+        _ => &["112"],
+    }
+}
+
+/// The digits that people dial for an outside line, from habit. In North America, 0 is the operator.
+fn outside_line_prefixes(rules: &DialRules) -> &'static [&'static str] {
+    if rules.country == "1" { &["9"] } else { &["9", "0"] }
+}
+
+/// The emergency numbers that the rules list, or else those of their country.
+pub fn of_rules(rules: &DialRules) -> impl Iterator<Item = &str> {
+    let defaults = if rules.emergency.is_empty() { of_country(&rules.country) } else { &[] };
+    rules.emergency.iter().map(String::as_str).chain(defaults.iter().copied())
+}
+
+/// The number for the carrier, if `dialled` is an emergency number of the tenant. A listed number always is one. A
+/// country's default, or a number behind an outside-line prefix, is one unless it is an internal number.
+pub fn resolve<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Option<&'a str> {
+    let rules = state.tenant(tenant)?.dial_rules.as_ref()?;
+    let is_listed = rules.emergency.iter().any(|number| number == dialled);
+    if state.apply_version < SINCE {
+        return is_listed.then_some(dialled);
+    }
+    let is_known = |number: &str| of_rules(rules).any(|known| known == number);
+    let is_national = |number: &str| of_country(&rules.country).contains(&number);
+    let mut bare = outside_line_prefixes(rules).iter().filter_map(|prefix| dialled.strip_prefix(prefix));
+    if is_listed {
+        return Some(bare.find(|bare| is_national(bare) && !is_national(dialled)).unwrap_or(dialled));
+    }
+    let number =
+        Some(dialled).filter(|dialled| is_known(dialled)).or_else(|| bare.find(|bare| is_known(bare)))?;
+    (!is_internal(state, tenant, dialled)).then_some(number)
+}
+
+fn is_internal(state: &State, tenant: TenantId, number: &str) -> bool {
+    state.extension(tenant, number).is_some() || state.find::<Number>(tenant, number).is_some()
+}
+
+/// The internal numbers that are emergency numbers too, each with whether a call to it is an emergency call.
+pub(super) fn clashes(state: &State, tenant: TenantId, rules: &DialRules) -> Vec<(String, bool)> {
+    let prefixes = || [""].into_iter().chain(outside_line_prefixes(rules).iter().copied());
+    let all = of_rules(rules).flat_map(|number| prefixes().map(move |prefix| format!("{prefix}{number}")));
+    let internal = all.filter(|number| is_internal(state, tenant, number));
+    internal.map(|number| (number.clone(), state.is_emergency(tenant, &number))).collect()
+}

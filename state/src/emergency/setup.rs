@@ -1,0 +1,94 @@
+//! Checks a tenant's settings for emergency calls. `apply` uses none of this.
+
+use std::collections::BTreeSet;
+
+use super::numbers;
+use crate::bounds::invalid;
+use crate::config::{AnyResource, ConfigChange, Extension, Kind, Location, Number};
+use crate::ids::TenantId;
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// The references that run against the order in which resources are created, and lead nowhere. Each is a field and why
+/// it is wrong.
+fn broken_references(state: &State, tenant: TenantId) -> BTreeSet<(String, String)> {
+    let Some(config) = state.tenant(tenant) else { return BTreeSet::new() };
+    let (name, lacks_did) = (&config.name, |did: &&String| state.find::<Number>(tenant, did).is_none());
+    let no_did = |did: &String| format!("names {did}, which is not a DID of the tenant");
+    let main = config
+        .main_number
+        .as_ref()
+        .filter(lacks_did)
+        .map(|did| (format!("tenant {name} main_number"), no_did(did)));
+    let default =
+        config.default_location.as_ref().filter(|one| state.find::<Location>(tenant, one).is_none());
+    let default = default.map(|one| {
+        (format!("tenant {name} default_location"), format!("names {one}, which is not a location"))
+    });
+    let callbacks = state.all_of::<Location>(tenant).filter(|location| lacks_did(&&location.callback));
+    let callbacks =
+        callbacks.map(|one| (format!("location {name}/{} callback", one.name), no_did(&one.callback)));
+    main.into_iter().chain(default).chain(callbacks).collect()
+}
+
+/// The tenant in which a change can break such a reference.
+pub fn affected_tenant(change: &ConfigChange) -> Option<&str> {
+    match change {
+        ConfigChange::Put { resource: AnyResource::Tenant(tenant), .. } => {
+            (tenant.main_number.is_some() || tenant.default_location.is_some()).then_some(&tenant.name)
+        }
+        ConfigChange::Put { tenant, resource: AnyResource::Location(_) }
+        | ConfigChange::Remove { tenant, kind: Kind::Location | Kind::Number, .. } => Some(tenant),
+        _ => None,
+    }
+}
+
+/// Refuses changes of this tenant that break such a reference. Only the end result of all changes can be checked.
+pub fn check_references(before: &State, after: &State, name: &str) -> Result<(), Refusal> {
+    let Some((tenant, _)) = after.tenant_by_name(name) else { return Ok(()) };
+    let known = broken_references(before, tenant);
+    let new = broken_references(after, tenant).into_iter().find(|broken| !known.contains(broken));
+    new.map_or(Ok(()), |(field, why)| Err(invalid(field, format!("{why} after this change"))))
+}
+
+/// The internal numbers of a tenant that are emergency numbers too.
+pub fn clashes(state: &State, tenant: TenantId) -> Vec<String> {
+    let Some((config, rules)) = state.tenant(tenant).and_then(|one| Some((one, one.dial_rules.as_ref()?)))
+    else {
+        return Vec::new();
+    };
+    let describe = |(number, is_emergency): (String, bool)| {
+        let effect = match is_emergency {
+            true => "so the internal number cannot be dialled",
+            false => "and reaches the internal number instead of the emergency service",
+        };
+        format!("tenant {}: {number} is an emergency number and an internal number, {effect}", config.name)
+    };
+    numbers::clashes(state, tenant, rules).into_iter().map(describe).collect()
+}
+
+/// All that is wrong with a tenant's emergency calls.
+pub fn warnings(state: &State, tenant: TenantId) -> Vec<String> {
+    let Some(config) = state.tenant(tenant) else { return Vec::new() };
+    let (name, extensions) = (&config.name, || state.all_of::<Extension>(tenant));
+    if extensions().next().is_none() && state.resold_by(name).next().is_some() {
+        return Vec::new();
+    }
+    let mut warnings = clashes(state, tenant);
+    if config.dial_rules.is_none() {
+        warnings.push(format!("tenant {name} has no emergency numbers: set dial_rules with its country"));
+    }
+    if state.all_of::<Location>(tenant).next().is_none() {
+        warnings.push(format!("tenant {name} has no location for emergency calls: add one under locations"));
+    } else if config.default_location.is_none()
+        && let Some(one) = extensions().find(|one| one.location.is_none())
+    {
+        let number = &one.number;
+        warnings.push(format!(
+            "tenant {name}: extension {number} has no location for emergency calls: set default_location"
+        ));
+    }
+    warnings
+        .extend(broken_references(state, tenant).into_iter().map(|(field, why)| format!("{field} {why}")));
+    warnings
+}

@@ -1,0 +1,36 @@
+//! The DID that a tenant or an extension presents. Adding a DID changes neither, so older DIDs come first.
+
+use imbl::OrdMap;
+
+use crate::config::{Number, NumberTarget};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The log position at which each DID was added. DIDs from before state machine version 5 have none, and are the oldest.
+pub(crate) type AddedAt = OrdMap<String, u64>;
+
+fn oldest(state: &State, tenant: TenantId, is_wanted: impl Fn(&Number) -> bool) -> Option<&str> {
+    let dids = state.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+') && is_wanted(one));
+    dids.map(|did| did.number.as_str()).min_by_key(|did| state.tenants.did_added_at.get(*did))
+}
+
+/// The tenant's `main_number`, or else its oldest DID.
+pub fn main_number(state: &State, tenant: TenantId) -> Option<&str> {
+    let chosen = state.tenant(tenant)?.main_number.as_deref();
+    chosen
+        .filter(|did| state.find::<Number>(tenant, did).is_some())
+        .or_else(|| oldest(state, tenant, |_| true))
+}
+
+/// The number that an outbound call of `from` presents: the extension's `caller_id`, else its oldest DID, else the main
+/// number. A call flow that was reached through a DID presents that DID. Extension numbers are never presented.
+pub fn presented<'a>(state: &'a State, tenant: TenantId, from: &str) -> Option<&'a str> {
+    // A tenant must not present another tenant's DID.
+    let is_free = |number: &&str| state.find_did(number).is_none_or(|(owner, _)| owner == tenant);
+    let own = state.extension(tenant, from).map(|extension| extension.caller_id.as_str());
+    let itself =
+        || Some(state.find::<Number>(tenant, from).filter(|_| from.starts_with('+'))?.number.as_str());
+    let routed = || oldest(state, tenant, |did| matches!(&did.to, NumberTarget::Extension(to) if to == from));
+    let own = own.filter(|own| !own.is_empty()).filter(is_free);
+    own.or_else(itself).or_else(routed).or_else(|| main_number(state, tenant))
+}

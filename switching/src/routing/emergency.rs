@@ -1,0 +1,165 @@
+//! Routes emergency calls and their callbacks. The call presents the number of the phone's location, whatever its caller
+//! ID settings are, and tries every trunk.
+
+mod geolocation;
+
+use std::sync::Arc;
+
+use tandem_callflow::ResourceRef;
+use tandem_sip::message::Message;
+use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget};
+use tandem_state::emergency::{CallingPhone, EmergencyCall, numbers};
+use tandem_state::{CallDirection, Cause, Flow, Party, State, TenantId};
+
+pub(crate) use self::geolocation::Geolocation;
+use super::caller_id::Caller;
+use super::targets::Destination;
+use super::{NoRoute, Route, Target, pbx, phones, trunks};
+use crate::call::FlowPosition;
+use crate::context::NodeContext;
+use crate::features::linked_calls;
+use crate::requests::authentication::credentials;
+
+/// The prefix of a target that rings an extension's own phones, whatever its settings are.
+const CALLED_BACK: &str = "called-back:";
+
+/// What the trunk leg of an emergency call carries.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct EmergencyLine {
+    pub(crate) call: Arc<EmergencyCall>,
+    /// `None` if the trunk takes no location, or has rejected it.
+    pub(crate) location: Option<Arc<Geolocation>>,
+}
+
+/// The report of a call to an emergency number, without its IDs and time.
+pub(crate) fn describe(view: &State, tenant: TenantId, caller: Caller<'_>, dialled: &str) -> EmergencyCall {
+    // After a transfer, the party that stays in the call is the one who needs help.
+    let is_extension = |party: &&Party| view.extension(tenant, &party.number).is_some();
+    let number = caller.original.filter(is_extension).or(caller.own).map_or("", |party| &party.number);
+    let asserted =
+        caller.invite.and_then(|(invite, _)| pbx::screened_caller_id(view, tenant, number, invite));
+    let phone = match caller.invite {
+        Some((invite, flow)) => phone_of_invite(view, tenant, number, invite, flow),
+        None => phone_in_call(view, tenant, number),
+    };
+    EmergencyCall::of(view, tenant, CallingPhone { asserted: asserted.as_deref(), ..phone }, dialled)
+}
+
+fn phone_of_invite<'a>(
+    view: &'a State,
+    tenant: TenantId,
+    extension: &'a str,
+    invite: &Message,
+    flow: &Flow,
+) -> CallingPhone<'a> {
+    let device = match credentials(invite) {
+        Some(credentials) => {
+            let device = view.find::<Device>(tenant, credentials.username);
+            device.filter(|device| device.extension.as_deref() == Some(extension)).map(|device| &device.mac)
+        }
+        // A replicated INVITE may lack its credentials.
+        None => view
+            .bindings_of(tenant, extension)
+            .find(|one| one.spec.flow.remote == flow.remote)
+            .map(|one| &one.spec.device),
+    };
+    CallingPhone {
+        extension,
+        device: device.map_or("", String::as_str),
+        source: Some(flow.remote.ip()),
+        asserted: None,
+    }
+}
+
+/// The phone at which an extension has a call, which may be a hot desk.
+fn phone_in_call<'a>(view: &'a State, tenant: TenantId, extension: &'a str) -> CallingPhone<'a> {
+    let calls = view.calls.active.values().filter(|call| call.tenant == tenant);
+    let legs = calls.flat_map(|call| &call.legs).filter_map(|leg| view.calls.legs.get(leg));
+    let own = legs.filter(|leg| leg.party.number == extension && !linked_calls::is_loopback_flow(&leg.flow));
+    let remotes: Vec<_> = own.map(|leg| leg.flow.remote).collect();
+    let mut bindings =
+        view.ringing_extensions(tenant, extension).flat_map(|desk| view.bindings_of(tenant, desk));
+    let talking = bindings.find(|binding| remotes.contains(&binding.spec.flow.remote));
+    talking.map_or_else(|| CallingPhone::of_extension(view, tenant, extension), CallingPhone::of_binding)
+}
+
+/// Routes a call to an emergency number. No limit, credit or standing applies.
+pub(super) fn route(
+    ctx: &NodeContext<'_>,
+    tenant: TenantId,
+    caller: Caller<'_>,
+    to: Party,
+) -> Result<Route, NoRoute> {
+    let call = Arc::new(describe(ctx.view, tenant, caller, &to.number));
+    let location = Geolocation::of(ctx, &call, caller.invite.map(|(invite, _)| invite)).map(Arc::new);
+    let presented = Party { number: call.callback.clone(), name: call.from.name.clone() };
+    let caller = Caller { own: Some(&presented).filter(|own| !own.number.is_empty()), ..Caller::default() };
+    let number = numbers::resolve(ctx.view, tenant, &to.number).unwrap_or(&to.number);
+    let called = Party { number: number.to_owned(), name: String::new() };
+    let candidates = trunks::candidates(ctx, tenant, &to.number, None);
+    let hops = candidates.iter().flat_map(|candidate| {
+        let takes_location = candidate.trunk.emergency_location == Some(EmergencyLocation::PidfLo);
+        let line =
+            EmergencyLine { call: Arc::clone(&call), location: location.clone().filter(|_| takes_location) };
+        let rate = super::rating::carrier_rate(ctx, tenant, candidate.trunk, &to.number);
+        let hops = trunks::targets(ctx, (tenant, candidate.trunk), &called, caller, (None, rate.as_ref()));
+        hops.into_iter().map(move |hop| with_line(hop, line.clone()))
+    });
+    let mut hops: Vec<Target> = hops.collect();
+    hops.sort_by_key(|hop| ctx.local.is_avoided(hop.flow.remote));
+    // A location makes the INVITE too large for one UDP datagram, and some networks drop fragments.
+    let has_location = |hop: &&Target| hop.trunk_line.as_ref().is_some_and(|line| line.location().is_some());
+    let small =
+        |hop: &Target| with_line(hop.clone(), EmergencyLine { call: Arc::clone(&call), location: None });
+    hops.extend(hops.iter().filter(has_location).map(small).collect::<Vec<_>>());
+    let mut hops = hops.into_iter();
+    let Some(first) = hops.next() else {
+        return Err(NoRoute {
+            to,
+            cause: if candidates.is_empty() { Cause::UnknownNumber } else { Cause::Unreachable },
+        });
+    };
+    let targets = vec![Target { fallbacks: hops.collect(), ..first }];
+    Ok(Route { direction: CallDirection::Outbound, to, targets, position: None })
+}
+
+fn with_line(mut hop: Target, line: EmergencyLine) -> Target {
+    if let Some(trunk_line) = &mut hop.trunk_line {
+        Arc::make_mut(trunk_line).emergency = Some(line);
+    }
+    hop
+}
+
+/// The call flow of a call to a DID that an emergency call has presented within the last hour. It rings the phones that
+/// called, together with those that the DID rings first. If nobody answers, the DID's normal route follows.
+pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<FlowPosition> {
+    let callers = view.emergency_calls.called_back_at(tenant, did);
+    let callers = callers.into_iter().filter(|number| view.extension(tenant, number).is_some());
+    let mut to: Vec<String> = callers.map(|number| format!("{CALLED_BACK}{number}")).collect();
+    if to.is_empty() {
+        return None;
+    }
+    match &view.find::<Number>(tenant, did)?.to {
+        NumberTarget::Extension(_) => to.push(did.to_owned()),
+        NumberTarget::Flow(name) => {
+            let flow = view.callflow(tenant, name)?;
+            let first = flow.steps.get(&flow.start).filter(|step| step.kind() == "dial");
+            to.extend(first.into_iter().flat_map(|step| step.references()).filter_map(|named| match named {
+                ResourceRef::Extension(number) => Some(number.to_owned()),
+                _ => None,
+            }));
+        }
+        NumberTarget::Queue(_) | NumberTarget::Room(_) => {}
+    }
+    FlowPosition::emergency_callback(did, to)
+}
+
+/// The phones of a [`CALLED_BACK`] target. `None` for any other target, or if the extension has made no emergency call.
+pub(super) fn called_back(ctx: &NodeContext<'_>, tenant: TenantId, target: &str) -> Option<Destination> {
+    let extension = ctx.view.extension(tenant, target.strip_prefix(CALLED_BACK)?)?;
+    let calls =
+        ctx.view.emergency_calls.of_tenant(tenant).filter(|call| call.from.number == extension.number);
+    let did = &calls.max_by_key(|call| call.at)?.callback;
+    let to = Party { number: extension.number.clone(), name: extension.name.clone() };
+    Some(Destination::new(to, phones::targets_of(ctx.view, ctx.here, (tenant, extension), did), None))
+}
