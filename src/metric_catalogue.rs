@@ -730,7 +730,7 @@ const ACTORS: &[Metric] = &[
         "Finished tasks of a background job. `service` is `account-reviews`, `backups`, \
          `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `crm-logging`, \
-         `erasure-retention`, \
+         `emergency-addresses`, `erasure-retention`, \
          `invoices`, `mail`, `notices`, `object-stores`, `transcripts`, `webhooks`, \
          `number-suppliers`, `payments`, `port-outs`, `redirect-services` or `sms`; \
          `result` is `ok` or `error`.",

@@ -57,6 +57,7 @@ const RIGHTS: &[(&str, UserRole, UserRole)] = &[
     ("/v1/tenants/{tenant}/messages", User, User),
     ("/v1/tenants/{tenant}/microsoft-apps", TenantAdmin, TenantAdmin),
     ("/v1/tenants/{tenant}/number-requirements", TenantAdmin, Operator),
+    ("/v1/tenants/{tenant}/numbers/{number}/emergency-registration", Operator, Operator),
     ("/v1/tenants/{tenant}/orders", TenantAdmin, TenantAdmin),
     ("/v1/tenants/{tenant}/parking", User, Operator),
     ("/v1/tenants/{tenant}/payment-settings", TenantAdmin, TenantAdmin),

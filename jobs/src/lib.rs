@@ -94,6 +94,7 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
         Service::of(cluster, Outbox::new(cluster, redirects::Redirects::default())),
         Service::of(cluster, Outbox::new(cluster, notices::Notices::default())),
         Service::of(cluster, suppliers::PortOuts(cluster.clone())),
+        Service::of(cluster, suppliers::EmergencyAddresses(cluster.clone())),
         Service::of(cluster, sms::Sms(tandem_integrations::Outside::new(cluster.clone()))),
         Service::of(cluster, crm::CallLogging::new(cluster.clone())),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),

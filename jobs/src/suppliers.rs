@@ -1,10 +1,11 @@
 //! Searches, buys, ports and releases numbers at suppliers.
 //!
-//! The module `api` has the interface, which `telnyx` and `twilio` implement. The modules `orders` and `ports` have the
-//! procedures, which are the same for all suppliers.
+//! The module `api` has the interface, which `telnyx` and `twilio` implement. The modules `orders`, `ports` and
+//! `emergency` have the procedures, which are the same for all suppliers.
 
 mod api;
 mod country;
+mod emergency;
 mod error;
 mod orders;
 mod port_outs;
@@ -25,6 +26,7 @@ use tandem_state::config::{Issuer, NumberSupplier, SupplierKind};
 use tandem_state::{State, TenantId};
 
 use self::api::{OwnedNumber, Supplier};
+pub(crate) use self::emergency::EmergencyAddresses;
 use self::error::{Refusals, UNAVAILABLE};
 use self::orders::{Doubts, Item};
 pub(crate) use self::port_outs::PortOuts;

@@ -39,6 +39,8 @@ pub enum SupplierEvent {
     FailOrder { number: String },
     /// Orders for the number, also delayed ones, succeed.
     FulfilOrder { number: String },
+    /// The next emergency address for the number is accepted, and its registration then fails.
+    FailEmergencyAddress { number: String },
     /// The losing carrier confirms the FOC date (RFC 3339) of the port that holds the number.
     ConfirmPort { number: String, foc: String },
     /// The losing carrier objects to that port.
@@ -72,6 +74,8 @@ pub struct SupplierAccount {
     sold_elsewhere: BTreeSet<String>,
     #[serde(skip)]
     verdicts: BTreeMap<String, Verdict>,
+    #[serde(skip)]
+    failing_addresses: BTreeSet<String>,
 }
 
 #[derive(Debug, Clone, Default, Serialize)]
@@ -84,7 +88,20 @@ pub struct HeldNumber {
     pub connection: String,
     /// The ID of the emergency address.
     pub emergency_address: String,
+    pub emergency_status: AddressStatus,
     pub is_ported: bool,
+}
+
+/// The state of a number's emergency address.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AddressStatus {
+    #[default]
+    Unregistered,
+    /// The address was set or removed. The change ends once the account's numbers have been listed.
+    Pending,
+    Registered,
+    Failed,
 }
 
 #[derive(Debug, Clone, Default, Serialize)]
@@ -132,6 +149,19 @@ impl SupplierAccount {
         Some(self.numbers.remove(position))
     }
 
+    /// Ends the pending changes of emergency addresses.
+    pub(crate) fn settle_emergency_addresses(&mut self) {
+        for held in self.numbers.iter_mut().filter(|held| held.emergency_status == AddressStatus::Pending) {
+            held.emergency_status = if held.emergency_address.is_empty() {
+                AddressStatus::Unregistered
+            } else if self.failing_addresses.remove(&held.number) {
+                AddressStatus::Failed
+            } else {
+                AddressStatus::Registered
+            };
+        }
+    }
+
     /// Whether an optional connection ID is absent or known.
     pub(crate) fn accepts_connection(&self, id: &str) -> bool {
         id.is_empty() || self.connections.iter().any(|connection| connection.id == id)
@@ -144,6 +174,7 @@ impl SupplierAccount {
             SupplierEvent::DelayOrder { number } => _ = self.verdicts.insert(number, Verdict::Pending),
             SupplierEvent::FailOrder { number } => _ = self.verdicts.insert(number, Verdict::Failure),
             SupplierEvent::FulfilOrder { number } => _ = self.verdicts.remove(&number),
+            SupplierEvent::FailEmergencyAddress { number } => _ = self.failing_addresses.insert(number),
             SupplierEvent::ConfirmPort { number, foc } => self.open_port(&number)?.confirm(foc),
             SupplierEvent::ObjectToPort { number, reason } => self.open_port(&number)?.object(reason),
             SupplierEvent::CommentOnPort { number, text } => {

@@ -97,6 +97,14 @@ pub(crate) enum NumbersCommand {
         /// The number in E.164 form
         number: String,
     },
+    /// Confirm that you have registered a DID's emergency address with its carrier
+    #[command(after_help = "Example:\n  tandem numbers confirm-address acme +442079460100")]
+    ConfirmAddress {
+        #[command(flatten)]
+        of: OfTenant,
+        /// The DID in E.164 form
+        number: String,
+    },
     /// End a number's ageing period now. A supplier's number goes back to the supplier
     #[command(after_help = "Example:\n  tandem numbers end-aging +442079460100")]
     EndAging {

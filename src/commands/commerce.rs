@@ -84,6 +84,11 @@ fn numbers(command: NumbersCommand) -> anyhow::Result<()> {
             client.delete(&of.path(&format!("numbers/{}", segment(&number)))).await?;
             print(&format!("released {number}\n"))
         }),
+        NumbersCommand::ConfirmAddress { of, number } => with_client(&of.remote, async |client| {
+            let path = of.path(&format!("numbers/{}/emergency-registration", segment(&number)));
+            client.post_action(&path).await?;
+            print(&format!("confirmed the emergency address of {number}\n"))
+        }),
         NumbersCommand::EndAging { number, remote } => with_client(&remote, async |client| {
             client.post_action(&format!("/v1/inventory/{}/end-aging", segment(&number))).await?;
             print(&format!("ended the ageing period of {number}\n"))

@@ -157,6 +157,9 @@ impl State {
             Command::Commerce(action) => self.commerce_action(step, action),
             Command::Integration(action) => self.integration_action(step, action),
             Command::Privacy(action) => self.privacy_action(step, action),
+            Command::RegisterAddress(report) => {
+                crate::emergency::registration::apply_report(self, step, report)
+            }
             Command::LiftBan { address } => self.lift_ban(step, *address),
             Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry),
             Command::LiftBlock { tenant, number } => self.lift_block(step, *tenant, number),

@@ -441,6 +441,9 @@ pub enum Command {
     /// Reports an emergency call, or what has become of it.
     #[n(39, since = 5)]
     Emergency(#[n(1)] Box<crate::emergency::EmergencyCall>),
+    /// Reports how far the registration of a DID's emergency address has come.
+    #[n(44, since = 5)]
+    RegisterAddress(#[n(1)] Box<crate::emergency::registration::AddressRegistration>),
 }
 
 impl From<Action> for Command {
@@ -475,6 +478,7 @@ impl Command {
             | Command::Drain { .. }
             | Command::ServeSip { .. }
             | Command::LiftBan { .. }
+            | Command::RegisterAddress(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Commerce(_)
@@ -521,6 +525,7 @@ impl Command {
             | Command::ServeSip { .. }
             | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
+            | Command::RegisterAddress(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Commerce(_)

@@ -3,6 +3,7 @@
 pub mod calls;
 pub(crate) mod location;
 pub mod numbers;
+pub mod registration;
 pub mod setup;
 #[cfg(test)]
 mod tests;

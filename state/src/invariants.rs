@@ -60,6 +60,7 @@ impl State {
         self.service_addresses_belong_to_nodes()?;
         self.queue_positions_and_offers_are_unique()?;
         self.inventory_matches_the_dids()?;
+        self.address_registrations_have_a_did()?;
         self.held_credit_matches_the_orders()
     }
 
@@ -86,6 +87,15 @@ impl State {
             *held = held.minus(fees);
         }
         ensure(14, left.values().all(|rest| rest.is_zero()), || "held credit".to_owned())
+    }
+
+    /// 15: the registration of an emergency address is stored under its own key, and its tenant has the DID.
+    fn address_registrations_have_a_did(&self) -> Checked {
+        self.tenants.address_registrations.iter().try_for_each(|((tenant, number), row)| {
+            let is_own = row.tenant == *tenant && row.number == *number;
+            let has_did = self.find::<Number>(*tenant, number).is_some();
+            ensure(15, is_own && has_did, || format!("emergency address of {number}"))
+        })
     }
 
     /// 1: the derived tables equal those rebuilt from the primary tables.

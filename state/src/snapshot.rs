@@ -132,6 +132,7 @@ tables! {
     66 integrations.store_contents,
     80 emergency_calls,
     81 tenants.did_added_at,
+    84 tenants.address_registrations,
 }
 
 /// A resource table's number is this offset plus the number of its resource type.

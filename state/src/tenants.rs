@@ -27,6 +27,7 @@ pub use pin_failures::PinFailures;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TenantTables {
     pub(crate) did_added_at: crate::numbers::caller_id::AddedAt,
+    pub(crate) address_registrations: crate::emergency::registration::AddressRegistrations,
     /// The last tenant ID assigned. IDs are never reused.
     pub last_id: TenantId,
     /// Derived, not in snapshots: tenants by name.

@@ -135,6 +135,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "number-suppliers",
         "payments",
         "port-outs",
+        "emergency-addresses",
         "sms",
         "redirect-services",
         "notices",

@@ -4,8 +4,10 @@
 use std::sync::{Barrier, LazyLock};
 
 use serde_json::{Value, json};
-use tandem_sandbox::supplier::{Supplier, SupplierEvent};
+use tandem_sandbox::supplier::{AddressStatus, Supplier, SupplierEvent};
+use tandem_state::alerts::AlertKind;
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Account;
 use crate::support::eventually;
 use crate::support::phone::Phone;
@@ -180,8 +182,58 @@ fn a_regulated_number_is_delivered_with_its_address_and_answers() {
     });
 
     customer.await_order(&customer.order(&[item]), "completed");
+    await_registration(&customer, &number, "registered");
     let account = SHOP.sandbox.account(Supplier::Telnyx);
     assert_ne!(account.number(&number).expect("the number").emergency_address, "");
+}
+
+fn leeds(street: &str) -> Value {
+    json!({"name": "Acme", "street": street, "postcode": "LS1 4AP", "city": "Leeds", "country": "GB"})
+}
+
+#[track_caller]
+fn await_registration(customer: &Customer<'_>, number: &str, status: &str) {
+    let has_status = |did: &Value| did["emergency_registration"]["status"] == status;
+    customer.await_record(&format!("numbers/{number}"), status, has_status);
+}
+
+#[test]
+fn an_emergency_address_is_registered_at_the_supplier_or_else_is_an_operators_task() {
+    let customer = SHOP.customer(2);
+    let dids = [(Supplier::Telnyx, TELNYX_UK), (Supplier::Twilio, TWILIO_UK)]
+        .map(|(supplier, prefix)| (supplier, customer.find_number(&format!("{prefix}5"))));
+    let move_to = |number: &str, street: &str| {
+        let did = json!({"to": {"extension": "101"}, "emergency_address": leeds(street)});
+        customer.send("PUT", &format!("numbers/{number}"), &did);
+    };
+    let at_supplier = |supplier: Supplier, number: &str| {
+        SHOP.sandbox.account(supplier).number(number).expect("the number").emergency_status
+    };
+    for (_, number) in &dids {
+        let mut item = number_item(number);
+        item["emergency_address"] = leeds("1 Park Row");
+        customer.await_order(&customer.order(&[item]), "completed");
+    }
+    for (supplier, number) in &dids {
+        await_registration(&customer, number, "registered");
+        assert_eq!(at_supplier(*supplier, number), AddressStatus::Registered);
+        cause(*supplier, SupplierEvent::FailEmergencyAddress { number: number.clone() });
+        move_to(number, "2 Park Row");
+    }
+    for (supplier, number) in &dids {
+        await_registration(&customer, number, "failed");
+        assert_eq!(at_supplier(*supplier, number), AddressStatus::Failed);
+    }
+    let [(_, confirmed), (supplier, corrected)] = &dids;
+    let alert = await_raised(&SHOP.demo, 2, AlertKind::EmergencyAddressUnregistered);
+    assert_eq!(alert["subject"], customer.name());
+
+    customer.send("POST", &format!("numbers/{confirmed}/emergency-registration"), &Value::Null);
+    move_to(corrected, "3 Park Row");
+    await_cleared(&SHOP.demo, 2, AlertKind::EmergencyAddressUnregistered);
+    await_registration(&customer, confirmed, "registered");
+    await_registration(&customer, corrected, "registered");
+    assert_eq!(at_supplier(*supplier, corrected), AddressStatus::Registered);
 }
 
 #[test]

@@ -20,6 +20,10 @@ def orders(api: Api) -> None:
     order = api.call("post_tenants_tenant_orders", TENANT, body={"items": [{"number": number, "to": TO}]})["id"]
     assert api.call("get_tenants_tenant_orders_id", TENANT, order)["state"] == "completed"
     assert number in [item["number"] for item in api.items("get_tenants_tenant_subscriptions", TENANT)]
+    api.call("put_tenants_tenant_numbers_key", TENANT, number, body={"to": TO, "emergency_address": ADDRESS})
+    api.call("post_tenants_tenant_numbers_number_emergency_registration", TENANT, number)
+    did = api.call("get_tenants_tenant_numbers_key", TENANT, number)
+    assert did["emergency_registration"]["status"] == "registered"
     api.call("post_tenants_tenant_orders_id_cancel", TENANT, order, undo=True)
     assert api.items("get_inventory", state="aging", prefix=number)
     api.call("post_inventory_number_end_aging", number)

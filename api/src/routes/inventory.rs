@@ -7,6 +7,7 @@ pub(crate) mod typed;
 use serde::Deserialize;
 use tandem_state::commerce::{Action, InventoryEntry, InventoryQuery, NumberState};
 use tandem_state::config::check_e164;
+use tandem_state::emergency::registration::{DidAddress, RegistrationStage};
 use tandem_state::{Command, State};
 use utoipa::IntoParams;
 
@@ -30,6 +31,7 @@ pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
         .routes(routes!(list))
         .routes(routes!(report))
         .routes(routes!(end_aging))
+        .routes(routes!(confirm_emergency_address))
         .routes(routes!(available_numbers))
         .routes(routes!(requirements))
 }
@@ -128,6 +130,28 @@ async fn end_aging(
     session.require_operator()?;
     let action = Action::EndAging(typed::prefix("number", &number, None)?);
     Ok(NoContent { position: execute(&api, &session, key, Command::from(action)).await?.position })
+}
+
+/// Confirm the registration of an emergency address
+///
+/// Records that you have registered the DID's present emergency address with its carrier. Its `emergency_registration`
+/// is then `registered` until the address changes. Tandem sends nothing to the carrier.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/numbers/{number}/emergency-registration", tag = "inventory",
+    params(("tenant" = String, Path), ("number" = String, Path, description = "The DID in E.164 form.")),
+    responses((status = 204, description = "The address counts as registered")))]
+async fn confirm_emergency_address(
+    api: Shared,
+    Path((tenant, number)): Path<(String, String)>,
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<NoContent, Problem> {
+    session.require_operator()?;
+    let (id, _) = session.tenant(&tenant)?;
+    let number = typed::prefix("number", &number, None)?;
+    let report = DidAddress::of(&session.view, id, &number)
+        .map(|did| did.report(RegistrationStage::Registered))
+        .ok_or_else(|| Problem::not_found(format!("no DID {number} with an emergency address")))?;
+    let command = Command::RegisterAddress(Box::new(report));
+    Ok(NoContent { position: execute(&api, &session, key, command).await?.position })
 }
 
 /// Search for numbers to order

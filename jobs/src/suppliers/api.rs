@@ -36,7 +36,11 @@ pub(super) trait Supplier: Sync {
 
     async fn route(&self, id: &str, connection: &str) -> Result<()>;
 
-    async fn register_emergency_address(&self, id: &str, address: &PostalAddress) -> Result<()>;
+    /// Stores an address for emergency calls, and returns its ID.
+    async fn file_emergency_address(&self, address: &PostalAddress) -> Result<String>;
+
+    /// Starts the registration of a filed address. Returns `false` if the former one has to be unregistered first.
+    async fn assign_emergency_address(&self, number: &OwnedNumber, address: &str) -> Result<bool>;
 
     async fn release(&self, id: &str) -> Result<()>;
 }
@@ -87,6 +91,20 @@ pub(super) struct OwnedNumber {
     pub(super) reference: String,
     pub(super) connection: String,
     pub(super) has_emergency_address: bool,
+    /// The supplier's ID of the emergency address.
+    pub(super) emergency_address: String,
+    pub(super) emergency: EmergencyStatus,
+}
+
+/// The state of a number's emergency address at the supplier. An unknown state counts as absent.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum EmergencyStatus {
+    #[default]
+    Absent,
+    /// An address is being registered or unregistered.
+    Changing,
+    Registered,
+    Failed,
 }
 
 /// A port-in with everything that its submission needs.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tandem_cluster::Cluster;
 use tandem_state::commerce::{Delivery, DeliveryReport, OrderItem, OrderState, TenantAction, Work};
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, emergency};
 use tokio::time::Instant;
 
 use super::Run;
@@ -190,12 +190,14 @@ impl<S: Supplier> Run<'_, S> {
                 return Ok(None);
             }
             self.route(&owned).await?;
-            if let Some(address) =
-                item.request.line.emergency_address.as_ref().filter(|_| !owned.has_emergency_address)
-            {
+            // From that state machine version, the job in `emergency` registers the address and polls the result.
+            let is_due = !owned.has_emergency_address && self.cluster.view().apply_version < emergency::SINCE;
+            if let Some(address) = item.request.line.emergency_address.as_ref().filter(|_| is_due) {
                 // Suppliers offer emergency calling in some countries only.
                 let step = format!("register the emergency address of {}", item.request.line.number);
-                self.api.register_emergency_address(&owned.id, address).await.unless_refused(&step)?;
+                if let Some(id) = self.api.file_emergency_address(address).await.unless_refused(&step)? {
+                    self.api.assign_emergency_address(&owned, &id).await.unless_refused(&step)?;
+                }
             }
         }
         Ok(Some(DeliveryReport::Delivered(owned.id)))

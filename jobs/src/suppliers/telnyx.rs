@@ -200,12 +200,14 @@ impl Supplier for Telnyx {
             .map(drop)
     }
 
-    async fn register_emergency_address(&self, id: &str, address: &PostalAddress) -> Result<()> {
-        let body =
-            json!({"emergency_enabled": true, "emergency_address_id": self.create_address(address).await?});
-        self.write(Method::POST, &format!("/phone_numbers/{id}/actions/enable_emergency"), &body)
-            .await
-            .map(drop)
+    async fn file_emergency_address(&self, address: &PostalAddress) -> Result<String> {
+        self.create_address(address).await
+    }
+
+    async fn assign_emergency_address(&self, number: &OwnedNumber, address: &str) -> Result<bool> {
+        let body = json!({"emergency_enabled": true, "emergency_address_id": address});
+        let path = format!("/phone_numbers/{}/actions/enable_emergency", number.id);
+        self.write(Method::POST, &path, &body).await.map(|_| true)
     }
 
     async fn release(&self, id: &str) -> Result<()> {

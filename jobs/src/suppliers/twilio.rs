@@ -170,9 +170,16 @@ impl Supplier for Twilio {
         self.post(&format!("IncomingPhoneNumbers/{id}"), &json!({"TrunkSid": connection})).await.map(drop)
     }
 
-    async fn register_emergency_address(&self, id: &str, address: &PostalAddress) -> Result<()> {
-        let form = json!({"EmergencyAddressSid": self.create_address(address, true).await?});
-        self.post(&format!("IncomingPhoneNumbers/{id}"), &form).await.map(drop)
+    async fn file_emergency_address(&self, address: &PostalAddress) -> Result<String> {
+        self.create_address(address, true).await
+    }
+
+    /// A change takes two requests: an empty SID unregisters the former address.
+    async fn assign_emergency_address(&self, number: &OwnedNumber, address: &str) -> Result<bool> {
+        let sid = if number.has_emergency_address { "" } else { address };
+        let form = json!({"EmergencyAddressSid": sid});
+        self.post(&format!("IncomingPhoneNumbers/{}", number.id), &form).await?;
+        Ok(!number.has_emergency_address)
     }
 
     /// Twilio releases a number only after its emergency address is removed, which can take some time.

@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::{STOCK, Telnyx, data, decimal_id, invalid, not_found, page, require};
-use crate::supplier::{Block, HeldNumber, SipConnection, country_of};
+use crate::supplier::{AddressStatus, Block, HeldNumber, SipConnection, country_of};
 use crate::wire::{Call, Outcome, Pairs, Reply, items, text, uuid};
 
 impl Telnyx {
@@ -58,14 +58,17 @@ impl Telnyx {
         data(200, self.store("number_reservation", uuid(), reservation))
     }
 
-    pub(super) fn list_numbers(&self, call: &Call) -> Outcome {
+    pub(super) fn list_numbers(&mut self, call: &Call) -> Outcome {
         let digits = call.query.get("filter[phone_number]").trim_start_matches(['+', ' ']);
         let is_wanted = |held: &&HeldNumber| {
             held.number.contains(digits)
                 && call.query.allows("filter[customer_reference]", &held.reference)
                 && call.query.allows("filter[status]", "active")
         };
-        page(call, self.account.numbers.iter().filter(is_wanted).map(|held| number(held, "active")).collect())
+        let listed =
+            self.account.numbers.iter().filter(is_wanted).map(|held| number(held, "active")).collect();
+        self.account.settle_emergency_addresses();
+        page(call, listed)
     }
 
     pub(super) fn answer_number(&mut self, method: &str, id: &str, rest: &[&str], body: &Value) -> Outcome {
@@ -78,7 +81,8 @@ impl Telnyx {
             ("PATCH", []) if connection.is_empty() => {}
             ("PATCH", []) => held.connection = connection.into(),
             ("POST", ["actions", "enable_emergency"]) if has_address => {
-                held.emergency_address = address.into()
+                held.emergency_address = address.into();
+                held.emergency_status = AddressStatus::Pending;
             }
             ("POST", ["actions", "enable_emergency"]) => {
                 return Err(invalid("emergency_address_id is unknown."));
@@ -157,11 +161,18 @@ fn offer(block: &Block, number: &str) -> Value {
 }
 
 fn number(held: &HeldNumber, status: &str) -> Value {
+    let emergency_status = match held.emergency_status {
+        AddressStatus::Unregistered => "disabled",
+        AddressStatus::Pending => "provisioning",
+        AddressStatus::Registered => "active",
+        AddressStatus::Failed => "provisioning-failed",
+    };
     json!({
         "record_type": "phone_number", "id": held.id, "phone_number": held.number, "status": status,
         "phone_number_type": "local", "country_iso_alpha2": country_of(&held.number), "tags": [],
         "connection_id": held.connection, "customer_reference": held.reference,
         "emergency_enabled": !held.emergency_address.is_empty(), "emergency_address_id": held.emergency_address,
+        "emergency_status": emergency_status,
         "source_type": if held.is_ported { "port_request" } else { "number_order" },
     })
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{ACCOUNT_SID, BUNDLE_SID, STOCK, Twilio, error, not_found, number_sid, require};
-use crate::supplier::{Block, HeldNumber, REGULATED_COUNTRY, Verdict, country_of};
+use crate::supplier::{AddressStatus, Block, HeldNumber, REGULATED_COUNTRY, Verdict, country_of};
 use crate::wire::{Call, Outcome, Pairs, Reply};
 
 impl Twilio {
@@ -25,6 +25,7 @@ impl Twilio {
                         && call.query.allows("FriendlyName", &held.reference)
                 };
                 let numbers: Vec<Value> = self.account.numbers.iter().filter(is_wanted).map(view).collect();
+                self.account.settle_emergency_addresses();
                 Ok((200, json!({"incoming_phone_numbers": numbers, "page": 0, "next_page_uri": null})))
             }
             (method, ["IncomingPhoneNumbers", file]) => {
@@ -97,6 +98,7 @@ fn has_pattern(number: &str, pattern: &str) -> bool {
 }
 
 fn update(held: &mut HeldNumber, form: &Pairs) {
+    let former_address = held.emergency_address.clone();
     let fields = [
         ("FriendlyName", &mut held.reference),
         ("TrunkSid", &mut held.connection),
@@ -105,6 +107,9 @@ fn update(held: &mut HeldNumber, form: &Pairs) {
     for (name, field) in fields.into_iter().filter(|(name, _)| form.0.iter().any(|(given, _)| given == name))
     {
         *field = form.get(name).into();
+    }
+    if held.emergency_address != former_address {
+        held.emergency_status = AddressStatus::Pending;
     }
 }
 
@@ -117,10 +122,17 @@ fn offer(block: &Block, number: &str) -> Value {
 }
 
 fn view(held: &HeldNumber) -> Value {
+    let emergency_status = match held.emergency_status {
+        AddressStatus::Unregistered => "unregistered",
+        AddressStatus::Pending if held.emergency_address.is_empty() => "pending-unregistration",
+        AddressStatus::Pending => "pending-registration",
+        AddressStatus::Registered => "registered",
+        AddressStatus::Failed => "registration-failure",
+    };
     let optional = |id: &str| Some(id.to_owned()).filter(|id| !id.is_empty());
     json!({
         "sid": held.id, "account_sid": ACCOUNT_SID, "phone_number": held.number, "friendly_name": held.reference,
         "trunk_sid": optional(&held.connection), "emergency_address_sid": optional(&held.emergency_address),
-        "status": "in-use", "origin": "twilio",
+        "emergency_address_status": emergency_status, "status": "in-use", "origin": "twilio",
     })
 }

@@ -64,6 +64,8 @@ kinds! {
         "An emergency call has not reached the emergency service",
     EmergencyCallFlood "emergency_call_flood" "TandemEmergencyCallFlood" Page 10 "emergency-call"
         "One tenant has made ten emergency calls in ten minutes",
+    EmergencyAddressUnregistered "emergency_address_unregistered" "TandemEmergencyAddressUnregistered" Ticket 0
+        "emergency-call" "An operator has to register the emergency address of a DID with its carrier",
     NoQuorum "no_quorum" "TandemNoQuorum" Page 0 "quorum-lost"
         "The cluster has no quorum, and refuses new calls except emergency calls",
     NoNodeReady "no_node_ready" "TandemNoNodeReady" Page 0 "node-lost"

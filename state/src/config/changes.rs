@@ -270,6 +270,7 @@ impl State {
         match T::KIND {
             Kind::CdrFeed => self.sync_feed_positions(),
             Kind::Trunk => self.remove_trunk_health(key),
+            Kind::Number => drop(self.tenants.address_registrations.remove(&(id, key.to_owned()))),
             Kind::Extension => drop(self.queues.agents.remove(&(id, key.to_owned()))),
             _ => {}
         }

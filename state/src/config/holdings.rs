@@ -86,6 +86,7 @@ impl State {
         let numbers: Vec<String> = self.all_of::<Number>(tenant).map(|one| one.number.clone()).collect();
         for number in &numbers {
             self.tenants.did_added_at.remove(number);
+            self.tenants.address_registrations.remove(&(tenant, number.clone()));
             self.number_released(step, tenant, number);
         }
         self.emergency_calls.remove_tenant(tenant);

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use crate::config::resource::check_name;
 use crate::config::{
-    Kind, Network, PostalAddress, Reference, Resource, ValidationError, check_e164, check_email,
+    Kind, LiveField, Network, PostalAddress, Reference, Resource, ValidationError, check_e164, check_email,
 };
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -56,6 +56,8 @@ pub(crate) fn complete_name(field: &mut Option<String>, former: Option<&String>)
 impl Resource for Location {
     const NOUN: &'static str = "location";
     const KEY: &'static str = "name";
+    const LIVE_FIELDS: &'static [LiveField] = &[super::registration::LOCATION_FIELD];
+    const LISTS_LIVE_FIELDS: bool = true;
 
     fn key(&self) -> &str {
         &self.name

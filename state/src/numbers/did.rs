@@ -6,7 +6,8 @@ use utoipa::ToSchema;
 
 use super::inventory::NumberState;
 use crate::config::{
-    Kind, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError, check_e164,
+    Kind, LiveField, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError,
+    check_e164,
 };
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -28,8 +29,9 @@ pub struct Number {
     #[n(3, since = 3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub product: Option<String>,
-    /// Emergency address. The place to which emergency services are sent for calls from this DID. If omitted, an
-    /// existing number keeps its address; an empty object removes it.
+    /// Emergency address. The address to register with the carrier for this DID, unless the DID is a location's
+    /// `callback`. `emergency_registration` shows whether the carrier has it. If omitted, an existing number keeps its
+    /// address; an empty object removes it.
     #[n(4, since = 3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emergency_address: Option<PostalAddress>,
@@ -90,6 +92,8 @@ impl Resource for Number {
     const NOUN: &'static str = "number";
     const KEY: &'static str = "number";
     const HAS_CALLS: bool = true;
+    const LIVE_FIELDS: &'static [LiveField] = &[crate::emergency::registration::DID_FIELD];
+    const LISTS_LIVE_FIELDS: bool = true;
 
     fn key(&self) -> &str {
         &self.number

@@ -488,6 +488,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::ServeSip { .. }
         | Command::ReportAuthFailures { .. }
         | Command::LiftBan { .. }
+        | Command::RegisterAddress(_)
         | Command::SetTrunkRegistration { .. }
         | Command::JoinInteraction { .. }
         | Command::Privacy(_)

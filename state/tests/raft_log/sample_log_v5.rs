@@ -1,8 +1,9 @@
 //! A sample log for state machine version 5.
 
 use serde_json::json;
-use tandem_state::config::{ConfigChange, Location};
+use tandem_state::config::{ConfigChange, Location, Number, NumberTarget};
 use tandem_state::emergency::EmergencyCall;
+use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::nodes::clock::TimeStep;
 use tandem_state::{Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Proposal, TenantId};
 
@@ -21,6 +22,10 @@ fn location() -> Location {
     serde_json::from_value(location).unwrap()
 }
 
+fn callback() -> Number {
+    Number { number: location().callback, to: NumberTarget::Extension("101".into()), ..Number::default() }
+}
+
 fn commands() -> Vec<Command> {
     vec![
         Command::Time(TimeStep::Downtime(ClusterTime(900_000))),
@@ -35,6 +40,15 @@ fn commands() -> Vec<Command> {
             address: Some(location().address),
             failure: Some(Cause::Unreachable),
             ..EmergencyCall::default()
+        })),
+        Command::Configure { changes: vec![ConfigChange::put("acme", callback())] },
+        Command::RegisterAddress(Box::new(AddressRegistration {
+            tenant: TenantId(1),
+            number: location().callback,
+            address: location().address,
+            stage: RegistrationStage::Registered,
+            reference: "AD1".into(),
+            ..AddressRegistration::default()
         })),
     ]
 }

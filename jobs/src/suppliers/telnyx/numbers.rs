@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::config::PostalAddress;
 
-use crate::suppliers::api::{NumberRequest, OwnedNumber, Purchase};
+use crate::suppliers::api::{EmergencyStatus, NumberRequest, OwnedNumber, Purchase};
 use crate::suppliers::country::{country_of, national_digits};
 use crate::suppliers::error::{Error, UNAVAILABLE, anonymous};
 use crate::suppliers::wire::{flag, items, scalar, text, without_blanks};
@@ -165,5 +165,12 @@ pub(super) fn owned(row: &Value) -> Option<OwnedNumber> {
         reference: text(row, "/customer_reference").to_owned(),
         connection: scalar(row, "/connection_id"),
         has_emergency_address: flag(row, "/emergency_enabled") == Some(true),
+        emergency_address: scalar(row, "/emergency_address_id"),
+        emergency: match text(row, "/emergency_status") {
+            "active" => EmergencyStatus::Registered,
+            "provisioning" | "deprovisioning" => EmergencyStatus::Changing,
+            "provisioning-failed" => EmergencyStatus::Failed,
+            _ => EmergencyStatus::Absent,
+        },
     })
 }

@@ -5,7 +5,7 @@ use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::billing::money::Money;
 use tandem_state::config::PostalAddress;
 
-use crate::suppliers::api::{OwnedNumber, Purchase};
+use crate::suppliers::api::{EmergencyStatus, OwnedNumber, Purchase};
 use crate::suppliers::country::national_digits;
 use crate::suppliers::wire::{items, scalar, text, without_blanks};
 
@@ -111,5 +111,12 @@ pub(super) fn owned(row: &Value) -> OwnedNumber {
         reference: text(row, "/friendly_name").to_owned(),
         connection: text(row, "/trunk_sid").to_owned(),
         has_emergency_address: !text(row, "/emergency_address_sid").is_empty(),
+        emergency_address: text(row, "/emergency_address_sid").to_owned(),
+        emergency: match text(row, "/emergency_address_status") {
+            "registered" => EmergencyStatus::Registered,
+            "pending-registration" | "pending-unregistration" => EmergencyStatus::Changing,
+            "registration-failure" | "unregistration-failure" => EmergencyStatus::Failed,
+            _ => EmergencyStatus::Absent,
+        },
     }
 }

@@ -37,6 +37,7 @@ fn calls(state: &mut State, by_ms: i64) {
     state.queues.agents.shift_times(by_ms);
     // The hour of a callback must not grow. It ends if the time has really passed.
     state.emergency_calls.0.shift_times(by_ms.min(0));
+    state.tenants.address_registrations.shift_times(by_ms.min(0));
 }
 
 fn leases_and_registrations(state: &mut State, by_ms: i64) {
