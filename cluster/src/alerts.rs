@@ -3,7 +3,7 @@
 
 mod board;
 mod members;
-mod own;
+pub(crate) mod own;
 
 use tandem_state::TenantId;
 use tandem_state::alerts::{self, Alert, AlertKind, AlertSeverity};

@@ -2,6 +2,7 @@
 //! (RFC 3263), and the first SRV target is dead.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::{ChildGuard, Demo};
 use crate::support::phone::{Call, Phone};
 use crate::support::proxy::kamailio;
@@ -12,6 +13,7 @@ use serde_json::Value;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 use std::process::Stdio;
+use tandem_state::alerts::AlertKind;
 
 const PASSWORD: &str = "trunk-secret-73";
 
@@ -147,13 +149,17 @@ fn a_new_leader_registers_the_trunk_and_receives_inbound_calls() {
     let demo = Demo::start();
     let [at, subscriber, nowhere] = [91, 92, 99].map(|host| Ipv4Addr::new(127, 0, demo.net, host));
     let _carrier = carrier(&demo, at, subscriber, SocketAddrV4::new(nowhere, 5060));
-    let config = serde_json::json!({
-        "trunks": [{"name": "carrier", "proxy": format!("sip:{at}"), "from": [at],
-                    "auth": {"username": "tandem", "password": PASSWORD, "register": true}}],
-        "tenants": [{"name": "acme", "numbers": [{"number": "+442075866660", "to": {"extension": "101"}}]}],
-    });
-    let (code, text) = demo.request(1, "POST", "/v1/config", &config.to_string()).expect("the node answers");
-    assert_eq!(code, 200, "{text}");
+    let config = |password: &str| {
+        serde_json::json!({
+            "trunks": [{"name": "carrier", "proxy": format!("sip:{at}"), "from": [at],
+                        "auth": {"username": "tandem", "password": password, "register": true}}],
+            "tenants": [{"name": "acme", "numbers": [{"number": "+442075866660", "to": {"extension": "101"}}]}],
+        })
+    };
+    demo.apply(&config("mistyped-secret-37"));
+    assert_eq!(await_raised(&demo, 2, AlertKind::TrunkUnregistered)["subject"], "carrier");
+    demo.apply(&config(PASSWORD));
+    await_cleared(&demo, 2, AlertKind::TrunkUnregistered);
     let account = demo.account_of("acme", "101");
     let address = |ip| SocketAddrV4::new(ip, 5060);
     let mut pstn = Phone::at(&demo.account(), address(subscriber), address(at));
@@ -351,4 +357,24 @@ fn a_trunk_that_rejects_most_calls_is_demoted_on_all_nodes() {
     ann.expect(&mut out, 486);
     let (level, what) = demo.doctor_finding(1, 1, "carriers").expect("a finding");
     assert!(level == "warning" && what == "a accepts too few calls", "{what}");
+    assert_eq!(await_raised(&demo, 3, AlertKind::TrunkDown)["subject"], "a");
+
+    // New thresholds start the trunk's record again. It accepts calls from here on, but none is answered.
+    let expect_answers = |percent: u32| {
+        demo.apply(
+            &serde_json::json!({"trunks": [{"name": "a", "expected": {"answered_percent": percent}}]}),
+        );
+    };
+    expect_answers(50);
+    await_cleared(&demo, 3, AlertKind::TrunkDown);
+    let mut ben = Phone::registered(&demo, &demo.account_of("acme", "102"), 2);
+    for _ in 0..10 {
+        let mut out = ben.call("004930123456");
+        let mut inc = first.incoming();
+        first.answer(&mut inc, 486, "Busy Here");
+        ben.expect(&mut out, 486);
+    }
+    assert_eq!(await_raised(&demo, 3, AlertKind::TrunkDemoted)["subject"], "a");
+    expect_answers(1);
+    await_cleared(&demo, 3, AlertKind::TrunkDemoted);
 }

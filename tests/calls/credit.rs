@@ -1,6 +1,7 @@
 //! Prepaid outbound calls: the balance can be spent to the last unit but not exceeded, on any node.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 use crate::support::sipp::{Scenario, Sipp};
@@ -8,6 +9,7 @@ use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::{Duration, Instant};
+use tandem_state::alerts::AlertKind;
 
 /// Starts a cluster whose first tenant has this balance, and returns it with the carrier's address. Germany costs 0.10
 /// per started minute, and Great Britain 0.01 per second.
@@ -99,8 +101,10 @@ fn fifty_concurrent_calls_on_three_nodes_spend_exactly_the_balance() {
         entries[..10].iter().all(|entry| entry["kind"] == "call" && entry["amount"] == "-0.10"),
         "{entries:?}"
     );
+    assert_eq!(await_raised(&demo, 2, AlertKind::LowBalance)["tenant"], "acme");
     let entered = demo.json(2, &["account", "top-up", "acme", "5.00", "--reason", "transfer 4711"]);
     assert_eq!(entered["balance"], "5.00", "{entered}");
+    await_cleared(&demo, 2, AlertKind::LowBalance);
     assert_eq!(demo.cli(2, &["account", "adjust", "acme", "-5.000001", "--reason", "a slip"]).0, 1);
     eventually(SOON, "the top-up on another node", || {
         (balance(&demo, 1) == amounts("5.00", "0.00")).then_some(())
@@ -159,11 +163,13 @@ fn a_compromised_extension_reaches_no_premium_number_and_is_blocked() {
     let forwarded = json!({"number": thief.number, "forward": {"no_answer": "+4930654321"}});
     let config = json!({"tenants": [{"name": "acme", "extensions": [forwarded]}]});
     assert_eq!(demo.request(3, "POST", "/v1/config", &config.to_string()).expect("the node answers").0, 200);
+    assert_eq!(await_raised(&demo, 3, AlertKind::FraudBlock)["subject"], thief.number.as_str());
     let listed = demo.json(3, &["blocks", "list"]);
     assert_eq!(listed[0]["extension"], thief.number.as_str(), "{listed}");
     let (code, stdout, errors) = demo.cli(3, &["blocks", "lift", &thief.tenant, &thief.number]);
     assert!(code == 0 && stdout.contains("forwards calls to +4930654321"), "{stdout}{errors}");
     eventually(SOON, "the lifted block", || demo.items(1, "/v1/blocks").is_empty().then_some(()));
+    await_cleared(&demo, 3, AlertKind::FraudBlock);
     let mut again = phones[0].call("02079460123");
     let mut rings = pstn.ring_incoming();
     pstn.answer(&mut rings, 486, "Busy Here");
@@ -281,6 +287,31 @@ fn rerating_after_a_wrong_rate_deck_refunds_the_difference_once() {
         });
     });
     assert_eq!(demo.json(2, &["balance"])[0]["balance"], "9.96");
+}
+
+#[cfg(feature = "faults")]
+#[test]
+fn a_call_that_a_spend_limit_or_the_providers_cap_refuses_raises_an_alert() {
+    let (demo, _) = prepaid_demo("10.00");
+    let mut ann = Phone::registered(&demo, &demo.account(), 1);
+    let mut assert_refused = || {
+        let mut out = ann.call("004930123456");
+        assert!(ann.await_response(&mut out, 200).status() >= Some(400));
+    };
+    let limit =
+        |daily: &str| json!({"tenants": [{"name": "acme", "account": {"spend_limits": {"daily": daily}}}]});
+    // The first minute costs more than the limit, which is thus never reached.
+    demo.apply(&limit("0.05"));
+    assert_refused();
+    assert_eq!(await_raised(&demo, 2, AlertKind::SpendLimit)["tenant"], "acme");
+    demo.apply(&limit("5.00"));
+    await_cleared(&demo, 2, AlertKind::SpendLimit);
+
+    demo.apply(&json!({"spend_caps": [{"currency": "USD", "daily": "0.05"}]}));
+    assert_refused();
+    assert_eq!(await_raised(&demo, 2, AlertKind::SpendCap)["tenant"], Value::Null);
+    crate::support::alerts::skip_hold_time(&demo);
+    await_cleared(&demo, 2, AlertKind::SpendCap);
 }
 
 /// The cluster time of the newest ledger entry.

@@ -1,11 +1,13 @@
 //! Emergency calls that are still ringing when their node's lease expires.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 use crate::support::{SOON, eventually};
 use serde_json::json;
 use std::net::{Ipv4Addr, SocketAddrV4};
+use tandem_state::alerts::AlertKind;
 
 /// A caller at this node, and the public safety answering point (PSAP) behind the only trunk.
 fn caller_and_psap(demo: &Demo, node: u8) -> (Phone, Phone) {
@@ -42,6 +44,7 @@ fn a_ringing_emergency_call_connects_after_the_quorum_and_the_lease_are_lost() {
     await_replicated_call(&demo);
     [1, 2].into_iter().for_each(|node| demo.kill(node));
     await_fenced(&demo, 3);
+    await_raised(&demo, 3, AlertKind::NoQuorum);
 
     psap.answer(&mut inc, 200, "OK");
     ann.expect(&mut out, 200);
@@ -52,6 +55,7 @@ fn a_ringing_emergency_call_connects_after_the_quorum_and_the_lease_are_lost() {
     [1, 2].into_iter().for_each(|node| demo.restart(node));
     let cdr = eventually(3 * SOON, "the CDR", || demo.items(3, "/v1/cdrs").pop());
     assert_eq!(cdr["status"], "answered", "{cdr}");
+    await_cleared(&demo, 3, AlertKind::NoQuorum);
 }
 
 #[cfg(feature = "faults")]

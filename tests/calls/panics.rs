@@ -7,6 +7,7 @@
     reason = "a test may panic, and prints what it measured"
 )]
 
+use crate::support::alerts::{await_cleared, await_raised, skip_hold_time};
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
 use crate::support::rtp::{ReceiveStats, RtpEndpoint, exchange_rtp};
@@ -14,6 +15,7 @@ use crate::support::talk::ConnectedCall;
 use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::time::Duration;
+use tandem_state::alerts::AlertKind;
 
 /// The largest allowed gap between two packets that were sent 20 ms apart.
 const GAP_MAX: Duration = Duration::from_millis(40);
@@ -112,6 +114,24 @@ fn panics_in_a_calls_actor_are_inaudible_and_the_call_can_still_be_held_and_ende
     assert_eq!(restarts(&demo), before + PANICS, "no other actor restarted");
     hold_resume_and_end(&demo, panicking);
     hold_resume_and_end(&demo, other);
+}
+
+#[test]
+fn a_panic_raises_an_alert_and_a_call_that_keeps_panicking_raises_another() {
+    let demo = Demo::start();
+    let call = ConnectedCall::begin(&demo, (1, 2));
+    let panic = format!("panic {}", id_of(&demo, &call.caller));
+    assert_eq!(demo.fault(1, &panic), "done");
+    await_raised(&demo, 2, AlertKind::InternalError);
+    eventually(SOON, "the node gives up on the call", || {
+        demo.fault(1, &panic);
+        demo.metric(1, "tandem_actor_given_up_total").filter(|count| *count >= 1.0)
+    });
+    assert_eq!(await_raised(&demo, 2, AlertKind::CallsLost)["subject"], "n1");
+    demo.await_no_calls(&call.caller.account);
+    skip_hold_time(&demo);
+    await_cleared(&demo, 2, AlertKind::InternalError);
+    await_cleared(&demo, 2, AlertKind::CallsLost);
 }
 
 #[test]

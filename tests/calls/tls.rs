@@ -1,5 +1,6 @@
 //! SIP over TLS, with a real phone and a certificate that changes while it is registered.
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
 use crate::support::subnet;
@@ -14,6 +15,7 @@ use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
+use tandem_state::alerts::AlertKind;
 
 const TLS_TABLE: &str = "[tls]\ncertificate = \"cert.pem\"\nkey = \"key.pem\"\n";
 
@@ -28,6 +30,10 @@ fn presented_names(at: SocketAddrV4) -> Option<String> {
 
 /// Writes a self-signed certificate for this name and address. A node loads it at start or at its next check.
 pub(crate) fn certificate(dir: &Path, name: &str, at: SocketAddrV4) {
+    certificate_for_days(dir, name, at, "2");
+}
+
+fn certificate_for_days(dir: &Path, name: &str, at: SocketAddrV4, days: &str) {
     let subject = format!("/CN={name}");
     let names = format!("subjectAltName=DNS:{name},IP:{}", at.ip());
     let made = Command::new("openssl")
@@ -40,7 +46,7 @@ pub(crate) fn certificate(dir: &Path, name: &str, at: SocketAddrV4) {
             "ec_paramgen_curve:prime256v1",
             "-nodes",
             "-days",
-            "2",
+            days,
         ])
         .args(["-addext", &names, "-addext", "basicConstraints=critical,CA:FALSE"])
         .args(["-subj", &subject, "-keyout", "key.pem", "-out", "cert.pem"])
@@ -134,10 +140,12 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
         presented_names(secure(&demo, 1))
             .is_some_and(|presented_names| presented_names.contains("sip.first.example"))
     );
-    certificate(&folder, "sip.second.example", demo.sip(1));
+    assert_eq!(await_raised(&demo, 2, AlertKind::CertificateExpiring)["subject"], "n1");
+    certificate_for_days(&folder, "sip.second.example", demo.sip(1), "90");
     eventually(Duration::from_secs(20), "new connections get the new certificate", || {
         presented_names(secure(&demo, 1))?.contains("sip.second.example").then_some(())
     });
+    await_cleared(&demo, 2, AlertKind::CertificateExpiring);
     for (phone, remote_tone) in [(&caller, high), (&callee, low)] {
         let heard = eventually(Duration::from_secs(20), "three seconds of audio", || {
             phone.received_audio().filter(|heard| heard.seconds_of_audio() > 3.0)

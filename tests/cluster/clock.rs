@@ -2,7 +2,9 @@
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use std::time::Duration;
+use tandem_state::alerts::AlertKind;
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::{Account, Demo, clock_offset};
 use crate::support::eventually;
 use crate::support::phone::Phone;
@@ -35,8 +37,10 @@ fn cluster_time_catches_up_and_registrations_expire_after_two_hours_of_downtime(
     demo.await_registrations(3, &account, 1);
     let unconfirmed_s = || demo.json(1, &["cluster", "time"])["unconfirmed_s"].as_u64().expect("seconds");
     assert!((7_200..7_300).contains(&unconfirmed_s()));
+    assert_eq!(await_raised(&demo, 2, AlertKind::ClockSkew)["subject"], "cluster");
     demo.json(1, &["cluster", "time", "--set"]);
     assert_eq!(unconfirmed_s(), 0);
+    await_cleared(&demo, 2, AlertKind::ClockSkew);
 }
 
 #[cfg(feature = "faults")]
@@ -98,6 +102,7 @@ fn a_node_with_clock_skew_neither_shifts_cluster_time_nor_stays_leader() {
         let (level, text) = demo.doctor_finding(1, 1, "clock")?;
         (level == "warning" && text.contains("off n2's clock")).then_some(())
     });
+    assert_eq!(await_raised(&demo, 1, AlertKind::ClockSkew)["subject"], "n2");
     // n2 detects its own clock skew and transfers leadership again.
     let (code, _, error) = demo.cli(1, &["cluster", "transfer-leader", "n2"]);
     assert_eq!(code, 0, "{error}");

@@ -2,18 +2,20 @@
 //! turn the third into a single-node cluster. A lost node that returns stops itself.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::{Demo, tandem};
 use crate::support::eventually;
 use crate::support::phone::Phone;
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::time::Duration;
+use tandem_state::alerts::AlertKind;
 
 const LONG: Duration = Duration::from_secs(20);
 
-/// Runs `cluster force-quorum` on n3 and types `answer` at the prompt. Returns the exit code and stderr.
-fn force_quorum(demo: &Demo, lost: &[&str], answer: &str) -> (i32, String) {
-    let config = demo.dir.join("n3/tandem.toml");
+/// Runs `cluster force-quorum` on a node and types `answer` at the prompt. Returns the exit code and stderr.
+fn force_quorum(demo: &Demo, node: u8, lost: &[&str], answer: &str) -> (i32, String) {
+    let config = demo.dir.join(format!("n{node}/tandem.toml"));
     let mut command = Command::new(tandem());
     command.args(["cluster", "force-quorum", "--config"]).arg(config);
     for name in lost {
@@ -38,7 +40,7 @@ fn force_quorum_makes_the_survivor_a_single_node_cluster_and_keeps_lost_nodes_ou
     let _phone = Phone::registered(&demo, &account, 3);
     let id = demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an id").to_owned();
 
-    let (code, message) = force_quorum(&demo, &["n1", "n2"], &id);
+    let (code, message) = force_quorum(&demo, 3, &["n1", "n2"], &id);
     assert!(code == 1 && message.contains("in use by another process"), "n3 runs: {message}");
     demo.kill(3);
     // A call that is never replicated to n3.
@@ -47,18 +49,18 @@ fn force_quorum_makes_the_survivor_a_single_node_cluster_and_keeps_lost_nodes_ou
     demo.await_registrations(1, &b, 1);
     Phone::new(&demo, &a, 1).try_call(&mut callee, Duration::from_secs(5)).expect("n1 and n2 are a quorum");
     eventually(LONG, "its CDR is at n1", || demo.cdrs(1, &a, &b.number).pop());
-    let (code, message) = force_quorum(&demo, &["n1", "n2"], &id);
+    let (code, message) = force_quorum(&demo, 3, &["n1", "n2"], &id);
     assert!(code == 1 && message.contains("it is not lost"), "n1 and n2 run: {message}");
     demo.kill(1);
     demo.kill(2);
-    let (code, message) = force_quorum(&demo, &["n1"], &id);
+    let (code, message) = force_quorum(&demo, 3, &["n1"], &id);
     assert!(code == 1 && message.contains("n2 votes and was not named as lost"), "{message}");
-    let (code, message) = force_quorum(&demo, &["n1", "n2", "n9"], &id);
+    let (code, message) = force_quorum(&demo, 3, &["n1", "n2", "n9"], &id);
     assert!(code == 1 && message.contains("no voter is named n9"), "{message}");
-    let (code, message) = force_quorum(&demo, &["n1", "n2"], "yes");
+    let (code, message) = force_quorum(&demo, 3, &["n1", "n2"], "yes");
     assert!(code == 1 && message.contains("nothing was changed"), "{message}");
 
-    let (code, message) = force_quorum(&demo, &["n1", "n2"], &id);
+    let (code, message) = force_quorum(&demo, 3, &["n1", "n2"], &id);
     assert_eq!(code, 0, "{message}");
     assert!(message.contains("its log    ends at position"), "{message}");
     demo.restart(3);
@@ -106,4 +108,20 @@ fn force_quorum_makes_the_survivor_a_single_node_cluster_and_keeps_lost_nodes_ou
     });
     let (code, _, error) = demo.cli(3, &["cluster", "hash"]);
     assert_eq!(code, 0, "{error}");
+}
+
+#[test]
+fn two_survivors_that_were_forced_apart_raise_an_alert_until_one_is_shut_down() {
+    let demo = Demo::start();
+    let id = demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an id").to_owned();
+    demo.kill_watchdogs(&[1, 2, 3]);
+    for (node, lost) in [(1, ["n2", "n3"]), (3, ["n1", "n2"])] {
+        let (code, message) = force_quorum(&demo, node, &lost, &id);
+        assert_eq!(code, 0, "{message}");
+    }
+    [1, 3].into_iter().for_each(|node| demo.restart(node));
+    assert_eq!(await_raised(&demo, 1, AlertKind::ClusterForked)["subject"], "n1");
+    assert_eq!(await_raised(&demo, 3, AlertKind::ClusterForked)["subject"], "n3");
+    demo.kill_watchdogs(&[1]);
+    await_cleared(&demo, 3, AlertKind::ClusterForked);
 }

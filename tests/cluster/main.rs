@@ -3,6 +3,7 @@
 //! The tests of one file share a cluster. `tests/run e2e NAME` runs one file in its own process.
 
 mod addresses;
+mod alerts;
 mod clock;
 mod doctor;
 mod force_quorum;

@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use jiff::{ToSpan, Zoned};
 use serde_json::{Value, json};
+use tandem_state::alerts::AlertKind;
 
 use crate::payments::gateway::Gateway;
 use crate::payments::payer::{Payer, text};
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::carrier::{add_carrier, answer_next_call, deck};
 use crate::support::demo::{Demo, clock_offset};
 use crate::support::phone::Phone;
@@ -76,6 +78,7 @@ fn a_suspended_tenant_can_call_for_an_emergency_and_calls_out_as_soon_as_it_has_
     demo.set_clocks_ahead(&[1, 2, 3], LEFT);
 
     let invoice = await_suspension(&by_card);
+    await_raised(&demo, 2, AlertKind::InvoiceOverdue);
     let mut ann = Phone::registered(&demo, &demo.account_of("acme", "101"), 1);
     let mut refused = ann.call("02079460123");
     ann.expect(&mut refused, 403);
@@ -93,5 +96,6 @@ fn a_suspended_tenant_can_call_for_an_emergency_and_calls_out_as_soon_as_it_has_
 
     collected.await_at("invoices", "the collection", |list| list["items"][0]["status"] == "paid");
     assert_is_settled(&collected);
+    await_cleared(&demo, 2, AlertKind::InvoiceOverdue);
     assert_eq!(gateway.amounts("charges").len(), 2);
 }

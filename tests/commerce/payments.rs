@@ -12,10 +12,12 @@ use std::sync::LazyLock;
 use serde_json::{Value, json};
 use tandem_sandbox::stripe::WEBHOOK_SECRET;
 use tandem_sandbox::{Effect, Fault};
+use tandem_state::alerts::AlertKind;
 
 use self::gateway::{Gateway, call_api, send_event, webhook_url};
 use self::http::send;
 use self::payer::{PATIENCE, Payer, node_url, text};
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
 use crate::support::eventually;
 
@@ -87,6 +89,22 @@ fn eighty_yen_are_eighty_at_stripe_and_in_the_ledger_even_without_webhooks() {
     assert_eq!(payer.pay(&json!({"amount": "80"}))["amount"], "80");
     assert_eq!(gateway.amounts("charges"), [80]);
     payer.assert_books("80.00", &["80.00"]);
+}
+
+#[test]
+fn a_gateway_that_is_down_raises_an_alert_until_the_payment_has_its_page() {
+    // Other tests leave failing tasks on the shared cluster.
+    let demo = Demo::start();
+    let gateway = Gateway::without_webhooks(&demo, "USD");
+    let payer = Payer::create(&demo, 2, "patient", "USD");
+    gateway
+        .sandbox
+        .inject(Fault::before("POST", "/v1/checkout/sessions", Effect::Status(503)).times(u32::MAX));
+    let payment = payer.post("payments", &json!({"amount": "20.00"}));
+    await_raised(&demo, 3, AlertKind::TaskFailing);
+    gateway.sandbox.clear_faults();
+    payer.page_of(&payment);
+    await_cleared(&demo, 3, AlertKind::TaskFailing);
 }
 
 #[test]

@@ -6,7 +6,9 @@ use std::sync::LazyLock;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use tandem_sandbox::supplier::{Port, PortStatus, Supplier, SupplierEvent};
+use tandem_state::alerts::AlertKind;
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::eventually;
 use crate::support::mails::{MailServer, header};
 use crate::support::shop::{Customer, PATIENCE, PORTING_FEE, SETUP_FEE, Shop, number_item, text};
@@ -163,6 +165,7 @@ fn an_objection_and_comments_reach_the_customer_who_submits_again_and_then_cance
     );
     cause(telnyx, SupplierEvent::ObjectToPort { number: number.into(), reason: reason.into() });
     assert_eq!(port.await_states(&["action_required", "rejected"])[0]["reason"], reason);
+    await_raised(&SHOP.demo, 1, AlertKind::PortActionRequired);
     port.await_notice("action required");
     port.await_notice("new comment");
 
@@ -177,6 +180,7 @@ fn an_objection_and_comments_reach_the_customer_who_submits_again_and_then_cance
             .then_some(())
     });
 
+    await_cleared(&SHOP.demo, 1, AlertKind::PortActionRequired);
     port.post("/cancel", &Value::Null);
     port.await_states(&["cancelled", "rejected"]);
     await_remote(telnyx, number, PortStatus::Cancelled);

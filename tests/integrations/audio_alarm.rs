@@ -1,9 +1,11 @@
 //! The audio alarm of a node that is paused again and again during a call.
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
 use crate::support::talk::ConnectedCall;
 use crate::support::{SOON, eventually};
 use std::time::Duration;
+use tandem_state::alerts::AlertKind;
 
 const LATE_TIMERS: &str = "tandem_audio_alarm{cause=\"late_timers\"}";
 /// Five media rounds, and far less than a lease.
@@ -20,6 +22,7 @@ fn late_timers_raise_an_alarm_that_every_node_shows_until_they_end() {
         std::thread::sleep(3 * PAUSE);
         demo.metric(1, LATE_TIMERS).filter(|raised| *raised == 1.0)
     });
+    await_raised(&demo, 2, AlertKind::AudioAtRisk);
     let is_late = |text: &str| text.contains("% of the media timers were late");
     eventually(SOON, "the alert at another node", || {
         let alerts = demo.items(2, "/v1/alerts").into_iter();
@@ -40,4 +43,5 @@ fn late_timers_raise_an_alarm_that_every_node_shows_until_they_end() {
         demo.metric(1, LATE_TIMERS).filter(|raised| *raised == 0.0)
     });
     assert!(!demo.member(1, 1).unwrap()["audio_alarm"].as_str().is_some_and(is_late));
+    await_cleared(&demo, 2, AlertKind::AudioAtRisk);
 }

@@ -6,8 +6,10 @@ mod seaweedfs;
 use std::path::Path;
 
 use serde_json::{Value, json};
+use tandem_state::alerts::AlertKind;
 
 use self::seaweedfs::SeaweedFs;
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo, EnvVars};
 use crate::support::mails::MailServer;
@@ -243,8 +245,6 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     let with_interval = |interval: &str| {
         s3.store(json!({"backup_interval": interval, "backup_keep": 2, "backup_passphrase": PASSPHRASE}))
     };
-    let has_alert =
-        |node| demo.items(node, "/v1/alerts").iter().any(|alert| alert["kind"] == "backup_too_old");
     let message = Message::leave(&demo, 500.0);
     call(&demo, 1, "PUT", STORE, &with_interval("1d"));
     let first = await_store(&demo, 1, "the first backup", |store| store["backups"][0].is_object());
@@ -253,7 +253,7 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
 
     assert!(s3.signal("-STOP"));
     call(&demo, 1, "PUT", STORE, &with_interval("1s"));
-    eventually(SOON, "the alert", || has_alert(2).then_some(()));
+    await_raised(&demo, 2, AlertKind::BackupTooOld);
     let (level, what) = demo.doctor_finding(1, 1, "backup to s3").expect("a finding");
     assert!(level == "warning" && what.contains("overdue"), "{what}");
     eventually(SOON, "the metrics", || {
@@ -274,7 +274,8 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     let last = await_store(&demo, other, "the third backup", |store| store["backup_due"] == false);
     let kept = [1, 0].map(|nth| last["backups"][nth]["name"].as_str().unwrap());
     eventually(SOON * 3, "the first backup is deleted", || (s3.names("backups") == kept).then_some(()));
-    assert!(last["backups"][0]["bytes"].as_u64() > Some(32 << 20) && !has_alert(other), "{last}");
+    assert!(last["backups"][0]["bytes"].as_u64() > Some(32 << 20), "{last}");
+    await_cleared(&demo, other, AlertKind::BackupTooOld);
 
     let restored = restore(&demo, &s3);
     assert_eq!(call(&restored, 1, "GET", STORE, &Value::Null)["read_only"], true);

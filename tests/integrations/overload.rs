@@ -2,6 +2,7 @@
 
 #![allow(clippy::print_stdout, reason = "a test prints its measurements")]
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
 use crate::support::talk::ConnectedCall;
 use crate::support::{SOON, eventually};
@@ -11,6 +12,7 @@ use std::time::Duration;
 use tandem_phones::calls::{self, HangupSide, Options};
 use tandem_phones::digest::Algorithm;
 use tandem_phones::register::Phones;
+use tandem_state::alerts::AlertKind;
 
 const PAIRS: usize = 1_500;
 const CALLS: usize = 3_000;
@@ -75,6 +77,7 @@ fn an_overloaded_node_refuses_new_calls_and_keeps_its_lease_and_its_calls() {
         "{level}: {what}"
     );
     assert_eq!(demo.doctor_finding(2, 2, "overload"), None);
+    await_raised(&demo, 2, AlertKind::NodeOverloaded);
     let alerts = demo.items(2, "/v1/alerts");
     let overloaded = alerts.iter().filter(|alert| alert["kind"] == "node_overloaded");
     assert_eq!(overloaded.map(|alert| &alert["subject"]).collect::<Vec<_>>(), ["n1"]);
@@ -82,4 +85,5 @@ fn an_overloaded_node_refuses_new_calls_and_keeps_its_lease_and_its_calls() {
     assert_eq!(demo.metric(1, "tandem_node_epoch"), epoch);
     established.hang_up();
     eventually(SOON, "no call remains", || demo.items(2, "/v1/calls").is_empty().then_some(()));
+    await_cleared(&demo, 2, AlertKind::NodeOverloaded);
 }

@@ -6,8 +6,10 @@ mod pki;
 use std::net::SocketAddrV4;
 
 use serde_json::{Value, json};
+use tandem_state::alerts::AlertKind;
 
 use self::pki::{Pki, part};
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::carrier::add_carrier;
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
@@ -168,7 +170,12 @@ fn kamailio_verifies_with_the_certificate_that_a_node_serves_and_its_own_signatu
     assert_ne!(profile()["x5u"], before["x5u"]);
     assert_eq!(header(&provider.call_out(MOBILE), "X-Verified"), "yes");
     assert_eq!(finding(), "warning");
-    assert!(demo.items(1, "/v1/alerts").iter().any(|alert| alert["kind"] == "stir_certificate_expiring"));
+    await_raised(&demo, 1, AlertKind::StirCertificateExpiring);
+    configure(
+        &demo,
+        json!({"certificate": provider.pki.read("own.pem"), "private_key": provider.pki.read("own.key")}),
+    );
+    await_cleared(&demo, 1, AlertKind::StirCertificateExpiring);
 }
 
 #[test]

@@ -7,6 +7,7 @@
     reason = "a test may panic, and prints what it used"
 )]
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
 use crate::support::subnet;
 use crate::support::{eventually, scratch};
@@ -15,6 +16,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
+use tandem_state::alerts::AlertKind;
 
 const LONG: Duration = Duration::from_secs(30);
 
@@ -119,9 +121,13 @@ fn a_leader_with_a_full_disk_steps_down_and_recovers_when_space_is_freed() {
         let is_at_risk = status["quorum"] == true && status["survives"]["any_one_node"] == false;
         (is_at_risk && n2["state"] == "down" && n2["lease_ms"] == 0 && n2["rtt_ms"].is_f64()).then_some(())
     });
+    assert_eq!(await_raised(&demo, 1, AlertKind::NodeDisk)["subject"], "n2");
+    assert_eq!(await_raised(&demo, 1, AlertKind::NodeDown)["subject"], "n2");
     let pid = demo.pid(2);
     disk_filler.free(&demo);
     await_recovered(&demo);
+    await_cleared(&demo, 1, AlertKind::NodeDisk);
+    await_cleared(&demo, 1, AlertKind::NodeDown);
     assert_eq!(demo.pid(2), pid, "n2 was not restarted");
     drop(demo);
     drop(mounted);

@@ -1,4 +1,4 @@
-//! Waits for alerts. `tests/alert_coverage.rs` looks for the calls of these functions.
+//! Waits for alerts. `tests/workspace/alert_coverage.rs` looks for the calls of these functions.
 
 use serde_json::Value;
 use tandem_state::alerts::AlertKind;
@@ -22,9 +22,17 @@ pub fn await_raised(demo: &Demo, node: u8, kind: AlertKind) -> Value {
     })
 }
 
+/// Waits until a node has no alert of this kind. Some conditions, such as an overload, end only after a quiet minute.
 #[track_caller]
 pub fn await_cleared(demo: &Demo, node: u8, kind: AlertKind) {
-    eventually(4 * SOON, &format!("the alert {} is cleared", kind.name()), || {
+    eventually(9 * SOON, &format!("the alert {} is cleared", kind.name()), || {
         (listed(demo, node, kind).is_none() && gauge(demo, node, kind) == Some(0.0)).then_some(())
     });
+}
+
+/// Moves cluster time past the time for which any incident is held.
+#[cfg(feature = "faults")]
+pub fn skip_hold_time(demo: &Demo) {
+    let minutes = AlertKind::ALL.iter().map(|kind| kind.declaration().hold_minutes).max().unwrap_or(0);
+    demo.set_clocks_ahead(&[1, 2, 3], std::time::Duration::from_secs(60 * (minutes + 1)));
 }

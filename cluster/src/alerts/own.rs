@@ -9,6 +9,7 @@ use tandem_state::nodes::clock::span;
 use crate::leadership::clock::wall_s;
 use crate::node::Node;
 use crate::reports::doctor::{self, Finding, Level};
+use crate::reports::reconciliation::ReconciliationResult;
 use crate::storage::files::{DiskSpace, RESERVE};
 
 /// A feed is behind if its next CDR is older than this.
@@ -17,19 +18,24 @@ const FEED_DELAY_MAX_MS: u64 = 5 * 60_000;
 /// Updates the node's board. Reads from the disk, so it blocks.
 pub(crate) fn check_own(node: &Node) {
     let name = &node.record.name;
-    let from_finding = |kind, about: &str, finding: Finding| {
-        let alert = Alert::warning(kind, name, format!("Node {name}: {about}{}.", finding.what));
-        (finding.level != Level::Ok).then(|| alert.critical_if(finding.level == Level::Failure))
-    };
     let certificate = doctor::certificate(node.secrets.current().certificate.until_s, wall_s());
     let forks = doctor::forks(node.identity.generation, node.identity.fork, &node.other_forks());
     let alerts = [
         disk_space(node),
-        from_finding(AlertKind::CertificateExpiring, "its cluster certificate is ", certificate),
-        from_finding(AlertKind::BooksDiffer, "", node.reconciliation.finding()),
-        forks.and_then(|finding| from_finding(AlertKind::ClusterForked, "", finding)),
+        from_finding(AlertKind::CertificateExpiring, name, "its cluster certificate is ", certificate),
+        books(name, &node.reconciliation),
+        forks.and_then(|finding| from_finding(AlertKind::ClusterForked, name, "", finding)),
     ];
     node.shared.alerts.set("own checks", alerts.into_iter().flatten().chain(feeds(node)));
+}
+
+fn from_finding(kind: AlertKind, node: &str, about: &str, finding: Finding) -> Option<Alert> {
+    let alert = Alert::warning(kind, node, format!("Node {node}: {about}{}.", finding.what));
+    (finding.level != Level::Ok).then(|| alert.critical_if(finding.level == Level::Failure))
+}
+
+pub(crate) fn books(node: &str, result: &ReconciliationResult) -> Option<Alert> {
+    from_finding(AlertKind::BooksDiffer, node, "", result.finding())
 }
 
 fn disk_space(node: &Node) -> Option<Alert> {

@@ -237,6 +237,7 @@ impl StreamTally {
 
 #[cfg(test)]
 mod tests {
+    use tandem_state::alerts::AlertKind;
     use tandem_state::archive::{ArchiveRecord, StreamHead};
     use tandem_state::{Account, ClusterTime, LedgerEntry, NewEntry, NodeId, Principal};
 
@@ -276,6 +277,16 @@ mod tests {
         (0..100).find_map(|_| reconciler.step(archive, state).unwrap()).unwrap()
     }
 
+    #[track_caller]
+    fn assert_raised(result: &ReconciliationResult, kind: AlertKind) {
+        assert_eq!(crate::alerts::own::books("n1", result).map(|alert| alert.kind), Some(kind));
+    }
+
+    #[track_caller]
+    fn assert_cleared(result: &ReconciliationResult, kind: AlertKind) {
+        assert_ne!(crate::alerts::own::books("n1", result).map(|alert| alert.kind), Some(kind));
+    }
+
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_balance_that_is_one_unit_off_its_ledger_is_reported() {
         let dir = tempfile::tempdir().unwrap();
@@ -293,6 +304,9 @@ mod tests {
         let result = ReconciliationResult::default();
         result.publish(mismatches);
         assert_eq!(result.finding().level, Level::Failure);
+        assert_raised(&result, AlertKind::BooksDiffer);
+        result.publish(run_to_end(&mut reconciler, &archive, &state(3, 300)));
+        assert_cleared(&result, AlertKind::BooksDiffer);
         store.sync_handle().close().await;
     }
 }

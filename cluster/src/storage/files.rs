@@ -162,7 +162,9 @@ impl DiskSpace {
         let disk = rustix::fs::statvfs(directory)?;
         let [free, total] = [disk.f_bavail, disk.f_blocks].map(|blocks| blocks.saturating_mul(disk.f_frsize));
         #[cfg(feature = "faults")]
-        let free = free.min(FREE_MAX.load(std::sync::atomic::Ordering::Relaxed));
+        let free = Some(FREE_MAX.load(std::sync::atomic::Ordering::Relaxed))
+            .filter(|set| *set != u64::MAX)
+            .unwrap_or(free);
         Ok(DiskSpace { free, total })
     }
 
@@ -175,7 +177,7 @@ impl DiskSpace {
 #[cfg(feature = "faults")]
 static FREE_MAX: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(u64::MAX);
 
-/// Makes this process see at most this much free disk space.
+/// Makes this process see this much free disk space, whatever the machine has. `u64::MAX` ends that.
 #[cfg(feature = "faults")]
 pub fn limit_free_space(bytes: u64) {
     FREE_MAX.store(bytes, std::sync::atomic::Ordering::Relaxed);
