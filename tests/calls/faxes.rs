@@ -146,6 +146,26 @@ fn a_fax_that_cannot_be_stored_is_not_confirmed_to_its_sender() {
     assert!(demo.items(1, "/v1/tenants/globex/messages").is_empty());
 }
 
+#[cfg(feature = "faults")]
+#[test]
+fn a_fax_that_a_full_disk_loses_raises_an_alert() {
+    use crate::support::alerts::await_raised;
+    use tandem_state::alerts::AlertKind;
+
+    let demo = Demo::start();
+    let (desk, office) = (demo.account(), demo.account_of("globex", "101"));
+    demo.apply(&json!({"tenants": [
+        {"name": "acme", "numbers": [{"number": "+442075866660", "to": {"extension": desk.number}}]},
+        {"name": "globex", "numbers": [{"number": "+442079460000", "to": {"flow": "fax"}}],
+        "flows": [{"name": "fax", "start": "take", "steps": {"take": {"fax": {"of": office.number}}}}]}]}));
+    send_letter(&demo, &desk.number, "+442079460000");
+    eventually(SOON, "the fax call", || demo.items(1, "/v1/calls").pop());
+    (1..=3).for_each(|node| assert_eq!(demo.fault(node, "disk free 1900"), "done"));
+    eventually(FAX_TIMEOUT, "the fax fails", || demo.logs().contains("fax failed").then_some(()));
+    let alert = await_raised(&demo, 2, AlertKind::AudioLost);
+    assert!(alert["message"].to_string().contains("cannot store a received fax"), "{alert}");
+}
+
 /// Routes number 600 to this fax step.
 fn route_to_fax_step(demo: &Demo, step: &Value) {
     let config = json!({"tenants": [{"name": "acme", "numbers": [{"number": "600", "to": {"flow": "fax"}}],

@@ -290,7 +290,9 @@ async fn store_received(
     if !state.has_storage(fax_call.tenant, 0) {
         return Err(io::Error::other("the tenant's storage quota is exhausted"));
     }
-    let pdf = copy_to_store(&faxes.cluster, &folder.join("fax.pdf")).await?;
+    let pdf = copy_to_store(&faxes.cluster, &folder.join("fax.pdf")).await.inspect_err(|error| {
+        tracing::error!(alert = "audio_lost", call = %fax_call.call, %error, "cannot store a received fax");
+    })?;
     let now = faxes.cluster.now();
     let message = VoicemailMessage {
         id: VoicemailMessage::id_of(now, fax_call.call, 0),
