@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use tandem_encoding::{ApplyVersion, decode};
 use tandem_state::FileHash;
+use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::billing::rates::Rates;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_switching::routing::rating::{self, LoadedRates};
@@ -49,8 +50,19 @@ pub(crate) async fn serve(node: Arc<LocalNode>, cache: Arc<RateDeckCache>) {
                 None => {}
             }
         }
+        // The log line's alert ends with its hold time, but calls are rated wrongly until the file loads.
+        failed.retain(|file| wanted.contains(file));
+        node.cluster.alert_board().set("rate decks", (!failed.is_empty()).then(|| unloaded(&node)));
         tokio::time::sleep(SCAN_INTERVAL).await;
     }
+}
+
+fn unloaded(node: &LocalNode) -> Alert {
+    let name = node.cluster.node_name();
+    let message = format!(
+        "Node {name} cannot load a rate deck, and rates calls with its previous version. Import the deck again."
+    );
+    Alert::critical(AlertKind::MoneyAtRisk, name, message)
 }
 
 async fn read(node: &LocalNode, file: FileHash) -> Option<Rates> {
