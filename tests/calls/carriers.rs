@@ -236,6 +236,10 @@ fn a_trunk_is_skipped_when_it_is_full_or_ignores_options_pings() {
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
     second.await_bye(&answered);
+    let alert = await_raised(&demo, 2, AlertKind::TrunkDown);
+    assert!(alert["message"].to_string().contains("responds to OPTIONS"), "{alert}");
+    demo.apply(&serde_json::json!({"trunks": [{"name": "a", "options_ping": null}]}));
+    await_cleared(&demo, 2, AlertKind::TrunkDown);
 }
 
 #[test]

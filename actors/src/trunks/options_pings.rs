@@ -119,6 +119,11 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
 /// carries no calls for an SBC whose pings it refuses.
 async fn report(outside: Outside, trunk: String, is_teams: bool, best_status: Arc<AtomicU16>) {
     tokio::time::sleep(PING_TIMEOUT).await;
+    // If the pings were turned off meanwhile, nothing would ever end the error.
+    let view = outside.cluster().view();
+    if view.find::<Trunk>(TenantId::PROVIDER, &trunk).is_none_or(|config| config.options_ping.is_none()) {
+        return;
+    }
     let error = match best_status.load(Ordering::Relaxed) {
         NO_RESPONSE if !is_teams => Some("none of its addresses responds to OPTIONS".to_owned()),
         status if status < 300 || !is_teams => None,
