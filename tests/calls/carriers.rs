@@ -145,6 +145,19 @@ fn outbound_and_inbound_trunk_calls_work_across_a_node_failure() {
 }
 
 #[test]
+fn a_trunk_whose_name_has_no_address_raises_an_alert() {
+    let net = subnet();
+    let _names = name_server(net);
+    let demo = demo(net);
+    let set_proxy =
+        |proxy: &str| demo.apply(&serde_json::json!({"trunks": [{"name": "carrier", "proxy": proxy}]}));
+    set_proxy("sip:mistyped.carrier.example");
+    assert_eq!(await_raised(&demo, 2, AlertKind::TrunkDown)["subject"], "carrier");
+    set_proxy("sip:carrier.example");
+    await_cleared(&demo, 2, AlertKind::TrunkDown);
+}
+
+#[test]
 fn a_new_leader_registers_the_trunk_and_receives_inbound_calls() {
     let demo = Demo::start();
     let [at, subscriber, nowhere] = [91, 92, 99].map(|host| Ipv4Addr::new(127, 0, demo.net, host));

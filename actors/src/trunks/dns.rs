@@ -7,6 +7,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use tandem_state::TenantId;
+use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::config::{Proxy, Trunk};
 use tandem_switching::endpoint::transport::{to_sip, to_state};
 use tandem_switching::routing::trunks::Hop;
@@ -44,9 +45,26 @@ impl Hops {
             .collect();
         let former =
             self.resolved.write().unwrap_or_else(PoisonError::into_inner).insert(of.clone(), hops.clone());
-        if former.is_none() {
+        if former.is_none_or(|former| former.is_empty()) {
             tracing::info!(host = of.host, first = ?hops.first().map(|hop| hop.address), "resolved a trunk's proxy");
         }
+    }
+
+    /// Notes that a lookup has ended, which tells a name without addresses from one that is not looked up yet.
+    fn note_lookup(&self, of: SipHostQuery) {
+        self.resolved.write().unwrap_or_else(PoisonError::into_inner).entry(of).or_default();
+    }
+
+    /// The alert for an outbound trunk whose proxies have all been looked up without a result.
+    fn unresolved(&self, trunk: &Trunk) -> Option<Alert> {
+        let resolved = self.resolved.read().unwrap_or_else(PoisonError::into_inner);
+        let has_failed = |proxy: Proxy<'_>| resolved.get(&query(&proxy)).is_some_and(Vec::is_empty);
+        let is_outbound = !trunk.prefixes.is_empty() && trunk.proxies().next().is_some();
+        (is_outbound && trunk.proxies().all(has_failed)).then(|| {
+            let message =
+                format!("Trunk {} cannot be resolved in DNS, so it carries no outbound calls.", trunk.name);
+            Alert::critical(AlertKind::TrunkDown, &trunk.name, message)
+        })
     }
 
     pub(crate) fn avoid(&self, address: SocketAddr) {
@@ -93,6 +111,8 @@ pub(crate) async fn serve(node: Arc<LocalNode>, hops: Arc<Hops>) {
         let proxies = view.all_of::<Trunk>(TenantId::PROVIDER).flat_map(Trunk::proxies);
         let names: Vec<SipHostQuery> =
             proxies.filter(|proxy| proxy.address().is_none()).map(|proxy| query(&proxy)).collect();
+        let unresolved = view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|trunk| hops.unresolved(trunk));
+        node.cluster.alert_board().set("trunk DNS", unresolved);
         drop(view);
         last_lookup.retain(|host_query, _| names.contains(host_query));
         hops.retain(&last_lookup);
@@ -124,6 +144,7 @@ async fn resolve(hops: Arc<Hops>, name: SipHostQuery) {
             tracing::warn!(host = name.host, "trunk DNS lookup timed out; keeping the last result");
         }
     }
+    hops.note_lookup(name);
 }
 
 fn random_below(below: u32) -> u32 {
