@@ -80,7 +80,8 @@ fn operators_and_emergency_contacts_are_notified_also_without_a_quorum() {
     let on_call = OnCall::start(&demo);
     let address = json!({"name": "Acme Ltd", "street": "2 Main Street", "postcode": "EC1A 1BB", "city": "London",
         "country": "GB"});
-    let location = json!({"name": "london", "callback": "+442079460100", "address": address, "notify": ["desk@acme.example"]});
+    let location = json!({"name": "london", "callback": "+442079460100", "address": address,
+        "notify": ["desk@acme.example"]});
     let tenant = json!({"name": "acme", "dial_rules": {"country": "44"}, "default_location": "london",
         "locations": [location], "numbers": [{"number": "+442079460100", "to": {"extension": "101"}}]});
     let mut psap = add_carrier(&demo, json!({"tenants": [tenant]}));

@@ -148,7 +148,8 @@ impl NewAccount<'_> {
                 Problem::too_many("no more accounts can be opened today; open your link again later", 3_600)
             }
             refusal => {
-                tracing::warn!(alert = "internal_error", page = self.page.name, %refusal, "a sign-up was refused; check the sign-up page");
+                tracing::warn!(alert = "internal_error", page = self.page.name, %refusal,
+                    "a sign-up was refused; check the sign-up page");
                 Problem::conflict("your account cannot be opened at the moment; please contact the provider")
             }
         }
