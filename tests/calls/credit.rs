@@ -298,8 +298,10 @@ fn a_call_that_a_spend_limit_or_the_providers_cap_refuses_raises_an_alert() {
         let mut out = ann.call("004930123456");
         assert!(ann.await_response(&mut out, 200).status() >= Some(400));
     };
-    let limit =
-        |daily: &str| json!({"tenants": [{"name": "acme", "account": {"spend_limits": {"daily": daily}}}]});
+    let limit = |daily: &str| {
+        json!({"tenants": [{"name": "acme", "account": {"rate_deck": "retail",
+        "spend_limits": {"daily": daily}}}]})
+    };
     // The first minute costs more than the limit, which is thus never reached.
     demo.apply(&limit("0.05"));
     assert_refused();
