@@ -59,9 +59,7 @@ pub(crate) async fn serve(node: Arc<LocalNode>, cache: Arc<RateDeckCache>) {
 
 fn unloaded(node: &LocalNode) -> Alert {
     let name = node.cluster.node_name();
-    let message = format!(
-        "Node {name} cannot load a rate deck, and rates calls with its previous version. Import the deck again."
-    );
+    let message = format!("Node {name} cannot load a rate deck, and rates calls with its previous version.");
     Alert::critical(AlertKind::MoneyAtRisk, name, message)
 }
 
