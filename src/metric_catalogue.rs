@@ -185,12 +185,18 @@ const FAILOVER: &[Metric] = &[
     ),
     histogram(
         "tandem_takeover_audio_seconds",
-        "Seconds from the takeover of a call until this node had received RTP from every party. A call with \
-         a party that sends no RTP, as on hold, is not measured.",
+        "Seconds from the takeover of a call until this node had received RTP from every party. A call on \
+         hold, or with a party that sends no RTP, is not measured.",
     ),
     counter(
         "tandem_takeover_reoffers_total",
-        "Parties that sent no RTP for 2.5 s after a takeover, and got another re-INVITE.",
+        "Parties that sent no RTP for 2.5 s after a takeover, and got a re-INVITE with a new port. A party \
+         counts up to three times.",
+    ),
+    counter(
+        "tandem_takeover_silent_total",
+        "Calls with a party that had sent no RTP 10 s after the takeover, or when the call ended after 3 s \
+         or more. Calls on hold do not count.",
     ),
     counter(
         "tandem_takeover_untold_total",

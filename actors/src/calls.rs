@@ -8,6 +8,7 @@ pub(crate) mod media_faults;
 pub(crate) mod ports;
 pub(crate) mod scheduled;
 pub(crate) mod takeover;
+mod takeover_metrics;
 pub(crate) mod webhooks;
 mod xr;
 

@@ -142,6 +142,11 @@ impl Latch {
         self.learned.map(|learned| learned.address)
     }
 
+    /// Whether an address is latched that differs from the SDP address.
+    pub fn is_translated(&self) -> bool {
+        self.latched().is_some_and(|latched| Some(latched) != self.signalled.sdp_address)
+    }
+
     /// Whether this is the SDP host, the SIP source host or a trusted one. If signalling names no host, every host
     /// qualifies.
     pub fn is_known(&self, host: IpAddr) -> bool {

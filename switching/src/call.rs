@@ -335,7 +335,8 @@ impl Call {
             Input::Played(clip) => self.on_played(now, clip),
             Input::MediaTimeout { since_ms } => self.on_media_timeout(now, since_ms),
             Input::RtpHost { end, host } => self.remember_rtp_host(end, host),
-            Input::NoRtpAfterTakeover(end) => self.repeat_offer(now, end),
+            Input::NoRtpAfterTakeover(end) => self.request_new_port(end),
+            Input::PortOpened { end, address } => self.repeat_offer(now, end, address),
             Input::EndMediaTimeout { end, since_ms } => self.ping_silent_leg(now, end, since_ms),
             Input::Handshake { end, handshake } => self.on_dtls_handshake(end, handshake),
             Input::PacketCount(packets) => self.on_agent_packets(now, packets),
@@ -346,7 +347,7 @@ impl Call {
             Input::HangUp(cause) => self.finish(now, cause),
             Input::OwnershipLost => self.on_ownership_lost(),
             Input::NewLease { epoch } => self.on_new_lease(epoch),
-            Input::Move { to } => self.hand_over(to),
+            Input::Move { to } => self.hand_over(now, to),
             Input::FlowLost { leg, paths } => self.on_flow_lost(now, leg, paths),
             Input::Reachable { leg, path } => self.on_reachable(now, leg, path),
             Input::Pushed { leg, is_accepted } => self.on_pushed(now, leg, is_accepted),
@@ -368,7 +369,7 @@ impl Machine for Call {
         input.into_iter().for_each(|input| self.dispatch(now, input));
         self.update_handover(now);
         self.update_connected_lines(now);
-        self.move_to_conference_node();
+        self.move_to_conference_node(now);
         self.update_recording(now);
         self.update_paid_time(now);
     }
@@ -385,7 +386,7 @@ impl Machine for Call {
 
     fn poll_timeout(&self) -> Option<u64> {
         if let Some(frozen) = &self.frozen {
-            return frozen.retry_ms();
+            return frozen.poll_timeout();
         }
         let phase = match self.phase {
             Phase::Dialling { ringing: Ringing::Since { propose_at_ms }, ring_until_ms } => {

@@ -34,7 +34,7 @@ pub(crate) struct CallPorts {
     /// Counts the media plans, so that a slow prompt load cannot apply an outdated one.
     plan_count: Arc<AtomicU64>,
     speech: Arc<crate::media::speech::LastSpeech>,
-    /// Set after a handover: this node keeps relaying media briefly after its machine has ended.
+    /// Set after a handover: this node keeps the call's ports open briefly after its machine has ended.
     lingers: AtomicBool,
     pub(crate) streams: crate::media::streams::CallStreams,
 }
@@ -114,6 +114,9 @@ impl CallPorts {
             Effect::OpenEnds(count) => {
                 let ends = (0..count).map_while(|_| open_end(&self.media)).collect();
                 slot.answer(call::Input::EndsOpened(ends));
+            }
+            Effect::OpenPort(end) => {
+                slot.answer(call::Input::PortOpened { end, address: self.media.add_port(end).ok() });
             }
             Effect::ResolveTargets(target_request) if target_request.replaces_leg.is_some() => {
                 self.resolve_after_catch_up(slot, *target_request)
@@ -303,7 +306,7 @@ impl CallPorts {
         });
     }
 
-    /// Relaying any longer would pull phones that send to the source of their last packet back to this node.
+    /// Until then, a browser may still get its audio from this node.
     async fn until_media_has_moved(&self) {
         let Some(here) = self.media.local_rtp(EndId(0)) else { return };
         while takeover::has_media_at(&self.calls.node.cluster.view(), self.call, here.ip()) {
@@ -332,7 +335,7 @@ fn apply(call: CallId, media: &Session, plan: MediaPlan) {
     }
 }
 
-/// The longest time that a node goes on relaying a call that it has handed over.
+/// The longest time that a node keeps the ports of a call that it has handed over.
 pub(crate) const LINGER: std::time::Duration = std::time::Duration::from_secs(2);
 const LINGER_POLL: std::time::Duration = std::time::Duration::from_millis(20);
 /// Allows for RTP that the phones sent before the new owner's ACK reached them.

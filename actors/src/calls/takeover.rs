@@ -2,7 +2,6 @@
 //! machine that [`tandem_switching::failover::takeover`] rebuilds.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use tandem_state::{Binding, CallId, NodeId};
 use tandem_switching::Call;
@@ -10,10 +9,10 @@ use tandem_switching::call::Input;
 use tandem_switching::context::NodeContext;
 use tandem_switching::failover::takeover::{self, TakeoverPlan};
 use tandem_transport::clock::{Clock, SystemClock};
-use tandem_transport::rtp::{Session, SessionCounters, SessionId};
+use tandem_transport::rtp::Session;
 
-use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
+use crate::calls::{Calls, takeover_metrics};
 use crate::media::ends;
 
 /// Resumes a call that the Raft log assigned to this node. `is_proven`: the previous owner's process is known to have
@@ -44,12 +43,12 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
     metrics::counter!("tandem_calls_taken_over_total").increment(1);
     calls.unnotified.insert(id);
     let takeover_us = SystemClock.monotonic_us();
-    let session = media.id();
+    let session = media.clone();
     let ports = CallPorts::new(Arc::clone(calls), &call, media);
     calls.start_call(call, ports);
     crate::media::streams::sync(calls, id);
     if is_answered {
-        tokio::spawn(measure_takeover(Arc::clone(calls), id, session, takeover_us));
+        tokio::spawn(takeover_metrics::measure(Arc::clone(calls), id, session, takeover_us));
     }
 }
 
@@ -61,50 +60,6 @@ fn resume(calls: &Calls, ctx: &NodeContext<'_>, takeover: TakeoverPlan) -> Optio
         drop(media.close());
     }
     Some((call?, media))
-}
-
-/// The polling phases of `measure_takeover`: interval and number of polls.
-const POLL_SCHEDULE: [(Duration, u32); 2] = [(Duration::from_millis(100), 30), (Duration::from_secs(1), 60)];
-
-/// Records the time until both phones know the new owner, and the time until RTP from both has arrived. A phone on hold
-/// may send no RTP. A call whose phones are never notified is counted separately.
-async fn measure_takeover(calls: Arc<Calls>, id: CallId, session: SessionId, takeover_us: u64) {
-    let (mut is_notified, mut has_rtp) = (false, false);
-    let pauses = POLL_SCHEDULE.into_iter().flat_map(|(pause, times)| (0..times).map(move |_| pause));
-    for pause in pauses {
-        tokio::time::sleep(pause).await;
-        let Some(slot) = calls.call(id) else { return };
-        let now_us = SystemClock.monotonic_us();
-        if !is_notified && slot.with(|call| call.legs_awaiting_refresh().next().is_none()) {
-            is_notified = true;
-            metrics::histogram!("tandem_takeover_seconds").record(seconds(takeover_us, now_us));
-        }
-        let first_rtp = calls
-            .media
-            .engine
-            .session(session)
-            .and_then(|session| first_rtp_from_all_ends(&session.last_counters()));
-        if let Some(first_rtp_us) = first_rtp.filter(|_| !has_rtp) {
-            has_rtp = true;
-            metrics::histogram!("tandem_takeover_audio_seconds").record(seconds(takeover_us, first_rtp_us));
-        }
-        if is_notified && has_rtp {
-            return;
-        }
-    }
-    if !is_notified {
-        metrics::counter!("tandem_takeover_untold_total").increment(1);
-    }
-}
-
-fn seconds(from_us: u64, until_us: u64) -> f64 {
-    until_us.saturating_sub(from_us) as f64 / 1e6
-}
-
-/// The time by which every end had sent its first packet.
-fn first_rtp_from_all_ends(counters: &SessionCounters) -> Option<u64> {
-    let firsts: Option<Vec<u64>> = counters.ends.iter().map(|end| end.received.first_us).collect();
-    firsts?.into_iter().max()
 }
 
 /// Finds other routes for the legs of this node's calls whose flow node has failed.

@@ -187,6 +187,7 @@ impl Sim {
             Err(Effect::UnregisterLeg(leg)) => drop(self.process(id).dialogs.remove(&leg.into())),
             Err(
                 Effect::OpenEnds(_)
+                | Effect::OpenPort(_)
                 | Effect::Fax(_)
                 | Effect::RecordName
                 | Effect::Push(_)

@@ -48,6 +48,17 @@ impl Keepalive {
 }
 
 impl Relay {
+    /// The party is being offered a new port. It is reported again if it sends no RTP to that one either.
+    pub fn await_rtp_again(&mut self, now_us: u64, end: EndId) {
+        let Some(end) = self.end_mut(end).filter(|end| end.last_rtp_us.is_none()) else { return };
+        end.keepalive.iter_mut().for_each(|state| (state.since_us, state.is_reported) = (now_us, false));
+    }
+
+    /// Whether the party's RTP has come from another address than its SDP names.
+    pub fn is_behind_nat(&self, end: EndId) -> bool {
+        self.end(end).is_some_and(|end| end.latch.is_translated())
+    }
+
     /// The next keep-alive that is due, written into `out`, with its length.
     pub(super) fn keep_alive(&mut self, now_us: u64, out: &mut [u8]) -> Option<(Forward, usize)> {
         for (id, end) in (0..).map(EndId).zip(&mut self.ends) {
@@ -70,7 +81,7 @@ impl End {
         (silent_us, is_awaited || now_us.saturating_sub(keepalive.since_us) < SETTLING_US)
     }
 
-    /// True at most once.
+    /// True once, and once more after each [`Relay::await_rtp_again`].
     fn has_become_unheard(&mut self, now_us: u64) -> bool {
         let Some(keepalive) = self.keepalive.as_ref().filter(|state| !state.is_reported) else {
             return false;
@@ -202,6 +213,19 @@ mod tests {
         run(&mut relay, 0..2_500, &ENDS[..1]);
         assert_eq!(relay.poll_event(), None);
         run(&mut relay, 2_500..9_000, &ENDS[..1]);
+        assert_eq!([relay.poll_event(), relay.poll_event()], [Some(Event::Unheard(ENDS[1])), None]);
+    }
+
+    #[test]
+    fn only_a_party_that_was_never_heard_is_reported_again_after_a_new_offer() {
+        let mut relay = relay(pcma());
+        run(&mut relay, 0..100, &ENDS[..1]);
+        run(&mut relay, 100..3_000, &[]);
+        assert_eq!(std::iter::from_fn(|| relay.poll_event()).count(), 2);
+        ENDS.into_iter().for_each(|end| relay.await_rtp_again(3_000_000, end));
+        run(&mut relay, 3_000..5_500, &[]);
+        assert_eq!(relay.poll_event(), None);
+        run(&mut relay, 5_500..20_000, &[]);
         assert_eq!([relay.poll_event(), relay.poll_event()], [Some(Event::Unheard(ENDS[1])), None]);
     }
 

@@ -78,6 +78,8 @@ pub enum Input {
     },
     /// The party at this media end accepted the re-INVITE of a takeover, but sends no RTP to this node.
     NoRtpAfterTakeover(EndId),
+    /// The RTP address opened for [`Effect::OpenPort`]; `None` if there is no port for it.
+    PortOpened { end: EndId, address: Option<SocketAddr> },
     /// The party at this end sends RTP from a host that its signalling does not name.
     RtpHost { end: EndId, host: std::net::IpAddr },
     /// One party has sent no media for a while.
@@ -190,6 +192,8 @@ pub enum Effect {
     },
     /// Open this many more media ends, and reply with [`Input::EndsOpened`].
     OpenEnds(usize),
+    /// Give this media end another RTP port beside its present ones, and reply with [`Input::PortOpened`].
+    OpenPort(EndId),
     /// Resolve these targets, and reply with [`Input::TargetsResolved`].
     ResolveTargets(Box<ResolveRequest>),
     /// Pass this to [`crate::features::handle`], and carry out its response.

@@ -12,7 +12,7 @@ use tandem_media::quality::{Impairment, Quality, quality, worse};
 use tandem_media::relay::{ENDS_MAX, EndCounters};
 use tokio::sync::oneshot;
 
-use super::worker::Control;
+use super::worker::{Control, PAIRS_MAX};
 use super::{EngineShared, OpenError, lock, seed};
 
 /// Identifies a session within one run of the engine.
@@ -64,12 +64,15 @@ pub(super) struct Shared {
     pub(super) closed: AtomicBool,
     pub(super) published: Mutex<SessionCounters>,
     locals: Mutex<Vec<SocketAddr>>,
+    /// The end of each port pair that [`Session::add_port`] has opened.
+    added_ports: Mutex<Vec<EndId>>,
 }
 
 impl Shared {
     pub(super) fn new(id: SessionId, worker: usize, locals: Vec<SocketAddr>) -> Self {
         let locals = Mutex::new(locals);
-        Self { id, worker, closed: AtomicBool::new(false), published: Mutex::default(), locals }
+        let (published, added_ports) = Default::default();
+        Self { id, worker, closed: AtomicBool::new(false), published, locals, added_ports }
     }
 }
 
@@ -108,6 +111,22 @@ impl Session {
         // Sent under the lock, so that the worker numbers the ends in the same order.
         self.send_control(Control::AddEnd { session: self.id(), sockets, seed: seed() });
         Ok(end)
+    }
+
+    /// Gives an end another port pair, and returns its RTP address. The end's former ports stay open.
+    pub fn add_port(&self, end: EndId) -> Result<SocketAddr, OpenError> {
+        if self.is_closed() {
+            return Err(OpenError::Closed);
+        }
+        let mut added = lock(&self.shared.added_ports);
+        if 1 + added.iter().filter(|other| **other == end).count() >= usize::from(PAIRS_MAX) {
+            return Err(OpenError::TooManyEnds);
+        }
+        let sockets = self.engine.bind_end()?;
+        let address = self.engine.advertised(&sockets);
+        added.push(end);
+        self.send_control(Control::AddPort { session: self.id(), end, sockets });
+        Ok(address)
     }
 
     /// Sends a plan to the worker, which applies it before the next packet, and within 20 ms. Never blocks.

@@ -8,6 +8,7 @@
 mod batch;
 mod commands;
 mod conferences;
+mod end_ports;
 mod freeze;
 mod live;
 mod pacing;
@@ -39,6 +40,7 @@ use live::{Socket, WorkerSession};
 use pacing::Pacing;
 
 pub(super) use commands::{Control, WorkerHandle};
+pub(super) use end_ports::PAIRS_MAX;
 
 /// Maximum number of sockets returned by one wait.
 const READY_MAX: usize = 256;

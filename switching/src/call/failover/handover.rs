@@ -1,7 +1,12 @@
 //! Planned handover of a call to another node, as for draining or to gather a conference. The call is *frozen* from the
 //! `MoveCall` proposal until its outcome is known, and sends nothing meanwhile, so two nodes never signal for it at
 //! once.
+//!
+//! A frozen call sends no RTP either. A phone such as PJSIP turns to the source of the first packet that follows the
+//! re-INVITE. If that came from this node, the phone would never send to the new owner, and its NAT or firewall would
+//! admit nothing from there.
 
+use tandem_media::plan::MediaPlan;
 use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, Command, Flow, NodeId, Refusal, Reply};
@@ -16,16 +21,29 @@ pub(in crate::call) struct Frozen {
     queued: Vec<Input>,
     /// When to propose the move again after an unknown outcome.
     retry_ms: Option<u64>,
+    /// Until when the parties get no RTP.
+    muted_until_ms: Option<u64>,
 }
 
 /// The most inputs that are queued while frozen. Further ones are dropped, as on a lossy link.
 const QUEUED_MAX: usize = 64;
 /// The delay before a move with an unknown outcome is proposed again.
 const RETRY_MS: u64 = 1_000;
+/// The parties get their audio back if the move is undecided for this long, as without a quorum.
+const MUTED_MAX_MS: u64 = 1_000;
 
 impl Frozen {
-    pub(in crate::call) fn retry_ms(&self) -> Option<u64> {
-        self.retry_ms
+    pub(in crate::call) fn poll_timeout(&self) -> Option<u64> {
+        self.retry_ms.into_iter().chain(self.muted_until_ms).min()
+    }
+
+    /// Stops the RTP to the parties. ICE ties a browser to one address, so it gets relayed audio until it has moved.
+    /// Generated audio stops, or the browser would hear two nodes at once.
+    pub(in crate::call) fn mute(&self, plan: &mut MediaPlan) {
+        let is_relayed = !plan.links.is_empty();
+        for end in plan.ends.iter_mut().filter(|_| self.muted_until_ms.is_some()) {
+            end.may_receive &= is_relayed && end.ice.is_some();
+        }
     }
 
     /// The queued inputs that the new owner must handle: SIP requests, and the cause of a hang-up, if any.
@@ -45,7 +63,7 @@ impl Frozen {
 impl Call {
     /// Starts the handover if the call is answered and has no pending transaction. Otherwise does nothing, and the
     /// requester must try again.
-    pub(in crate::call) fn hand_over(&mut self, to: NodeId) {
+    pub(in crate::call) fn hand_over(&mut self, now: Now, to: NodeId) {
         let is_bridged = matches!(self.phase, Phase::Bridged { .. } | Phase::InFlow { .. });
         let settled =
             |leg: &crate::call::Leg| leg.unacknowledged.is_none() && leg.ack_due.is_none() && !leg.is_over();
@@ -62,7 +80,9 @@ impl Call {
         {
             return;
         }
-        self.frozen = Some(Frozen { to, queued: Vec::new(), retry_ms: None });
+        let muted_until_ms = Some(now.steady_ms.saturating_add(MUTED_MAX_MS));
+        self.frozen = Some(Frozen { to, queued: Vec::new(), retry_ms: None, muted_until_ms });
+        self.set_media();
         self.propose_move();
     }
 
@@ -75,11 +95,11 @@ impl Call {
     }
 
     /// Moves the call to its conference's node as soon as it has no pending transaction.
-    pub(in crate::call) fn move_to_conference_node(&mut self) {
+    pub(in crate::call) fn move_to_conference_node(&mut self, now: Now) {
         if let Some(to) =
             self.flow_state.as_ref().and_then(|running| running.conference_node).filter(|_| !self.is_frozen())
         {
-            self.hand_over(to);
+            self.hand_over(now, to);
         }
     }
 
@@ -128,28 +148,34 @@ impl Call {
 
     fn unfreeze(&mut self, now: Now) {
         let Some(frozen) = self.frozen.take() else { return };
+        if frozen.muted_until_ms.is_some() {
+            self.set_media();
+        }
         for input in frozen.queued {
             self.handle_input(now, input);
         }
     }
 
     pub(in crate::call) fn on_move_timer(&mut self, now: Now) {
-        if self.frozen.as_ref().and_then(Frozen::retry_ms).is_some_and(|at| now.steady_ms >= at) {
+        let Some(frozen) = &mut self.frozen else { return };
+        let is_retry_due = frozen.retry_ms.is_some_and(|at| now.steady_ms >= at);
+        if frozen.muted_until_ms.take_if(|at| now.steady_ms >= *at).is_some() {
+            self.set_media();
+        }
+        if is_retry_due {
             self.propose_move();
         }
     }
 
-    /// Releases the media of a call that this node no longer owns. After a planned handover, the relay keeps running
+    /// Releases the media of a call that this node no longer owns. After a planned handover, the ports stay open
     /// until the phones have the new address, and queued requests are forwarded to the new owner.
     pub(in crate::call) fn release_to_successor(&mut self) {
+        if let Some(frozen) = &mut self.frozen {
+            frozen.muted_until_ms = Some(u64::MAX);
+            self.set_media();
+        }
         match self.frozen.take() {
             Some(frozen) => {
-                // Stop locally generated audio, or the phone would hear two nodes at once.
-                if let Some(mut plan) = self.flow_media_plan() {
-                    self.apply_controls(&mut plan);
-                    plan.ends.iter_mut().for_each(|end| end.may_receive = false);
-                    self.emit(Effect::SetMedia(plan));
-                }
                 self.emit(Effect::CloseMediaAfterHandover);
                 let (requests, hang_up) = frozen.into_forwarded();
                 if !requests.is_empty() {

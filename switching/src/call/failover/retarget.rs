@@ -2,16 +2,18 @@
 //! each affected phone the new Contact and media address. It is retried until it succeeds. An unreachable phone does
 //! not normally end the call, because the parties may still have audio.
 
+use std::net::SocketAddr;
+
 use tandem_media::plan::{EndId, PayloadType};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::sdp::{Sdp, relay};
+use tandem_sip::sdp::{Direction, Sdp, relay};
 use tandem_state::{Cause, Flow, LegDirection, LegId};
 
-use crate::call::Call;
 use crate::call::leg::{Leg, Stage};
 use crate::call::media::SdpText;
+use crate::call::{Call, Effect};
 use crate::machine::Now;
 use crate::routing::Phone;
 
@@ -47,7 +49,7 @@ pub(in crate::call) enum MediaMove {
     Offered,
     /// The phone has accepted the address. From here on the relay sends it keep-alives.
     Accepted,
-    /// The phone sent no RTP, and a second re-INVITE is pending. That one is not retried if it fails.
+    /// The phone sent no RTP, and a re-INVITE with a new port is pending. That one is not retried if it fails.
     OfferedAgain,
 }
 
@@ -116,23 +118,47 @@ impl Call {
         }
     }
 
-    /// Repeats the offer under a new SDP version to a phone that accepted the new media address but sends no RTP to it.
-    pub(in crate::call) fn repeat_offer(&mut self, now: Now, end: EndId) {
-        if !self.is_answered() {
-            return;
-        }
-        let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
+    /// The leg at this end, if it has accepted this node's media address and has no re-INVITE pending.
+    fn moved_leg_at(&self, end: EndId) -> Option<LegId> {
         let is_settled =
             |leg: &Leg| leg.media_move == MediaMove::Accepted && leg.refresh == TargetRefresh::Done;
-        let Some(leg) =
-            legs.find(|leg| leg.media.end == end && leg.stage == Stage::Confirmed && is_settled(leg))
-        else {
-            return;
-        };
+        let leg = self.confirmed_legs().find(|leg| leg.media.end == end && is_settled(leg));
+        leg.filter(|_| self.is_answered()).map(|leg| leg.id)
+    }
+
+    /// Asks for another port for a phone that accepted the new media address but sends no RTP to it. The phone may have
+    /// turned back to the previous owner, and PJSIP ignores an offer that changes nothing.
+    pub(in crate::call) fn request_new_port(&mut self, end: EndId) {
+        if self.moved_leg_at(end).is_some() {
+            self.emit(Effect::OpenPort(end));
+        }
+    }
+
+    /// Repeats the offer under a new SDP version, with the new port if there is one. A browser gets an ICE restart. The
+    /// former port stays open, so a phone may reject the offer.
+    pub(in crate::call) fn repeat_offer(&mut self, now: Now, end: EndId, address: Option<SocketAddr>) {
+        let settings = self.settings.clone();
+        let Some(leg) = self.moved_leg_at(end).and_then(|id| self.leg_mut(id)) else { return };
+        leg.media.local_address = address.unwrap_or(leg.media.local_address);
         leg.media.version += 1;
         (leg.media_move, leg.refresh) =
             (MediaMove::OfferedAgain, TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 });
+        if leg.media.webrtc.is_some() {
+            leg.restore_webrtc(&settings);
+            self.set_media();
+        }
         self.send_due_refreshes(now);
+    }
+
+    /// The media ends of the parties that are expected to send audio. None is while the call is on hold.
+    pub fn sending_ends(&self) -> Vec<EndId> {
+        let legs = std::iter::once(&self.caller).chain(self.winner());
+        let legs = legs.filter(|leg| leg.stage == Stage::Confirmed && !self.is_held());
+        let sends_audio = |sdp: &Sdp| {
+            let direction = sdp.audio().map(|line| sdp.direction(line));
+            matches!(direction, Some(Direction::SendRecv | Direction::SendOnly))
+        };
+        legs.filter(|leg| leg.media.remote_sdp().is_some_and(sends_audio)).map(|leg| leg.media.end).collect()
     }
 
     fn is_busy(&mut self, id: LegId) -> bool {

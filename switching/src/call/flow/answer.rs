@@ -99,7 +99,7 @@ impl Call {
     /// The media plan of a caller in a call flow.
     pub(in crate::call) fn flow_media_plan(&self) -> Option<MediaPlan> {
         let running = self.flow_state.as_deref().filter(|_| self.is_in_flow())?;
-        let end = EndPlan { payloads: self.caller.payloads(), ..self.caller.end_plan() };
+        let mut end = EndPlan { payloads: self.caller.payloads(), ..self.caller.end_plan() };
         let (to, clip) = (end.end, running.clip.clone().filter(|_| running.has_media));
         let participant =
             running.participant.as_ref().map(|ConferenceMembership { conference, says, chimes }| {
@@ -118,6 +118,7 @@ impl Call {
             });
         // The fax modem sends continuously, so it needs no player for silence.
         let is_wired = running.t38_policy.is_some() && running.has_media;
+        end.keepalive = self.caller.keepalive().filter(|_| end.may_receive && !is_wired);
         let wired = is_wired.then(|| ProcessorPlan::External { end: to, link: None, t38: self.caller.t38() });
         let is_silent = participant.is_none() && wired.is_none();
         let player = (clip.is_some() || is_silent).then_some(ProcessorPlan::Player { to, clip });

@@ -84,9 +84,8 @@ impl Call {
     /// Emits the media plan for the current phase. It connects the caller to the winning leg, to the leg that sends
     /// early media, or to Tandem itself.
     pub(in crate::call) fn set_media(&mut self) {
-        if let Some(mut plan) = self.flow_media_plan() {
-            self.apply_controls(&mut plan);
-            return self.emit(Effect::SetMedia(plan));
+        if let Some(plan) = self.flow_media_plan() {
+            return self.emit_plan(plan);
         }
         let peer_leg = match self.phase {
             Phase::Dialling { .. } => self.early_media_leg,
@@ -150,7 +149,12 @@ impl Call {
             plan.ends.extend(ends);
             plan.processors.extend(processors);
         }
+        self.emit_plan(plan);
+    }
+
+    fn emit_plan(&mut self, mut plan: MediaPlan) {
         self.apply_controls(&mut plan);
+        self.frozen.iter().for_each(|frozen| frozen.mute(&mut plan));
         self.emit(Effect::SetMedia(plan));
     }
 

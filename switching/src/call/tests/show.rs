@@ -182,6 +182,7 @@ pub(super) fn effect(effect: &Effect) -> String {
             Some((_, leg)) => format!("seek who talks to {leg}"),
         },
         Effect::OpenEnds(count) => format!("open {count} ends"),
+        Effect::OpenPort(end) => format!("open another port for end {}", end.0),
         Effect::SetMedia(of) => plan(of),
         Effect::Record { metadata, .. } => match &**metadata {
             StoredAudio::Message(message) => {

@@ -13,6 +13,7 @@ use tandem_media::relay::Relay;
 use tandem_media::stream::StreamSeed;
 use tokio::sync::oneshot;
 
+use super::end_ports::{EndPorts, PAIRS_MAX};
 use super::pacing::BUSY_SESSIONS;
 use super::{Socket, Worker, WorkerSession};
 use crate::rtp::lock;
@@ -33,6 +34,11 @@ pub(in crate::rtp) enum Control {
         session: SessionId,
         sockets: EndSockets,
         seed: StreamSeed,
+    },
+    AddPort {
+        session: SessionId,
+        end: EndId,
+        sockets: EndSockets,
     },
     Apply {
         session: SessionId,
@@ -126,6 +132,7 @@ impl Worker {
         match control {
             Control::Open { session, ends, cname } => self.open(session, ends, cname),
             Control::AddEnd { session, sockets, seed } => self.add_end(session, sockets, seed),
+            Control::AddPort { session, end, sockets } => self.add_port(session, end, sockets),
             Control::Apply { session, plan } => self.apply(session, &plan),
             Control::Send { session, end, packet, to } => self.send(session, end, &packet, to),
             Control::Count { session, reply } => self.count(session, reply),
@@ -172,13 +179,31 @@ impl Worker {
         let Some(EndId(end)) = live.relay.add_end(seed) else {
             return lock(&self.context.ports).release(now_us, sockets.port());
         };
-        for (socket, rtcp) in [(&sockets.rtp, false), (&sockets.rtcp, true)] {
-            let token = EventData::new_u64(Socket { slot, end, rtcp }.token());
-            if let Err(error) = epoll::add(&self.epoll, socket, token, EventFlags::IN) {
-                tracing::error!(alert = "calls_lost", session = session.0, %error, "cannot add a media socket to epoll");
-            }
+        watch(&self.epoll, session, Socket { slot, end, pair: 0, rtcp: false }, &sockets);
+        live.ends.push(EndPorts::new(sockets));
+    }
+
+    fn add_port(&mut self, session: SessionId, end: EndId, sockets: EndSockets) {
+        let now_us = self.context.clock.monotonic_us();
+        let live = self.by_id.get(&session).and_then(|slot| self.slots.get_mut(*slot)?.as_mut());
+        let Some(live) = live else {
+            return lock(&self.context.ports).release(now_us, sockets.port());
+        };
+        let (slot, is_behind_nat) = (live.slot, live.relay.is_behind_nat(end));
+        let Some(ports) = live.ports_mut(end) else {
+            return lock(&self.context.ports).release(now_us, sockets.port());
+        };
+        let pair = ports.add(sockets);
+        if let Some(sockets) = ports.pair(pair) {
+            watch(&self.epoll, session, Socket { slot, end: end.0, pair, rtcp: false }, sockets);
         }
-        live.ends.push(sockets);
+        // A muted party behind NAT goes on listening to the former port.
+        if !is_behind_nat {
+            ports.send_from(pair);
+        }
+        if pair < PAIRS_MAX - 1 {
+            live.relay.await_rtp_again(now_us, end);
+        }
     }
 
     fn apply(&mut self, session: SessionId, plan: &MediaPlan) {
@@ -231,7 +256,7 @@ impl Worker {
         self.by_id.remove(&live.shared.id);
         self.clocked.retain(|known| *known != slot);
         self.free_slots.push(slot);
-        let ports: Vec<u16> = live.ends.iter().map(EndSockets::port).collect();
+        let ports: Vec<u16> = live.ends.iter().flat_map(EndPorts::pairs).map(EndSockets::port).collect();
         drop(live);
         let now_us = self.context.clock.monotonic_us();
         let mut pool = lock(&self.context.ports);
@@ -242,5 +267,15 @@ impl Worker {
     fn live(&mut self, session: SessionId) -> Option<&mut WorkerSession> {
         let slot = *self.by_id.get(&session)?;
         self.slots.get_mut(slot)?.as_mut()
+    }
+}
+
+/// Adds the RTP socket `at` and its RTCP socket to `epoll`.
+fn watch(epoll: &OwnedFd, session: SessionId, at: Socket, sockets: &EndSockets) {
+    for (socket, rtcp) in [(&sockets.rtp, false), (&sockets.rtcp, true)] {
+        let token = EventData::new_u64(Socket { rtcp, ..at }.token());
+        if let Err(error) = epoll::add(epoll, socket, token, EventFlags::IN) {
+            tracing::error!(alert = "calls_lost", session = session.0, %error, "cannot add a media socket to epoll");
+        }
     }
 }

@@ -9,10 +9,10 @@ use tandem_media::plan::EndId;
 use tandem_media::relay::{DatagramRoute, Forward, Relay, Rtcp};
 
 use super::super::counters::Tally;
-use super::super::ports::EndSockets;
 use super::super::session::{SessionCounters, Shared};
 use super::super::{Event, lock};
 use super::batch::Datagrams;
+use super::end_ports::EndPorts;
 use crate::clock::Clock;
 use crate::rtp::dtls::DtlsQueue;
 
@@ -21,7 +21,7 @@ pub(super) struct WorkerSession {
     pub(super) slot: usize,
     pub(super) shared: Arc<Shared>,
     pub(super) relay: Relay,
-    pub(super) ends: Vec<EndSockets>,
+    pub(super) ends: Vec<EndPorts>,
     /// The current media timeout has been reported.
     pub(super) is_timeout_reported: bool,
     /// For each end, the number of periods of its current silence that have been reported.
@@ -49,29 +49,50 @@ pub(super) struct WorkerResources {
 pub(super) struct Socket {
     pub(super) slot: usize,
     pub(super) end: u32,
+    /// The number of the end's port pair.
+    pub(super) pair: u8,
     pub(super) rtcp: bool,
 }
 
 impl Socket {
-    /// Bit 0 is the RTCP flag, bits 1 to 15 are the end, and the upper bits are the slot.
+    /// Bit 0 is the RTCP flag, bits 1 to 7 are the pair, bits 8 to 15 are the end, and the upper bits are the slot.
     pub(super) fn token(self) -> u64 {
-        ((self.slot as u64) << 16) | (u64::from(self.end & 0x7fff) << 1) | u64::from(self.rtcp)
+        ((self.slot as u64) << 16)
+            | (u64::from(self.end & 0xff) << 8)
+            | (u64::from(self.pair & 0x7f) << 1)
+            | u64::from(self.rtcp)
     }
 
     pub(super) fn from_token(token: u64) -> Self {
-        let end = u32::try_from((token >> 1) & 0x7fff).unwrap_or(0);
-        Self { slot: usize::try_from(token >> 16).unwrap_or(usize::MAX), end, rtcp: token & 1 == 1 }
+        let [low, end, ..] = token.to_le_bytes();
+        let (end, pair) = (end.into(), low >> 1);
+        Self { slot: usize::try_from(token >> 16).unwrap_or(usize::MAX), end, pair, rtcp: token & 1 == 1 }
     }
 }
 
 impl WorkerSession {
     pub(super) fn socket(&self, at: Socket) -> Option<&UdpSocket> {
-        let end = self.ends.get(usize::try_from(at.end).ok()?)?;
+        let end = self.ends.get(usize::try_from(at.end).ok()?)?.pair(at.pair)?;
         Some(if at.rtcp { &end.rtcp } else { &end.rtp })
     }
 
     pub(super) fn sockets(&self) -> impl Iterator<Item = &UdpSocket> {
-        self.ends.iter().flat_map(|end| [&end.rtp, &end.rtcp])
+        self.ends.iter().flat_map(EndPorts::pairs).flat_map(|pair| [&pair.rtp, &pair.rtcp])
+    }
+
+    pub(super) fn ports_mut(&mut self, end: EndId) -> Option<&mut EndPorts> {
+        self.ends.get_mut(usize::try_from(end.0).ok()?)
+    }
+
+    /// The socket from which an end sends.
+    fn sender(&self, EndId(end): EndId, rtcp: bool) -> Socket {
+        let ports = usize::try_from(end).ok().and_then(|end| self.ends.get(end));
+        Socket { slot: self.slot, end, pair: ports.map_or(0, EndPorts::sending), rtcp }
+    }
+
+    /// The party's packets arrive at this socket.
+    fn on_party_heard(&mut self, at: Socket) {
+        self.ports_mut(EndId(at.end)).into_iter().for_each(|ports| ports.send_from(at.pair));
     }
 
     /// Handles one datagram that arrived from `from` at one of the session's sockets.
@@ -84,14 +105,16 @@ impl WorkerSession {
     ) {
         let end = EndId(at.end);
         if self.relay.uses_ice(end) && !is_media(packet) {
-            return self.handle_stun_or_dtls(resources, end, from, packet);
+            return self.handle_stun_or_dtls(resources, at, from, packet);
         }
         let Some(packet) = self.relay.unprotect(end, packet).and_then(|len| packet.get_mut(..len)) else {
             resources.tally.dropped += 1;
             return;
         };
         if !at.rtcp && self.relay.carries_datagrams(end) {
-            match self.relay.handle_datagram(now_us, end, from, packet) {
+            let route = self.relay.handle_datagram(now_us, end, from, packet);
+            route.iter().for_each(|_| self.on_party_heard(at));
+            match route {
                 Some(DatagramRoute::Forward(forward)) => self.forward(resources, forward, packet),
                 Some(DatagramRoute::External) => {}
                 None => resources.tally.dropped += 1,
@@ -110,6 +133,7 @@ impl WorkerSession {
             resources.tally.dropped += 1;
             return;
         };
+        self.on_party_heard(at);
         while let Some(forward) = self.relay.forward(&mut fan_out, packet) {
             self.forward(resources, forward, packet);
         }
@@ -123,15 +147,18 @@ impl WorkerSession {
     fn handle_stun_or_dtls(
         &mut self,
         resources: &mut WorkerResources,
-        end: EndId,
+        at: Socket,
         from: SocketAddr,
         datagram: &[u8],
     ) {
-        let now_us = resources.clock.monotonic_us();
+        let (end, now_us) = (EndId(at.end), resources.clock.monotonic_us());
         if ice::is_stun(datagram) {
             let len = self.relay.answer_check(now_us, end, from, datagram, &mut resources.out);
             match len.and_then(|len| resources.out.get(..len)) {
-                Some(answer) => self.send_plain(&mut resources.outbox, end, answer, from),
+                Some(answer) => {
+                    self.on_party_heard(at);
+                    self.send_plain(&mut resources.outbox, end, answer, from);
+                }
                 None => resources.tally.dropped += 1,
             }
         } else if !self.relay.is_latched_to(end, from)
@@ -143,7 +170,7 @@ impl WorkerSession {
 
     /// Sends a STUN or DTLS datagram from an end's RTP port, without SRTP.
     pub(super) fn send_plain(&self, outbox: &mut Datagrams, end: EndId, datagram: &[u8], to: SocketAddr) {
-        outbox.push(Socket { slot: self.slot, end: end.0, rtcp: false }, to, datagram);
+        outbox.push(self.sender(end, false), to, datagram);
     }
 
     /// Sends the generated packets that are due.
@@ -179,7 +206,7 @@ impl WorkerSession {
             true => self.relay.protect(end, packet, encrypted).and_then(|len| encrypted.get(..len)),
         };
         if let Some(packet) = packet {
-            outbox.push(Socket { slot: self.slot, end: end.0, rtcp }, to, packet);
+            outbox.push(self.sender(end, rtcp), to, packet);
         }
     }
 
@@ -239,9 +266,9 @@ mod tests {
 
     #[test]
     fn an_epoll_token_identifies_its_socket() {
-        let socket = Socket { slot: 70_000, end: 63, rtcp: true };
+        let socket = Socket { slot: 70_000, end: 63, pair: 3, rtcp: true };
         assert_eq!(Socket::from_token(socket.token()), socket);
-        let other = Socket { slot: 0, end: 0, rtcp: false };
+        let other = Socket { slot: 0, end: 0, pair: 0, rtcp: false };
         assert_eq!(Socket::from_token(other.token()), other);
     }
 }

@@ -1,5 +1,4 @@
-//! Tests a worker whose process freezes at a chosen moment. Sockets and thread are real; the clock simulates the
-//! freeze.
+//! Tests a worker with real sockets and a real thread. A test's clock can freeze its process at a chosen moment.
 
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::{Arc, Mutex};
@@ -93,4 +92,33 @@ async fn audio_queued_during_a_freeze_is_dropped_wherever_the_worker_stopped() {
         });
         assert!(is_over, "nothing is relayed after the freeze");
     }
+}
+
+#[tokio::test]
+async fn an_end_receives_on_all_its_ports_and_sends_from_the_one_last_used() {
+    let (listen, media_timeout) = (IpAddr::from(HOST), Duration::from_secs(3_600));
+    let ports = 21_100..=21_199;
+    let config = RtpConfig { listen, advertise: listen, ports, workers: 1, media_timeout, identity: [7; 32] };
+    let (engine, _events) = Engine::start_with(config, Arc::new(ManualClock::default())).unwrap();
+    let [ann, ben] = [phone(), phone()].map(|phone| {
+        phone.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
+        Fixture { time: ManualClock::default(), phone, sequence: Mutex::default(), freeze: Mutex::default() }
+    });
+    let session = engine.open(2).unwrap();
+    let end = |number, of: &Fixture| EndPlan::symmetric(EndId(number), of.phone.local_addr().ok());
+    session.apply(MediaPlan::bridge(end(0, &ann), end(1, &ben))).unwrap();
+    let [first, bens] = [0, 1].map(|end| session.local_rtp(EndId(end)).unwrap());
+    let second = session.add_port(EndId(0)).unwrap();
+    session.counters().await.unwrap();
+    let source_for_ann = || {
+        ben.send(AFTER, bens);
+        ann.phone.recv_from(&mut [0; 2_048]).unwrap().1
+    };
+
+    assert_eq!(source_for_ann(), second);
+    for port in [first, second] {
+        ann.send(BEFORE, port);
+        assert_eq!((receive(&ben.phone), source_for_ann()), (Some(BEFORE), port));
+    }
+    assert_eq!([(); 3].map(|()| session.add_port(EndId(0)).is_ok()), [true, true, false]);
 }

@@ -5,7 +5,7 @@ use super::*;
 impl Harness {
     /// Collects the call's outputs and delivers its SIP messages to the phones.
     pub(in crate::call::tests) fn collect(&mut self) {
-        let (mut wanted, mut requests) = (0, Vec::new());
+        let (mut wanted, mut requests, mut silent_ends) = (0, Vec::new(), Vec::new());
         let Some(call) = &mut self.call else { return };
         while let Some(output) = call.poll_output() {
             match &output {
@@ -32,11 +32,17 @@ impl Harness {
                 Output::Effect(Effect::SetMedia(plan)) => self.clip = clip_of(plan).unwrap_or(self.clip),
                 Output::Effect(Effect::Webhook { number, .. }) => self.last_webhook = *number,
                 Output::Effect(Effect::OpenEnds(count)) => wanted = *count,
+                Output::Effect(Effect::OpenPort(end)) => silent_ends.push(*end),
                 Output::Effect(_) | Output::Abandon | Output::Forward { .. } | Output::RegisterLeg(_) => {}
             }
             self.outputs.push(output);
         }
         requests.into_iter().for_each(|request| self.serve(request));
+        for end in silent_ends {
+            let port = self.more_ends(1).pop().map(|(_, address)| address.port());
+            let address = port.map(|port| ([198, 51, 100, 2], port).into());
+            self.input(Input::PortOpened { end, address });
+        }
         if wanted > 0 {
             let ends = self.more_ends(wanted);
             self.input(Input::EndsOpened(ends));
