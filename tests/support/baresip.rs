@@ -191,10 +191,10 @@ impl Drop for Baresip {
 }
 
 /// Configures a [softphone](super::softphone) that reads commands from its standard input. Returns its command line.
-pub(super) fn prepare(site: &Site, account: &Account, server: SocketAddrV4) -> Vec<String> {
+pub(super) fn prepare(site: &Site, account: &Account, server: SocketAddrV4, transport: &str) -> Vec<String> {
     let at = SocketAddr::new(site.host.parse().expect("an address"), SIP_PORT);
     let config = config(at, SocketAddr::new(at.ip(), SIP_PORT - 600), &site.dir) + "module\t\t\tstdio.so\n";
-    let account = registered_account(account, server.into(), ("udp", "PCMA/8000/1"), "manual");
+    let account = registered_account(account, server.into(), (transport, "PCMA/8000/1"), "manual");
     for (file, text) in [("config", config), ("accounts", account), ("contacts", String::new())] {
         std::fs::write(site.dir.join(file), text).expect("baresip's files");
     }

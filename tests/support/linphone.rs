@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
-use std::net::SocketAddrV4;
 use std::path::Path;
 
 use super::demo::Account;
@@ -21,7 +20,7 @@ const CODECS: [(&str, u32, u8); 6] = [
 pub(super) const USE_FILES: [&str; 3] = ["soundcard use files", "play tone.wav", "record heard.wav"];
 
 /// Configures a phone with one codec in `dir`, which must be its `HOME`. Returns its command line.
-pub(super) fn prepare(dir: &Path, account: &Account, server: SocketAddrV4, codec: &str) -> Vec<String> {
+pub(super) fn prepare(dir: &Path, account: &Account, server: &str, codec: &str) -> Vec<String> {
     // Linphone does not create the folder of its database.
     std::fs::create_dir_all(dir.join(".local/share/linphone")).expect("a folder");
     let file = dir.join("linphonerc");
@@ -29,10 +28,12 @@ pub(super) fn prepare(dir: &Path, account: &Account, server: SocketAddrV4, codec
     vec!["linphonec".into(), "-c".into(), file.display().to_string()]
 }
 
-fn config(account: &Account, server: SocketAddrV4, codec: &str) -> String {
+fn config(account: &Account, server: &str, codec: &str) -> String {
     let Account { number, domain, password, .. } = account;
+    let tls_port = if server.ends_with("=tls") { 5061 } else { 0 };
     let mut text = format!(
-        "[sip]\nsip_port=5060\nsip_tcp_port=0\nsip_tls_port=0\nuse_ipv6=0\nipv6_migration_done=1\ndefault_proxy=0\n\
+        "[sip]\nsip_port=5060\nsip_tcp_port=0\nsip_tls_port={tls_port}\nuse_ipv6=0\nipv6_migration_done=1\n\
+         default_proxy=0\nverify_server_certs=0\nverify_server_cn=0\n\
          [sound]\nechocancellation=0\n\
          [proxy_0]\nreg_proxy=<sip:{server}>\nreg_route=<sip:{server};lr>\nreg_identity=sip:{number}@{domain}\n\
          reg_sendregister=1\n\

@@ -2,7 +2,7 @@
 
 It registers, plays FOLDER/tone.wav in each call, and records what it hears in FOLDER/heard.wav. It runs the commands
 of its arguments, and then those of its standard input, one per line. A command is a name in `Phone.run`.
-If FOLDER/vad exists, it suppresses silence.
+If FOLDER/vad exists, it suppresses silence. SERVER may end in `;transport=tls`.
 """
 
 import os
@@ -13,7 +13,7 @@ from pathlib import Path
 from pjsua2 import pjsua2 as pj
 
 
-def start_endpoint(host, has_vad=False):
+def start_endpoint(host, has_vad=False, has_tls=False):
     endpoint, config = pj.Endpoint(), pj.EpConfig()
     config.uaConfig.threadCnt, config.logConfig.level, config.logConfig.consoleLevel = 0, 4, 4
     config.medConfig.noVad, config.medConfig.clockRate, config.medConfig.ecTailLen = not has_vad, 8000, 0
@@ -22,6 +22,9 @@ def start_endpoint(host, has_vad=False):
     transport = pj.TransportConfig()
     transport.port, transport.boundAddress = 5060, host
     endpoint.transportCreate(pj.PJSIP_TRANSPORT_UDP, transport)
+    if has_tls:
+        transport.port = 5061
+        endpoint.transportCreate(pj.PJSIP_TRANSPORT_TLS, transport)
     endpoint.libStart()
     endpoint.audDevManager().setNullDev()
     for codec in endpoint.codecEnum2():
@@ -106,7 +109,7 @@ class Phone(pj.Account):
 
 
 def main(host, server, account, password, folder, *commands):
-    endpoint = start_endpoint(host, has_vad=Path(folder, "vad").exists())
+    endpoint = start_endpoint(host, has_vad=Path(folder, "vad").exists(), has_tls=server.endswith("=tls"))
     phone = Phone(host, server, account, password, Path(folder))
     while True:
         for command in commands:

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use super::demo::{Account, Demo};
 use super::tone::{self, Recording};
@@ -46,13 +46,33 @@ impl Softphone {
 
     /// Like `start`. `configure` may change the files in the phone's folder first.
     pub fn start_at(demo: &Demo, make: Make, node: u8, site: Site, configure: fn(&Path)) -> Softphone {
-        let (account, server) = (demo.account(), demo.sip(node));
+        Softphone::start_with(demo, make, (node, "udp"), site, configure)
+    }
+
+    /// Like `start`, over `udp` or `tls`. The link shows no SIP messages of TLS.
+    pub fn start_over(demo: &Demo, make: Make, (node, transport): (u8, &str), link: WanLink) -> Softphone {
+        Softphone::start_with(demo, make, (node, transport), link.site(demo), |_| {})
+    }
+
+    fn start_with(
+        demo: &Demo,
+        make: Make,
+        (node, transport): (u8, &str),
+        site: Site,
+        configure: fn(&Path),
+    ) -> Softphone {
+        let (account, mut server) = (demo.account(), demo.sip(node));
+        let mut proxy = server.to_string();
+        if transport == "tls" {
+            server.set_port(5061);
+            proxy = format!("{server};transport=tls");
+        }
         let hertz = TONES[usize::from(node) - 1];
         tone::write(&site.dir.join("tone.wav"), hertz, 120);
         let program = match make {
-            Make::Pjsua => pjsua::command_line(&site, &account, server),
-            Make::Baresip => baresip::prepare(&site, &account, server),
-            Make::Linphone(codec) => linphone::prepare(&site.dir, &account, server, codec),
+            Make::Pjsua => pjsua::command_line(&site, &account, &proxy),
+            Make::Baresip => baresip::prepare(&site, &account, server, transport),
+            Make::Linphone(codec) => linphone::prepare(&site.dir, &account, &proxy, codec),
         };
         configure(&site.dir);
         let log = std::fs::File::create(site.dir.join("log")).expect("a log");
@@ -108,6 +128,10 @@ impl Softphone {
     #[track_caller]
     pub fn answer_after(&self, cause: impl FnOnce()) {
         self.rings_after(cause);
+        self.answer();
+    }
+
+    pub fn answer(&self) {
         self.command(["answer", "/accept", "answer"], None);
     }
 
@@ -187,6 +211,25 @@ impl Softphone {
     pub fn await_tone_of(&self, other: &Softphone) {
         let what = format!("hears {}", other.account.number);
         self.await_audio(&what, |audio| audio.energy_share(other.hertz) > 0.5);
+    }
+
+    /// Starts to watch for gaps in the tone of `other`. The returned function gives the longest so far, including one
+    /// that still lasts. It judges by the packets that reach the phone, and for PJSIP also by what the phone plays.
+    pub fn watch_gaps(&self, other: &Softphone) -> impl Fn() -> Duration {
+        let now = || SystemTime::UNIX_EPOCH.elapsed().expect("a clock").as_secs_f64();
+        let hertz = other.hertz;
+        let played = move || match self.make {
+            Make::Pjsua => pjsua::frames_with(&self.dir, hertz),
+            Make::Baresip | Make::Linphone(_) => Vec::new(),
+        };
+        let (began, frames_before) = (now(), played().len());
+        move || {
+            let (until, log) = (now(), self.read("audible.log"));
+            let arrivals = log.lines().filter_map(|line| line.parse().ok()).filter(|at| *at > began);
+            let times: Vec<f64> = [began].into_iter().chain(arrivals).chain([until]).collect();
+            let on_link = times.windows(2).map(|pair| pair[1] - pair[0]).fold(0.0, f64::max);
+            Duration::from_secs_f64(on_link).max(pjsua::longest_gap(&played()[frames_before..]))
+        }
     }
 
     /// Waits for audio that is not the tone of `former`.

@@ -5,7 +5,7 @@ the caller's namespace, because netem is not in every kernel. If PUBLIC differs 
 between. Delay and loss apply to each direction.
 
 FOLDER/sip.log gets the SIP datagrams as the phone sends and receives them, and FOLDER/link.wav the PCMA audio that
-reaches its RTP port.
+reaches its RTP port. FOLDER/audible.log gets the arrival time of each such packet that is not silence.
 """
 
 import collections
@@ -24,6 +24,8 @@ from pathlib import Path
 
 TUNSETIFF, IFF_TUN, IFF_NO_PI, CLONE_NEWNET, PR_SET_PDEATHSIG = 0x400454CA, 0x1, 0x1000, 0x40000000, 1
 IP_AND_UDP_HEADERS, RTP_HEADER, UDP, PCMA = 28, 12, 17, 8
+# A tone has more different samples than this in each packet.
+SILENCE_VALUES_MAX = 4
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -53,6 +55,7 @@ def from_a_law(byte):
 class Capture:
     def __init__(self, folder):
         self.sip = (folder / "sip.log").open("wb", buffering=0)
+        self.audible = (folder / "audible.log").open("wb", buffering=0)
         self.audio = wave.Wave_write((folder / "link.wav").open("wb", buffering=0))
         self.audio.setparams((1, 2, 8000, 0, "NONE", ""))
         self.samples = [struct.pack("<h", from_a_law(byte)) for byte in range(256)]
@@ -69,6 +72,8 @@ class Capture:
             self.open_flows.add((destination, source))
         elif (source, destination) in self.open_flows and len(payload) > RTP_HEADER and payload[1] & 0x7F == PCMA:
             self.audio.writeframesraw(b"".join(self.samples[byte] for byte in payload[RTP_HEADER:]))
+            if len(set(payload[RTP_HEADER:])) > SILENCE_VALUES_MAX:
+                self.audible.write(f"{time.time():.3f}\n".encode())
 
 
 def delay_line(outside, inside, delay_s, loss, capture):

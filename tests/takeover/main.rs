@@ -3,6 +3,7 @@
 //! Each file's tests share a cluster of their own: `tests/run e2e NAME` runs one file in a process of its own.
 
 mod callflows;
+mod drains;
 mod multiple_faults;
 mod non_voting;
 mod pjsip;
