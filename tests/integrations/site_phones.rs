@@ -198,6 +198,69 @@ fn lose_east_under_two_flows(leader: u8, gap_max: Duration) {
     });
 }
 
+#[test]
+fn a_conference_with_a_tcp_phone_survives_the_loss_of_both_sites_in_turn() {
+    lose_both_sites_in_turn(true);
+}
+
+#[test]
+fn a_tcp_phone_without_a_flow_after_the_second_loss_rejoins_when_it_registers() {
+    lose_both_sites_in_turn(false);
+}
+
+/// East is lost and returns, and then west is lost. `is_renewed`: by then the TCP phone has a flow to east again.
+fn lose_both_sites_in_turn(is_renewed: bool) {
+    namespace::isolated(|| {
+        let demo = Demo::start_with_layout("witness");
+        demo.apply(&json!({"tenants": [{"name": "acme", "rooms": [{"name": "800"}],
+            "numbers": [{"number": "800", "to": {"room": "800"}}]}]}));
+        delay_sites(&demo);
+        let servers = [1, 2].map(|node| demo.sip(node).to_string());
+        let kinds = [["pjsua", "tcp"], ["pjsua", "udp"]];
+        let phones = kinds.map(|kind| SitePhone::start(&demo, kind, &servers));
+        for phone in &phones {
+            [1, 2].into_iter().for_each(|node| phone.await_binding_at(&demo, node));
+            phone.command(&format!("/dial sip:800@{}", phone.account.domain));
+        }
+        let await_audio = |since: Instant, after: &str| {
+            let before = phones.each_ref().map(SitePhone::audio_bytes);
+            let gaps = times_until(&phones, since, |nth| phones[nth].hears_tone_since(before[nth]));
+            println!("audio {gaps:.2?} after {after}");
+            gaps.into_iter().max().unwrap()
+        };
+        let limit = timing::limit(Duration::from_secs(3));
+        await_audio(Instant::now(), "the dialling");
+        assert!(await_audio(lose(&demo, 1), "the loss of east") < limit);
+
+        let block_east = || filter(&format!("ip daddr {} tcp dport 5060 drop", demo.sip(1).ip()));
+        let unblock = || assert!(Command::new("nft").arg("flush ruleset").status().unwrap().success());
+        unblock();
+        if !is_renewed {
+            block_east();
+        }
+        demo.restart(1);
+        eventually(PATIENCE, "east is back", || (demo.get(1, "/readyz").ok()?.0 == 200).then_some(()));
+        if is_renewed {
+            phones[0].command("/register");
+            phones[0].await_binding_at(&demo, 1);
+        }
+        demo.await_applied();
+
+        let mut since = lose(&demo, 2);
+        if !is_renewed {
+            // Longer than the first attempts to reach the phone take.
+            std::thread::sleep(Duration::from_secs(15));
+            unblock();
+            filter(&format!("ip daddr {0} drop; ip saddr {0} drop", demo.sip(2).ip()));
+            phones[0].command("/register");
+            phones[0].await_binding_at(&demo, 1);
+            since = Instant::now();
+        }
+        assert!(await_audio(since, "the loss of west, or the registration") < limit);
+        assert_eq!(demo.items(1, "/v1/calls").len(), 2);
+    });
+}
+
 /// Restarts a node with a limit on its registrations' expiry.
 fn limit_expiry(demo: &Demo, node: u8) {
     let file = demo.dir.join(format!("n{node}/tandem.toml"));

@@ -2,9 +2,11 @@
 
 MAKE is baresip or pjsua. In the modes udp and tcp, the phone registers at both SERVERs, and calls through the first.
 In the mode srv, SERVER is its DNS server, and it knows only the account's domain. It plays tone.wav of the current
-folder, answers each call, and reads the commands `/dial URI` and `/hangup` from its standard input.
+folder, answers each call, and reads the commands `/dial URI` and `/hangup` from its standard input. On
+`/register`, pjsua refreshes its first registration.
 """
 
+import contextlib
 import os
 import select
 import sys
@@ -116,6 +118,10 @@ def run_pjsua(settings: Settings) -> None:
         match os.read(sys.stdin.fileno(), 4096).decode().split() if has_input else []:
             case ["/dial", uri]:
                 Call(lines[0]).makeCall(uri, pj.CallOpParam(True))
+            case ["/register"]:
+                # A REGISTER may be under way already.
+                with contextlib.suppress(pj.Error):
+                    lines[0].setRegistration(True)
             case ["/hangup"]:
                 endpoint.hangupAllCalls()
 
