@@ -124,10 +124,7 @@ impl Calls {
                 tracing::warn!(call = %id, "keeping an emergency call that was answered without a quorum");
                 continue;
             }
-            if slot.with(Call::is_frozen) {
-                tracing::info!(call = %id, "call handed over to another node");
-                metrics::counter!("tandem_calls_handed_over_total").increment(1);
-            } else {
+            if slot.with(Call::successor).is_none() {
                 tracing::warn!(call = %id, "dropping a call that the cluster ended or moved to another node");
                 metrics::counter!("tandem_calls_lost_total").increment(1);
             }

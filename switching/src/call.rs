@@ -190,6 +190,8 @@ pub struct Call {
     replicates_invite: bool,
     checkpoint_state: CheckpointState,
     frozen: Option<failover::handover::Frozen>,
+    /// The node to which this one has handed the call over.
+    successor: Option<NodeId>,
     /// An emergency call: it connects even if Raft cannot commit it.
     is_emergency: bool,
     /// When an emergency call connects without its commit, or repeats the proposal.

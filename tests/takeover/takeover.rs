@@ -114,6 +114,12 @@ fn a_rolling_restart_drops_no_call() {
         );
     });
     assert_calls_survived(&demo, &report, &[1, 2, 3], 1, Duration::from_millis(200));
+    let log = std::fs::read_to_string(demo.dir.join("n1/tandem.log")).expect("n1's log");
+    let moved =
+        log.lines().filter(|line| line.contains("call moved to another node") && line.contains("INFO"));
+    assert_eq!(moved.filter(|line| line.contains("n2") || line.contains("n3")).count(), CALLS, "{log}");
+    assert!(!log.contains("dropping a call") && !log.contains("call ended"), "{log}");
+    assert_eq!(demo.metric(1, "tandem_calls_handed_over_total"), Some(CALLS as f64));
     let (code, out, errors) = demo.cli(2, &["node", "undrain", "n1"]);
     assert_eq!(code, 0, "{out}{errors}");
     eventually(SOON, "n1 is undrained", || (demo.member(2, 1)?["state"] == "up").then_some(()));

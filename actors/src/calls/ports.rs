@@ -8,7 +8,7 @@ use tandem_media::EndCounters;
 use tandem_media::plan::{EndId, MediaPlan};
 use tandem_media::quality::{self, Impairment};
 use tandem_state::config::StoredAudio;
-use tandem_state::{CallId, Cause, Command, NodeEpoch, Quality, StreamQuality, TenantId};
+use tandem_state::{CallId, Cause, Command, NodeEpoch, NodeId, Quality, StreamQuality, TenantId};
 use tandem_switching::call::{self, Effect, ResolveRequest};
 use tandem_switching::failover::takeover;
 use tandem_switching::features::linked_calls;
@@ -71,7 +71,7 @@ impl Ports for CallPorts {
 
     fn on_finished(member: &Member<Self>) {
         let ports = &member.ports;
-        tracing::info!(call = %ports.call, tenant = %ports.tenant, "call ended");
+        ports.log_departure(member.slot.with(Call::successor));
         ports.calls.media.recordings.forget_name(call::name_recording_id(ports.call));
         ports.calls.media.faxes.wires.remove(ports.call);
         ports.calls.remove_call(&member.slot);
@@ -100,6 +100,20 @@ impl CallPorts {
             speech: Arc::default(),
             lingers,
             streams,
+        }
+    }
+
+    /// Logs that the call has ended, or where it went. The view may not show a planned move yet.
+    fn log_departure(&self, successor: Option<NodeId>) {
+        let (call, tenant, view) = (self.call, self.tenant, self.calls.node.cluster.view());
+        let owner = view.calls.active.get(&call).map(|record| record.owner);
+        let Some(to) = owner.filter(|owner| *owner != self.calls.node.id).or(successor) else {
+            return tracing::info!(%call, %tenant, "call ended");
+        };
+        let to = view.nodes.records.get(&to).map_or_else(|| to.to_string(), |node| node.name.clone());
+        tracing::info!(%call, %tenant, %to, "call moved to another node");
+        if successor.is_some() {
+            metrics::counter!("tandem_calls_handed_over_total").increment(1);
         }
     }
 

@@ -247,6 +247,7 @@ impl Call {
             replicates_invite: setup.replicates_invite,
             checkpoint_state: CheckpointState::Idle,
             frozen: None,
+            successor: None,
             is_emergency: setup.is_emergency,
             emergency_timer_ms: None,
             is_answer_uncommitted: false,

@@ -108,6 +108,11 @@ impl Call {
         self.frozen.is_some()
     }
 
+    /// The node to which the call is being handed over, or has been.
+    pub fn successor(&self) -> Option<NodeId> {
+        self.frozen.as_ref().map(|frozen| frozen.to).or(self.successor)
+    }
+
     fn propose_move(&mut self) {
         let Some(frozen) = &mut self.frozen else { return };
         frozen.retry_ms = None;
@@ -176,6 +181,7 @@ impl Call {
         }
         match self.frozen.take() {
             Some(frozen) => {
+                self.successor = Some(frozen.to);
                 self.emit(Effect::CloseMediaAfterHandover);
                 let (requests, hang_up) = frozen.into_forwarded();
                 if !requests.is_empty() {

@@ -154,6 +154,7 @@ impl Call {
             replicates_invite: true,
             checkpoint_state: CheckpointState::Idle,
             frozen: None,
+            successor: None,
             is_emergency: false,
             emergency_timer_ms: None,
             is_answer_uncommitted: false,
