@@ -68,6 +68,11 @@ impl Client {
         Ok(Client { http: http.no_proxy().build()?, bases, last_responder: Arc::default(), token })
     }
 
+    /// Whether a request may go to any of several URLs.
+    pub(crate) fn has_several_urls(&self) -> bool {
+        self.bases.iter().any(|url| Some(url) != self.bases.first())
+    }
+
     /// A client of another node, with the same token.
     pub(crate) fn at(&self, api: &str) -> anyhow::Result<Client> {
         Client::new(api, self.token.clone())

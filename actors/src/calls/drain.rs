@@ -46,15 +46,18 @@ pub(crate) fn set_draining(calls: &Arc<Calls>, on: bool) {
 async fn release_service_addresses(calls: &Calls) {
     tokio::time::sleep(REINVITE_WAIT).await;
     while calls.node.is_draining() {
-        let view = calls.node.cluster.view();
-        let reason = view.nodes.records.get(&calls.node.id).map(|record| record.drain_reason.clone());
-        let drain_command =
-            Command::Drain { node: calls.node.id, on: true, reason: reason.unwrap_or_default() };
+        let drain_command = Command::Drain { node: calls.node.id, on: true, reason: drain_reason(calls) };
         if calls.node.propose(drain_command).await.is_some() {
             return;
         }
         tokio::time::sleep(RETRY_DELAY).await;
     }
+}
+
+/// The reason that an operator gave for this node's drain, or none.
+fn drain_reason(calls: &Calls) -> String {
+    let view = calls.node.cluster.view();
+    view.nodes.records.get(&calls.node.id).map(|record| record.drain_reason.clone()).unwrap_or_default()
 }
 
 /// Asks each call once to move. The successor is chosen per call, to spread the load. Returns false if no node can take
@@ -84,7 +87,9 @@ const CLUSTER_STOP_WAIT: Duration = Duration::from_millis(150);
 /// Drains the node before the process exits: commits the drain command, then hands the calls over. Returns false if no
 /// node can take calls.
 pub(crate) async fn drain_for_shutdown(calls: &Arc<Calls>) -> bool {
-    let drain = Command::Drain { node: calls.node.id, on: true, reason: "the node stops".into() };
+    let reason = Some(drain_reason(calls)).filter(|given| !given.is_empty());
+    let reason = reason.unwrap_or_else(|| "the node stops".into());
+    let drain = Command::Drain { node: calls.node.id, on: true, reason };
     let drained = async {
         let _ = tokio::time::timeout(COMMIT_TIMEOUT, calls.node.propose(drain)).await;
         tokio::time::sleep(CLUSTER_STOP_WAIT).await;
