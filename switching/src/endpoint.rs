@@ -81,7 +81,7 @@ pub enum Input {
         flow: Flow,
     },
     /// These dialogs have left this node: stop their client transactions and leave their server transactions
-    /// unanswered.
+    /// unanswered. A caller whose call has no successor gets 503.
     Abandon(Abandoned),
     /// The dialog's owner did not accept this request, because its inbox is full or it has ended.
     Undelivered { key: ServerKey, message: Message, flow: Flow },
@@ -246,7 +246,7 @@ impl Endpoint {
                 self.table.forget(&key);
                 self.forward_to_owner(ctx, flow, message);
             }
-            Input::Abandon(abandoned) => self.abandon(&abandoned),
+            Input::Abandon(abandoned) => self.abandon(ctx, &abandoned),
             Input::Undelivered { key, message, flow } => self.on_undelivered(ctx, key, message, flow),
         }
         self.drain_table(ctx);

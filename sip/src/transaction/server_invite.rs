@@ -83,6 +83,12 @@ impl ServerInvite {
         self.state == State::Proceeding
     }
 
+    /// Until the final response: the last provisional response, or else the INVITE. Either has the headers that
+    /// a response copies.
+    pub fn unanswered(&self) -> Option<&Message> {
+        self.response.as_ref().or(self.invite.as_ref()).filter(|_| self.is_proceeding())
+    }
+
     /// The To tag of the last response that was sent.
     pub fn response_tag(&self) -> Option<&str> {
         self.accepted_tag.as_deref().or_else(|| self.response.as_ref()?.to().tag())

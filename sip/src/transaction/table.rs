@@ -269,6 +269,14 @@ impl<P: Peer> Table<P> {
         self.slots.find(&key.0).is_some()
     }
 
+    /// For an INVITE without a final response, a message from which to build one.
+    pub fn unanswered_invite(&self, key: &ServerKey) -> Option<&Message> {
+        match &self.slots.get(self.slots.find(&key.0)?)?.machine {
+            Machine::ServerInvite(invite) => invite.unanswered(),
+            Machine::ClientInvite(_) | Machine::ClientNonInvite(_) | Machine::ServerNonInvite(_) => None,
+        }
+    }
+
     /// The number of transactions.
     pub fn len(&self) -> usize {
         self.slots.len()

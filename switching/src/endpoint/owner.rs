@@ -1,20 +1,21 @@
 //! Finds the node that owns a message and forwards it there. Adopts and abandons transactions when dialogs move between
 //! nodes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::transaction::{self, Peer as _, ServerKey};
 use tandem_state::{Flow, LegId, NodeId};
 
-use super::{Abandoned, Endpoint, FlowPeer, Output};
+use super::{Abandoned, Endpoint, FlowPeer, Output, not_ready_response};
 use crate::call;
 use crate::context::NodeContext;
 use crate::endpoint::dialog::{DialogId, Event};
 use crate::failover::authority::{may_send_while_fenced, owner_of};
 use crate::features::linked_calls;
 use crate::metric::Count;
+use crate::requests::response::Answer;
 use crate::routing::feature_codes;
 
 /// The node that must handle a message.
@@ -57,10 +58,12 @@ impl Endpoint {
     /// lease is held, waiting BYEs are sent, and BYEs received while fenced go to the current owners of their calls.
     pub(super) fn follow_lease(&mut self, ctx: &NodeContext<'_>) {
         let Some(epoch) = ctx.lease.epoch else { return };
-        if self.epoch.replace(epoch).is_some_and(|former| former != epoch) {
+        if self.epoch.is_some_and(|former| former != epoch) {
+            let refused = self.refuse_orphaned_invites(ctx, |dialog| !dialog.is_emergency());
             let is_lost = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| !dialog.is_emergency());
             self.table.abandon(|branch| is_lost(DialogId::of_branch(branch)));
-            self.table.abandon_invites(|tag| is_lost(DialogId::of_tag(tag)));
+            self.table
+                .abandon_invites(|tag| is_lost(DialogId::of_tag(tag).filter(|id| !refused.contains(id))));
             let (kept, lost) =
                 std::mem::take(&mut self.invites).into_iter().partition(|(_, dialog)| dialog.is_emergency());
             self.invites = kept;
@@ -69,6 +72,7 @@ impl Endpoint {
             self.unsent_byes.clear();
             self.emit(Output::NewLease(epoch));
         }
+        self.epoch = Some(epoch);
         if ctx.lease.is_valid {
             for (flow, message) in std::mem::take(&mut self.unsent_byes) {
                 self.send_request(ctx.now.steady_ms, message, flow);
@@ -77,6 +81,32 @@ impl Endpoint {
                 self.deliver_fenced_bye(ctx, flow, message);
             }
         }
+    }
+
+    /// Sends 503 to the callers of lost dialogs whose calls no other node continues. A caller that has had a provisional
+    /// response does not retransmit, and would wait for ever. Returns the dialogs that got the 503.
+    fn refuse_orphaned_invites(
+        &mut self,
+        ctx: &NodeContext<'_>,
+        is_lost: impl Fn(DialogId) -> bool,
+    ) -> BTreeSet<DialogId> {
+        // Only a view that has the lease's end shows every call that went to a successor.
+        let known = ctx.view.nodes.records.get(&ctx.node()).map(|node| node.epoch);
+        let has_lease_ended = ctx.view.is_down(ctx.node()) || known > self.epoch;
+        let is_orphaned = |dialog: DialogId| {
+            has_lease_ended && is_lost(dialog) && ctx.view.call_of(dialog.into()).is_none()
+        };
+        let orphaned: Vec<(ServerKey, DialogId, Message)> = (self.invites.iter())
+            .filter(|(_, dialog)| is_orphaned(**dialog))
+            .filter_map(|(key, dialog)| {
+                Some((key.clone(), *dialog, self.table.unanswered_invite(key)?.clone()))
+            })
+            .collect();
+        for (key, dialog, invite) in &orphaned {
+            let answer = Answer { is_stateless: false, ..not_ready_response(ctx) };
+            self.answer(ctx, key, invite, &answer.tagged(dialog.to_string()));
+        }
+        orphaned.into_iter().map(|(_, dialog, _)| dialog).collect()
     }
 
     /// Whether an outgoing request is a BYE that must wait for the lease, and there is room to queue it.
@@ -202,13 +232,14 @@ impl Endpoint {
         }
     }
 
-    pub(super) fn abandon(&mut self, abandoned: &Abandoned) {
+    pub(super) fn abandon(&mut self, ctx: &NodeContext<'_>, abandoned: &Abandoned) {
         let Abandoned { dialogs, requests } = abandoned;
+        let refused = self.refuse_orphaned_invites(ctx, |dialog| dialogs.contains(&dialog));
         let is_gone = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| dialogs.contains(&dialog));
         self.table.abandon(|branch| is_gone(DialogId::of_branch(branch)));
         self.unsent_byes.retain(|(_, bye)| !is_gone(DialogId::of_outgoing(bye)));
         // An error response to an INVITE would otherwise be retransmitted until its ACK arrives.
-        self.table.abandon_invites(|tag| is_gone(DialogId::of_tag(tag)));
+        self.table.abandon_invites(|tag| is_gone(DialogId::of_tag(tag).filter(|id| !refused.contains(id))));
         for (key, _) in self.invites.iter().filter(|(_, dialog)| dialogs.contains(dialog)) {
             self.table.forget(key);
         }

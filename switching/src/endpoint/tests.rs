@@ -157,6 +157,31 @@ fn a_new_lease_epoch_abandons_the_transactions_of_the_old_one() {
     assert_eq!(harness.receive("CANCEL", 1, ""), ["SIP/2.0 481 Call/Transaction Does Not Exist"]);
 }
 
+/// A caller has had 100 Trying for a call of this leg, and the node's lease has ended.
+fn trying_when_the_lease_ends(leg: LegId) -> Harness {
+    let mut harness = Harness::new(2);
+    harness.receive("INVITE", 1, "");
+    harness.endpoint.link_invite(ServerKey::of(&request("INVITE", 1, "")), leg.into());
+    assert_eq!(later(&mut harness), ["SIP/2.0 100 Trying"]);
+    harness.state.nodes.leases.remove(&NodeId(1));
+    harness
+}
+
+#[test]
+fn a_caller_gets_503_when_the_lease_ends_unless_another_node_has_the_call() {
+    let unreplicated = LegId((1 << 64) | 7);
+    for (leg, responses) in [(unreplicated, &["SIP/2.0 503 Service Unavailable"][..]), (LEG, &[])] {
+        let mut renewed = trying_when_the_lease_ends(leg);
+        renewed.node.lease.epoch = Some(NodeEpoch(2));
+        assert_eq!(renewed.handle(Input::Abandon(Abandoned::default())), [&["leased 2"], responses].concat());
+        assert_eq!(later(&mut renewed), responses, "it is retransmitted until its ACK");
+
+        let mut dropped = trying_when_the_lease_ends(leg);
+        let abandoned = Abandoned { dialogs: [leg.into()].into(), requests: Vec::new() };
+        assert_eq!(dropped.handle(Input::Abandon(abandoned)), responses);
+    }
+}
+
 #[test]
 fn a_cancel_is_delivered_to_the_dialog_of_its_invite() {
     let mut harness = Harness::new(1);
