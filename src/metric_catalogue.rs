@@ -363,6 +363,10 @@ const SIP: &[Metric] = &[
         "Outgoing SIP messages that were not sent because the connection or socket was congested.",
     ),
     counter(
+        "tandem_sip_byes_dropped_total",
+        "BYEs that waited for a phone to reconnect, and were dropped because 1,000 newer ones were waiting.",
+    ),
+    counter(
         "tandem_sip_reconnected_total",
         "Requests within a dialog that went over another TCP or TLS connection, because the dialog's had closed.",
     ),

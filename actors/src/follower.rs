@@ -22,7 +22,7 @@ use crate::presence::subscriptions::{self, Subscriptions};
 use crate::presence::{check_sync, instant_messages};
 use crate::registrations::Registrations;
 use crate::sip::client::Client;
-use crate::sip::service_addresses;
+use crate::sip::{connections, service_addresses};
 
 /// The message that the actor sends itself to fetch the next item.
 pub(crate) struct Next;
@@ -178,6 +178,7 @@ fn execute(handles: &Arc<Followers>, order: Order) {
         Order::Close(flow) => handles.client.sockets.close(&flow),
         Order::PhoneRegistered(binding) => {
             on_phone_registered(&handles.calls, &binding);
+            connections::on_phone_registered(&handles.client, &binding);
             crate::registrations::push::on_phone_registered(
                 &handles.calls,
                 binding.spec.tenant,

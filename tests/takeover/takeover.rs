@@ -151,6 +151,32 @@ fn a_drain_needs_a_name_with_several_urls_and_its_reason_outlasts_the_stop() {
 }
 
 #[test]
+fn a_tcp_phone_gets_the_bye_that_it_missed_when_it_registers_again() {
+    let demo = Demo::start();
+    for is_node_lost in [false, true] {
+        let (a, b) = (demo.account(), demo.account());
+        let mut caller = Phone::over_tcp(&demo, &a, 1);
+        caller.register();
+        let callee = Phone::registered(&demo, &b, 2);
+        demo.await_registrations(1, &b, 1);
+        let ConnectedCall { caller, out, mut callee, mut inc, .. } = ConnectedCall::between(caller, callee);
+        callee.await_ack(&inc);
+        if is_node_lost {
+            demo.kill(1);
+            callee.accept_takeover_reinvite(&inc);
+        }
+        drop(caller);
+        demo.await_registrations(2, &a, 0);
+        assert_eq!(callee.bye(&mut inc).status(), Some(200));
+        eventually(SOON, "the CDR", || demo.cdrs(2, &a, &b.number).pop());
+
+        let mut caller = Phone::over_tcp(&demo, &a, 3);
+        caller.register();
+        caller.await_bye(&out);
+    }
+}
+
+#[test]
 fn a_tcp_phone_that_lost_its_node_gets_a_reinvite_when_it_registers_again() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());

@@ -1,12 +1,12 @@
 //! Keeps the TCP and TLS connections of calls open, and replaces one that has closed.
 
-use std::sync::Arc;
+use std::sync::{Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use tandem_sip::message::Message;
-use tandem_state::{Flow, Transport};
-use tandem_switching::routing::reconnect;
+use tandem_state::{Binding, Flow, Transport};
+use tandem_switching::routing::reconnect::{self, MissedByes};
 
 use crate::calls::Calls;
 use crate::sip::client::Client;
@@ -47,16 +47,42 @@ pub(crate) async fn serve(calls: Arc<Calls>) {
 
 /// Sends a message. If its connection has closed, a request within a dialog goes over another connection to the peer.
 pub(crate) fn send(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
+    // The relay to a lost node reports no failure.
+    let is_lost = || flow.node != client.node.id && !client.node.cluster.view().is_flow_up(flow);
+    if is_stream(flow) && bytes.starts_with(b"BYE ") && client.node.lease.holds() && is_lost() {
+        return resend(client, flow, bytes);
+    }
     client.sockets.send(flow, bytes.clone()).or_else(|_| resend(client, flow, bytes))
 }
 
-/// Sends a request whose connection has closed over another one.
+/// Sends a request whose connection has closed over another one. A BYE also waits for its phone's next registration.
 pub(crate) fn resend(client: &Client, closed: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
     let request =
         Some(bytes.clone()).filter(|_| is_stream(closed)).and_then(|bytes| Message::parse(bytes).ok());
-    let flow =
-        request.and_then(|request| client.env.decide(|ctx| reconnect::other_flow(ctx, closed, &request)));
-    client.sockets.send(&flow.ok_or(SendFailed)?, bytes)?;
+    let request = request.ok_or(SendFailed)?;
+    // The view is read under the lock, so that no registration falls between the lookup and the wait.
+    let mut byes = missed_byes(client);
+    if client.env.decide(|ctx| byes.keep(ctx, closed, &request)) {
+        metrics::counter!("tandem_sip_byes_dropped_total").increment(1);
+    }
+    drop(byes);
+    let flow = client.env.decide(|ctx| reconnect::other_flow(ctx, closed, &request));
+    send_reconnected(client, &flow.ok_or(SendFailed)?, bytes)
+}
+
+/// Sends a phone that has registered the BYEs that it missed.
+pub(crate) fn on_phone_registered(client: &Client, binding: &Binding) {
+    for (flow, bye) in client.env.decide(|ctx| missed_byes(client).take_for(ctx, binding)) {
+        let _ = send_reconnected(client, &flow, bye.bytes().clone());
+    }
+}
+
+fn send_reconnected(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
+    client.sockets.send(flow, bytes)?;
     metrics::counter!("tandem_sip_reconnected_total").increment(1);
     Ok(())
+}
+
+fn missed_byes(client: &Client) -> MutexGuard<'_, MissedByes> {
+    client.sockets.missed_byes.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use tandem_state::Flow;
 use tandem_switching::failover::authority::may_send_while_fenced;
 use tandem_switching::routing::ThisNode;
+use tandem_switching::routing::reconnect::MissedByes;
 use tandem_transport::sip::{Path, SendError, SipTransport, Transport};
 
 use crate::node::LocalNode;
@@ -24,6 +25,7 @@ pub(crate) struct Sockets {
     pub(crate) authenticated_hosts: AuthenticatedHosts,
     pub(crate) trace: Trace,
     pub(crate) hep: crate::hep::Capture,
+    pub(crate) missed_byes: Mutex<MissedByes>,
     /// This node's UDP addresses, the service addresses first.
     here: ThisNode,
     /// The same without the service addresses.
@@ -45,6 +47,7 @@ impl Sockets {
             service,
             authenticated_hosts: AuthenticatedHosts::default(),
             trace: Trace::default(),
+            missed_byes: Mutex::default(),
             here,
             here_unserved,
         }

@@ -1,16 +1,20 @@
 //! Finds another connection for a request within a dialog, after the dialog's TCP or TLS connection has closed.
 
+mod missed_byes;
+
 use std::net::{IpAddr, SocketAddr};
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
-use tandem_state::{Binding, Flow, Transport};
+use tandem_state::{Binding, Flow, TenantId, Transport};
 
 use super::trunks;
 use crate::context::NodeContext;
 use crate::endpoint::nat::DEFAULT_PORT;
+
+pub use missed_byes::MissedByes;
 
 /// A new connection to the carrier, the phone's newest registration (RFC 5626 section 5.3), or a new connection to the
 /// request's next hop (RFC 3261 section 18.1.1).
@@ -34,8 +38,7 @@ fn registered_flow(
     request: &Message,
     target: &Uri<'_>,
 ) -> Option<Flow> {
-    let to = request.to().parse_uri().ok()?;
-    let (tenant, number) = (ctx.view.tenant_by_domain(&to.host.to_ascii_lowercase())?.0, to.number()?);
+    let (tenant, number) = addressee(ctx, request)?;
     let bindings =
         ctx.view.ringing_extensions(tenant, &number).flat_map(|desk| ctx.view.bindings_of(tenant, desk));
     let likeness = |binding: &Binding| {
@@ -50,6 +53,12 @@ fn registered_flow(
         bindings.filter(|one| one.spec.flow.transport == closed.transport && one.spec.flow != *closed);
     let alike = others.filter(|one| likeness(one) != (false, false, false));
     alike.max_by_key(|one| (likeness(one), one.revision)).map(|one| one.spec.flow.clone())
+}
+
+/// The tenant and the number in a request's `To`.
+fn addressee(ctx: &NodeContext<'_>, request: &Message) -> Option<(TenantId, String)> {
+    let to = request.to().parse_uri().ok()?;
+    Some((ctx.view.tenant_by_domain(&to.host.to_ascii_lowercase())?.0, to.number()?.to_string()))
 }
 
 /// The address of the first `Route`, or else of the Request-URI, if it is an IP address.
