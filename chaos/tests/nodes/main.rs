@@ -23,6 +23,7 @@ mod machine;
 mod record;
 mod run;
 mod slow_disks;
+mod slow_links;
 mod world;
 
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -25,6 +25,8 @@ use crate::rpc::Method;
 const CHOSEN_WAIT: Duration = Duration::from_millis(60);
 /// The timeout for sending a report or a ping to another voter. After it, the ordinary election has begun.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(300);
+/// How often a follower makes sure of its connections to the other voters.
+const CONNECT_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A follower's report that the leader of `vote` is gone, with the follower's last log index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
@@ -84,10 +86,22 @@ pub(crate) async fn watch(node: Arc<Node>) {
         tokio::select! {
             () = node.peers.until_gone(leader) => {}
             () = node.until_leader_changes(followed_leader) => continue,
+            () = keep_voters_connected(&node) => {}
         }
         tracing::info!(node = %leader, "the leader closed its connections and refuses new ones");
         node.report_leader_loss(leader, vote).await;
         node.until_leader_changes(followed_leader).await;
+    }
+}
+
+/// Followers do not talk to each other until the leader is lost. A connection takes several round trips to open, which
+/// on a slow link is longer than the election timeout, so they open theirs in advance. Never returns.
+async fn keep_voters_connected(node: &Node) {
+    loop {
+        let voters: Vec<u64> = node.shared.membership.load().membership().voter_ids().collect();
+        let others = voters.into_iter().map(NodeId).filter(|id| *id != node.id());
+        others.for_each(|other| node.peers.keep_connected(other));
+        tokio::time::sleep(CONNECT_INTERVAL).await;
     }
 }
 

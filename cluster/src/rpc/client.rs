@@ -141,6 +141,16 @@ impl Peers {
         }
     }
 
+    /// Opens the connections to a node that are not open, with a ping on each.
+    pub(crate) fn keep_connected(&self, node: NodeId) {
+        for lane in [Lane::Raft, Lane::Application] {
+            let (reply, _) = oneshot::channel();
+            let ping = Outgoing { method: Method::Ping, payload: Bytes::new(), reply: Some(reply) };
+            // A full queue has a connection, or is waiting for one.
+            let _ = self.send_on(node, lane, ping);
+        }
+    }
+
     /// On the leader of `term`, records that a peer has the log on disk up to `position`.
     pub(crate) fn acknowledged(&self, node: NodeId, term: u64, position: u64) {
         self.connector.newest_seen.record_ack(node, term, position);
@@ -189,6 +199,10 @@ impl Peers {
     }
 
     fn send(&self, node: NodeId, outgoing: Outgoing) -> Result<(), PeerError> {
+        self.send_on(node, outgoing.method.lane(), outgoing)
+    }
+
+    fn send_on(&self, node: NodeId, lane: Lane, outgoing: Outgoing) -> Result<(), PeerError> {
         if outgoing.payload.len() > FRAME_MAX / 2 {
             return Err(PeerError::TooLong);
         }
@@ -196,7 +210,6 @@ impl Peers {
             return Err(PeerError::NoNode);
         }
         let mut lanes = self.lanes.lock().unwrap_or_else(PoisonError::into_inner);
-        let lane = outgoing.method.lane();
         let sender = lanes.entry((node, lane)).or_insert_with(|| self.open(node, lane));
         sender.try_send(outgoing).map_err(|error| match error {
             mpsc::error::TrySendError::Full(_) => {
