@@ -81,6 +81,8 @@ pub struct EndPlan {
     pub srtp: Option<crate::srtp::Keys>,
     /// Local ICE credentials, if the remote party uses ICE. Media then goes to the nominated address, not to `remote`.
     pub ice: Option<crate::ice::Credentials>,
+    /// A DTLS handshake presents the second of the cluster's two certificates.
+    pub uses_second_certificate: bool,
     /// Set after a takeover: while no RTP passes in either direction, the party is sent silence in this payload type.
     /// A phone that sends to the source of the last packet may still be sending to the call's previous owner.
     pub keepalive: Option<PayloadType>,
@@ -333,6 +335,7 @@ impl EndPlan {
             dtmf_payload_type: None,
             srtp: None,
             ice: None,
+            uses_second_certificate: false,
             keepalive: None,
             trusted_networks: Vec::new(),
             former_host: None,

@@ -275,6 +275,11 @@ impl Relay {
         self.end(end).is_some_and(|end| end.ice.is_some())
     }
 
+    /// Whether this end's DTLS handshake presents the second certificate.
+    pub fn uses_second_certificate(&self, end: EndId) -> bool {
+        self.end(end).is_some_and(|end| end.uses_second_certificate)
+    }
+
     /// Whether this end is latched onto `address`.
     pub fn is_latched_to(&self, end: EndId, address: SocketAddr) -> bool {
         self.end(end).is_some_and(|end| end.latch.latched() == Some(address))

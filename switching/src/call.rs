@@ -69,6 +69,8 @@ pub struct Settings {
     pub secret: Secret,
     /// The fingerprint of the DTLS certificate for WebRTC, in its SDP form.
     pub fingerprint: Arc<str>,
+    /// That of the second certificate, to which a takeover changes if it needs a new handshake.
+    pub second_fingerprint: Arc<str>,
 }
 
 impl Default for Settings {
@@ -79,6 +81,7 @@ impl Default for Settings {
             product: concat!("Tandem/", env!("CARGO_PKG_VERSION")).into(),
             secret: Secret::default(),
             fingerprint: "".into(),
+            second_fingerprint: "".into(),
         }
     }
 }

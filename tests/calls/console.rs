@@ -177,6 +177,50 @@ fn a_page_that_is_reloaded_after_its_node_was_killed_resumes_its_call() {
     assert_eq!((cdrs.len(), &cdrs[0]["status"]), (1, &"answered".into()), "{cdrs:#?}");
 }
 
+#[cfg(feature = "faults")]
+#[test]
+fn a_browser_call_survives_the_loss_of_its_owner_before_its_keys_are_replicated() {
+    crate::support::namespace::isolated(|| {
+        let nft =
+            |rules: &str| assert!(std::process::Command::new("nft").arg(rules).status().unwrap().success());
+        // Chromium gathers ICE candidates on the interface of the default route.
+        for setting in [
+            "link add lan type veth",
+            "address add 192.0.2.1/24 dev lan",
+            "link set lan up",
+            "link set veth0 up",
+            "route add default via 192.0.2.2",
+        ] {
+            crate::support::namespace::ip(setting);
+        }
+        let mut talk = BrowserCall::begin(3);
+        // The handshake waits for ICE, whose packets have STUN's magic cookie.
+        nft("table ip ice { chain in { type filter hook input priority 0; \
+             meta l4proto udp @th,96,32 0x2112a442 drop; }; }");
+        talk.rings_and_is_answered();
+        eventually(SOON, "the answer", || {
+            talk.demo.items(1, "/v1/calls").pop().filter(|call| call["state"] == "answered")
+        });
+        for node in ["n1", "n2"] {
+            assert_eq!(talk.demo.fault(3, &format!("cut {node}")), "done");
+        }
+        nft("flush ruleset");
+        eventually(SOON, "the handshake", || {
+            talk.desk.received_audio().filter(|heard| heard.seconds_of_audio() > 0.0)
+        });
+        talk.demo.kill(3);
+        eventually(SOON, "the takeover", || {
+            talk.demo.items(1, "/v1/calls").pop().filter(|call| call["node"] != "n3")
+        });
+        talk.both_hear();
+
+        // The next owner keeps the second certificate and its keys.
+        let owner = talk.demo.items(1, "/v1/calls")[0]["node"].as_str().unwrap().to_owned();
+        assert_eq!(talk.demo.cli(1, &["node", "drain", &owner]).0, 0);
+        talk.both_hear();
+    });
+}
+
 #[test]
 fn a_frozen_node_costs_a_browser_at_most_three_seconds_of_audio() {
     // The browser places the call, so node 1 has both its WebSocket and its call.

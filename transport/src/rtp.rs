@@ -156,7 +156,7 @@ struct EngineShared {
     workers: Vec<WorkerHandle>,
     last_id: AtomicU64,
     rtcp_tap: Arc<RtcpTap>,
-    fingerprint: [u8; 32],
+    fingerprints: [[u8; 32]; 2],
 }
 
 /// The sessions that are open, by id.
@@ -177,8 +177,8 @@ impl Engine {
         let ports = Arc::new(Mutex::new(pool));
         let counters = Arc::new(Counters::default());
         let sessions = Sessions::default();
-        let identity = Identity::derive(&config.identity).map_err(StartError::Certificate)?;
-        let fingerprint = identity.fingerprint;
+        let identities = Identity::derive_both(&config.identity).map_err(StartError::Certificate)?;
+        let fingerprints = identities.each_ref().map(|identity| identity.fingerprint);
         let (handshakes, datagrams) = dtls::open();
         let rtcp_tap = Arc::new(RtcpTap::default());
         let context = worker::WorkerContext {
@@ -195,7 +195,7 @@ impl Engine {
         let workers = (0..config.workers.max(1)).map(start).collect::<Result<_, _>>();
         let workers: Vec<WorkerHandle> = workers.map_err(|error| StartError::Io(error.kind()))?;
         workers.iter().for_each(|worker| worker.send(Control::SetPeers(workers.clone())));
-        dtls::start(identity, datagrams, workers.clone(), events)
+        dtls::start(identities, datagrams, workers.clone(), events)
             .map_err(|error| StartError::Io(error.kind()))?;
         let advertise = config.advertise;
         let last_id = AtomicU64::new(0);
@@ -208,7 +208,7 @@ impl Engine {
             workers,
             last_id,
             rtcp_tap,
-            fingerprint,
+            fingerprints,
         };
         Ok((Self { shared: Arc::new(shared) }, receiver))
     }
@@ -232,9 +232,9 @@ impl Engine {
         Ok(Session::new(session, Arc::clone(&self.shared)))
     }
 
-    /// The SHA-256 fingerprint of the DTLS certificate.
-    pub fn fingerprint(&self) -> [u8; 32] {
-        self.shared.fingerprint
+    /// The SHA-256 fingerprints of the first and the second DTLS certificate.
+    pub fn fingerprints(&self) -> [[u8; 32]; 2] {
+        self.shared.fingerprints
     }
 
     /// The copies of all sessions' RTCP packets.

@@ -193,8 +193,9 @@ fn assemble(
     media: Media,
     config: Config,
 ) -> Handles {
-    let fingerprint = webrtc::fingerprint(&media.engine.fingerprint()).into();
-    let settings = call::Settings { secret: secret(), fingerprint, ..config.settings };
+    let [fingerprint, second_fingerprint] =
+        media.engine.fingerprints().map(|one| webrtc::fingerprint(&one).into());
+    let settings = call::Settings { secret: secret(), fingerprint, second_fingerprint, ..config.settings };
     let terms = HandlerConfig {
         nonces: NonceKey::new(config.nonce_key),
         settings: settings.clone(),

@@ -55,6 +55,7 @@ pub(super) struct End {
     pub(super) srtp: Option<Box<Srtp>>,
     /// Set if this end uses ICE.
     pub(super) ice: Option<Box<Credentials>>,
+    pub(super) uses_second_certificate: bool,
     may_send: bool,
     may_receive: bool,
     /// The end has resumed from hold, so the next packet sent starts a new source.
@@ -96,6 +97,7 @@ impl End {
             last_dtmf_timestamp: None,
             srtp: None,
             ice: None,
+            uses_second_certificate: false,
             may_send: false,
             may_receive: false,
             resumed: false,
@@ -127,6 +129,7 @@ impl End {
             self.incoming.redirect();
         }
         self.ice = plan.ice.clone().map(Box::new);
+        self.uses_second_certificate = plan.uses_second_certificate;
         let payloads = Payloads::new(&plan.payloads);
         if payloads != self.payloads {
             (self.payloads, self.decoder, self.encoder) = (payloads, None, None);

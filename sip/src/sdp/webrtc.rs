@@ -62,6 +62,11 @@ impl Media {
         fingerprints.any(|value| value.trim().eq_ignore_ascii_case(&fingerprint(digest)))
     }
 
+    /// The first fingerprint on this line, in its SDP form.
+    pub fn fingerprint(&self) -> Option<&str> {
+        self.attribute(FINGERPRINT)
+    }
+
     /// Whether this is a WebRTC m-line, local or remote.
     pub fn is_webrtc(&self) -> bool {
         self.attribute(FINGERPRINT).is_some()

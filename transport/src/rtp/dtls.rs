@@ -40,6 +40,7 @@ pub(super) struct DtlsDatagram {
     end: EndId,
     from: SocketAddr,
     datagram: Vec<u8>,
+    uses_second_certificate: bool,
 }
 
 pub(super) fn open() -> (DtlsQueue, Receiver<DtlsDatagram>) {
@@ -49,14 +50,28 @@ pub(super) fn open() -> (DtlsQueue, Receiver<DtlsDatagram>) {
 
 impl DtlsQueue {
     /// Queues a datagram. Returns false if it is dropped.
-    pub(super) fn push(&self, session: SessionId, end: EndId, from: SocketAddr, datagram: &[u8]) -> bool {
-        self.0.try_send(DtlsDatagram { session, end, from, datagram: datagram.to_vec() }).is_ok()
+    pub(super) fn push(
+        &self,
+        (session, end): (SessionId, EndId),
+        from: SocketAddr,
+        datagram: &[u8],
+        uses_second_certificate: bool,
+    ) -> bool {
+        self.0
+            .try_send(DtlsDatagram {
+                session,
+                end,
+                from,
+                datagram: datagram.to_vec(),
+                uses_second_certificate,
+            })
+            .is_ok()
     }
 }
 
 /// Starts the handshake thread, which exits when the workers do.
 pub(super) fn start(
-    identity: Identity,
+    identities: [Identity; 2],
     datagrams: Receiver<DtlsDatagram>,
     workers: Vec<WorkerHandle>,
     events: Sender<Event>,
@@ -65,14 +80,15 @@ pub(super) fn start(
     let config =
         Config::builder().kx_groups(&groups).with_crypto_provider(rust_crypto::default_provider()).build();
     let config = Arc::new(config.map_err(io::Error::other)?);
-    let certificate = DtlsCertificate { certificate: identity.certificate, private_key: identity.key };
-    let mut server = DtlsServer { config, certificate, workers, events, open: HashMap::new() };
+    let certificates =
+        identities.map(|one| DtlsCertificate { certificate: one.certificate, private_key: one.key });
+    let mut server = DtlsServer { config, certificates, workers, events, open: HashMap::new() };
     std::thread::Builder::new().name("dtls".to_owned()).spawn(move || server.run(&datagrams)).map(drop)
 }
 
 struct DtlsServer {
     config: Arc<Config>,
-    certificate: DtlsCertificate,
+    certificates: [DtlsCertificate; 2],
     workers: Vec<WorkerHandle>,
     events: Sender<Event>,
     open: HashMap<(SessionId, EndId), Handshake>,
@@ -104,7 +120,8 @@ impl DtlsServer {
         }
     }
 
-    fn on_datagram(&mut self, now: Instant, DtlsDatagram { session, end, from, datagram }: DtlsDatagram) {
+    fn on_datagram(&mut self, now: Instant, received: DtlsDatagram) {
+        let DtlsDatagram { session, end, from, datagram, uses_second_certificate } = received;
         let key = (session, end);
         let is_restart = self.open.get(&key).is_some_and(|open| open.is_done && is_client_hello(&datagram));
         if is_restart {
@@ -114,8 +131,10 @@ impl DtlsServer {
         {
             return;
         }
+        let [first, second] = &self.certificates;
+        let certificate = if uses_second_certificate { second } else { first };
         let open = self.open.entry(key).or_insert_with(|| Handshake {
-            dtls: Dtls::new_auto(Arc::clone(&self.config), self.certificate.clone(), now),
+            dtls: Dtls::new_auto(Arc::clone(&self.config), certificate.clone(), now),
             to: from,
             certificate: None,
             is_done: false,

@@ -1,5 +1,5 @@
-//! The DTLS certificate for WebRTC. All nodes derive the same certificate from a shared secret, so a call needs no new
-//! handshake after a takeover.
+//! The DTLS certificates for WebRTC. All nodes derive the same two from a shared secret, so a call needs no new
+//! handshake after a takeover. If it does need one, a change to the other certificate makes the browser start it.
 
 use p256::ecdsa::signature::Signer;
 use p256::ecdsa::{DerSignature, SigningKey};
@@ -43,6 +43,12 @@ impl rcgen::SigningKey for DeterministicSigner {
 }
 
 impl Identity {
+    /// Derives the first and the second certificate.
+    pub(super) fn derive_both(secret: &[u8; 32]) -> Result<[Identity; 2], String> {
+        let second = Sha256::new().chain_update(secret).chain_update(b"second certificate").finalize();
+        Ok([Identity::derive(secret)?, Identity::derive(&second.into())?])
+    }
+
     /// Derives the certificate and key from a shared secret.
     pub(super) fn derive(secret: &[u8; 32]) -> Result<Identity, String> {
         let key_bytes = Sha256::new().chain_update(secret).chain_update(b"browsers' key").finalize();

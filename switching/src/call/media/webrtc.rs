@@ -1,13 +1,15 @@
 //! WebRTC legs (RFC 8827): ICE and DTLS-SRTP. The browser starts both the connectivity checks and the handshake.
 //!
 //! The SRTP keys are stored in the leg's local SDP, like SDES keys, and so are replicated. A successor continues with
-//! them without a new DTLS handshake; an ICE restart leads the browser to that node.
+//! them without a new DTLS handshake; an ICE restart leads the browser to that node. If the owner was lost before the
+//! keys were replicated, the successor offers the other certificate, which makes the browser start a new handshake
+//! (RFC 8842 section 3.1).
 
 use std::sync::Arc;
 
 use tandem_media::ice::Credentials;
 use tandem_media::plan::{EndId, EndPlan};
-use tandem_media::srtp::{Keys, MasterKey, Secret, Suite};
+use tandem_media::srtp::{Keys, MasterKey, Suite};
 use tandem_sip::sdp::crypto::Crypto;
 use tandem_sip::sdp::webrtc::LocalWebRtc;
 use tandem_sip::sdp::{Attribute, Media, Sdp};
@@ -22,6 +24,7 @@ pub(in crate::call) struct WebRtcState {
     ice: Credentials,
     /// The fingerprint of our certificate, in its SDP form.
     fingerprint: Arc<str>,
+    uses_second_certificate: bool,
     /// The SRTP suite and the browser's key, after the handshake. Our key is `LegMedia::key`.
     remote_key: Option<(Suite, MasterKey)>,
 }
@@ -43,13 +46,16 @@ impl WebRtcState {
         self.remote_key.map(|(suite, _)| suite).unwrap_or_default()
     }
 
-    fn new(secret: &Secret, name: &[u8], fingerprint: Arc<str>) -> WebRtcState {
-        let MasterKey(derived) = secret.key(name);
+    fn new(settings: &Settings, name: &[u8], uses_second_certificate: bool) -> WebRtcState {
+        let MasterKey(derived) = settings.secret.key(name);
+        let fingerprint =
+            if uses_second_certificate { &settings.second_fingerprint } else { &settings.fingerprint };
         let (ufrag, password) = derived.split_at(4);
         let text = |octets: &[u8]| octets.iter().map(|octet| format!("{octet:02x}")).collect();
         WebRtcState {
             ice: Credentials { ufrag: text(ufrag), password: text(password) },
-            fingerprint,
+            fingerprint: Arc::clone(fingerprint),
+            uses_second_certificate,
             remote_key: None,
         }
     }
@@ -66,6 +72,7 @@ impl WebRtcState {
             remote_rtcp: None,
             rtcp_mux: true,
             ice: Some(self.ice.clone()),
+            uses_second_certificate: self.uses_second_certificate,
             srtp: keys,
             // No media passes until the SRTP keys are known.
             may_send: plan.may_send && keys.is_some(),
@@ -86,24 +93,28 @@ impl Leg {
 
     /// Generates fresh ICE credentials if the peer is a WebRTC client.
     pub(in crate::call) fn init_webrtc(&mut self, settings: &Settings) {
-        self.generate_ice_credentials(settings, "");
+        self.generate_ice_credentials(settings, "", false);
     }
 
-    fn generate_ice_credentials(&mut self, settings: &Settings, of: &str) {
+    fn generate_ice_credentials(&mut self, settings: &Settings, of: &str, uses_second_certificate: bool) {
         let (id, version, cseq) = (self.id.0, self.media.version, self.dialog.local_cseq);
         let name =
             [b"ice", &id.to_be_bytes()[..], &version.to_be_bytes(), &cseq.to_be_bytes(), of.as_bytes()];
         let name = name.concat();
-        let browser = || WebRtcState::new(&settings.secret, &name, Arc::clone(&settings.fingerprint));
+        let browser = || WebRtcState::new(settings, &name, uses_second_certificate);
         self.media.webrtc = self.is_webrtc().then(browser).map(Box::new);
     }
 
-    /// Like `init_webrtc`, after a takeover: keeps the SRTP keys of the earlier handshake.
+    /// Like `init_webrtc`, after a takeover: keeps the certificate and the SRTP keys of the earlier handshake. Without
+    /// keys it changes the certificate.
     pub(in crate::call) fn restore_webrtc(&mut self, settings: &Settings) {
-        self.init_webrtc(settings);
         let sdp = self.media.local.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
         let line = sdp.as_ref().and_then(Sdp::audio);
         let theirs = line.and_then(|line| line.cryptos().find(|crypto| crypto.tag == REMOTE_KEY_TAG));
+        let offered = line.and_then(Media::fingerprint);
+        let uses_second =
+            offered.is_some_and(|offered| (*offered == *settings.second_fingerprint) == theirs.is_some());
+        self.generate_ice_credentials(settings, "", uses_second);
         if let Some(browser) = &mut self.media.webrtc {
             browser.remote_key =
                 theirs.and_then(|crypto| Some((Suite::from_name(crypto.suite)?, MasterKey(crypto.key))));
@@ -121,7 +132,8 @@ impl Leg {
             return;
         };
         let agreed = self.media.webrtc.as_ref().and_then(|browser| browser.remote_key);
-        self.generate_ice_credentials(settings, &new);
+        let uses_second = self.media.webrtc.as_ref().is_some_and(|browser| browser.uses_second_certificate);
+        self.generate_ice_credentials(settings, &new, uses_second);
         self.media.webrtc.iter_mut().for_each(|browser| browser.remote_key = agreed);
     }
 

@@ -162,7 +162,12 @@ impl WorkerSession {
                 None => resources.tally.dropped += 1,
             }
         } else if !self.relay.is_latched_to(end, from)
-            || !resources.handshakes.push(self.shared.id, end, from, datagram)
+            || !resources.handshakes.push(
+                (self.shared.id, end),
+                from,
+                datagram,
+                self.relay.uses_second_certificate(end),
+            )
         {
             resources.tally.dropped += 1;
         }
