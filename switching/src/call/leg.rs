@@ -67,8 +67,7 @@ pub struct Leg {
     pub(super) media_move: super::failover::retarget::MediaMove,
     /// Set if the next re-INVITE switches between audio and T.38.
     pub(super) switchover: Option<Box<super::features::fax::Switchover>>,
-    /// The number of consecutive re-INVITEs that got no response.
-    pub(super) reinvite_timeouts: u32,
+    pub(super) unanswered: super::failover::retarget::Unanswered,
     pub(super) dialog: CopyOnWrite<Dialog>,
     pub(super) stage: Stage,
     /// Our initial INVITE, kept for a 2xx that crosses our CANCEL.

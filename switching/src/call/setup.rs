@@ -376,7 +376,7 @@ pub(super) fn leg(
         reinvite_is_optional: false,
         media_move: Default::default(),
         switchover: None,
-        reinvite_timeouts: 0,
+        unanswered: Default::default(),
         dialog: dialog.into(),
         stage: Stage::Over,
         initial_invite: None,

@@ -53,11 +53,34 @@ pub(in crate::call) enum MediaMove {
     OfferedAgain,
 }
 
+/// A leg's re-INVITEs in a row that got no response.
+#[derive(Debug, Clone, Copy, Default)]
+pub(in crate::call) struct Unanswered {
+    timeouts: u32,
+    /// When the first of them was sent.
+    since_ms: Option<u64>,
+}
+
+impl Unanswered {
+    fn is_unresponsive(self) -> bool {
+        self.timeouts >= REINVITE_TIMEOUTS_MAX
+    }
+
+    /// A re-INVITE for a phone without a connection fails at once. That phone gets as long to register again as another
+    /// gets to respond.
+    fn is_gone(self, now: Now) -> bool {
+        let waited_ms = self.since_ms.map_or(0, |since_ms| now.steady_ms.saturating_sub(since_ms));
+        self.is_unresponsive() && waited_ms >= u64::from(REINVITE_TIMEOUTS_MAX) * REINVITE_TIMEOUT_MS
+    }
+}
+
 /// The first and the longest delay before a re-INVITE is retried.
 const RETRY_MS: u64 = 1_000;
 const RETRY_MAX_MS: u64 = 30_000;
-/// A phone on hold counts as gone after this many consecutive re-INVITEs have timed out, at 32 s each.
+/// A phone on hold counts as gone after this many consecutive re-INVITEs have timed out.
 const REINVITE_TIMEOUTS_MAX: u32 = 3;
+/// Timer B (RFC 3261 section 17.1.1.2).
+const REINVITE_TIMEOUT_MS: u64 = 32_000;
 /// How long the re-INVITE is deferred while another offer/answer exchange or an ACK is pending.
 const BUSY_DELAY_MS: u64 = 250;
 /// How long the re-INVITE is deferred after a 200 that the phone may not have received before.
@@ -109,6 +132,7 @@ impl Call {
                 leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms + BUSY_DELAY_MS, tries };
                 continue;
             }
+            leg.unanswered.since_ms.get_or_insert(now.steady_ms);
             let offer = leg.switchover_offer().or_else(|| leg.renewed_offer());
             let body = offer.as_deref().map(|offer| ("application/sdp", offer));
             match self.send_request(id, &Method::Invite, body) {
@@ -181,7 +205,7 @@ impl Call {
     pub(in crate::call) fn on_refresh_response(&mut self, now: Now, id: LegId, message: &Message) {
         let Some(leg) = self.leg_mut(id) else { return };
         let TargetRefresh::Sent { tries, .. } = leg.refresh else { return };
-        leg.reinvite_timeouts = 0;
+        leg.unanswered = Unanswered::default();
         let is_optional = leg.reinvite_is_optional;
         leg.reinvite_is_optional &= message.status() < Some(200);
         match message.status().unwrap_or(500) {
@@ -229,7 +253,7 @@ impl Call {
         let Some(TargetRefresh::Sent { tries, .. }) = self.leg_mut(id).map(|leg| leg.refresh) else { return };
         if let Some(leg) = self.leg_mut(id) {
             leg.rotate_path();
-            leg.reinvite_timeouts = leg.reinvite_timeouts.saturating_add(1);
+            leg.unanswered.timeouts = leg.unanswered.timeouts.saturating_add(1);
         }
         self.schedule_refresh_retry(now, id, tries, None);
         self.end_if_all_unresponsive(now);
@@ -239,9 +263,9 @@ impl Call {
     /// the call would last until the maximum duration. If only one phone is gone, the leg that was waiting for it gets
     /// its re-INVITE, since there is no conversation to disturb.
     fn end_if_all_unresponsive(&mut self, now: Now) {
-        let is_gone =
-            |leg: &Leg| leg.refresh != TargetRefresh::Done && leg.reinvite_timeouts >= REINVITE_TIMEOUTS_MAX;
-        if !(self.is_held() || self.is_in_flow()) || !self.legs_awaiting_refresh().any(is_gone) {
+        let is_unresponsive = |leg: &Leg| leg.unanswered.is_unresponsive();
+        let is_gone = |leg: &Leg| leg.refresh != TargetRefresh::Done && leg.unanswered.is_gone(now);
+        if !(self.is_held() || self.is_in_flow()) || !self.legs_awaiting_refresh().any(is_unresponsive) {
             return;
         }
         let mut legs = std::iter::once(&self.caller).chain(&self.callees);
@@ -319,7 +343,7 @@ impl Call {
         leg.paths.retain(|known| *known != path);
         leg.paths.push_front(path);
         leg.apply_path();
-        leg.reinvite_timeouts = 0;
+        leg.unanswered = Unanswered::default();
         leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
         self.send_due_refreshes(now);
     }
