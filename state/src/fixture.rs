@@ -165,6 +165,7 @@ fn bind_over(number: &str, cseq: u32, transport: Transport) -> Command {
         user_agent: "test".into(),
         device: String::new(),
         uses_sha256: false,
+        granted_s: 0,
         expires: ClusterTime(10_000_000),
     };
     Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None }

@@ -85,6 +85,21 @@ impl State {
         self.registrations.expiries.insert(expiry(&row, expires), ());
     }
 
+    /// The exact expiries of a node's bindings are lost with it. None is later than one granted period from now.
+    pub(crate) fn shorten_bindings_at(&mut self, node: NodeId, now: ClusterTime) {
+        let held =
+            self.registrations.bindings.iter().filter(|(_, one)| self.holder_of(&one.spec.flow) == node);
+        let shortened: Vec<(BindingRow, Binding)> = held
+            .filter(|(_, one)| !one.spec.flow.is_connection())
+            .filter(|(_, one)| one.spec.expiry_without_refresh(now) < one.spec.expires)
+            .map(|(row, one)| (row.clone(), one.clone()))
+            .collect();
+        for (row, mut binding) in shortened {
+            binding.spec.expires = binding.spec.expiry_without_refresh(now);
+            self.put_binding(row, binding);
+        }
+    }
+
     pub(crate) fn take_binding(&mut self, row: &BindingRow) -> Option<Binding> {
         let binding = self.registrations.bindings.remove(row)?;
         self.registrations.expiries.remove(&expiry(row, binding.spec.expires));

@@ -148,6 +148,7 @@ pub(crate) fn binding() -> NewBinding {
         user_agent: String::new(),
         device: String::new(),
         uses_sha256: false,
+        granted_s: 0,
         expires: ClusterTime(9_000),
     }
 }

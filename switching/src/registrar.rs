@@ -338,6 +338,7 @@ fn new_binding(
         expires: now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_FACTOR)),
         device: login.device.to_owned(),
         uses_sha256: login.uses_sha256,
+        granted_s,
     }
 }
 
@@ -374,6 +375,7 @@ fn is_plain_refresh(old: &NewBinding, new: &NewBinding) -> bool {
         // `needs_commit` also asks about a REGISTER that has no credentials yet.
         && (new.device.is_empty() || old.device == new.device)
         && (!new.uses_sha256 || old.uses_sha256)
+        && (old.granted_s == 0 || new.granted_s <= old.granted_s)
 }
 
 fn unbind(binding: &Binding, source: &Source<'_>) -> Change {

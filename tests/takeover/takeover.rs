@@ -177,6 +177,21 @@ fn a_tcp_phone_gets_the_bye_that_it_missed_when_it_registers_again() {
 }
 
 #[test]
+fn a_lost_nodes_registration_shows_its_granted_expiry() {
+    let demo = Demo::start();
+    let mut phone = Phone::new(&demo, &demo.account(), 1);
+    for granted_s in [120, 300] {
+        assert_eq!(phone.register_as(&phone.contact(), granted_s).status(), Some(200));
+    }
+    demo.kill(1);
+    let shown = eventually(SOON, "the loss", || {
+        demo.items(2, "/v1/tenants/acme/registrations").pop().filter(|one| one["state"] == "unproven")
+    });
+    let expires: jiff::Timestamp = shown["expires_at"].as_str().expect("a time").parse().expect("RFC 3339");
+    assert!((270..=301).contains(&expires.duration_since(jiff::Timestamp::now()).as_secs()), "{shown}");
+}
+
+#[test]
 fn a_tcp_phone_that_lost_its_node_gets_a_reinvite_when_it_registers_again() {
     let demo = Demo::start();
     let (a, b) = (demo.account(), demo.account());

@@ -34,8 +34,8 @@ pub struct RegistrationView {
     /// Instance ID. The phone's `+sip.instance` (RFC 5626). Empty if it sent none.
     /// Example: `"<urn:uuid:00000000-0000-1000-8000-001565aabbcc>"`.
     pub instance: String,
-    /// Expires. When the registration expires unless it is refreshed. While its node does not respond, this is the
-    /// replicated expiry, which allows several times as long.
+    /// Expires. When the registration expires unless it is refreshed. If its node is down, this is one granted
+    /// period after the node's loss.
     #[schema(format = DateTime)]
     pub expires_at: String,
     /// State. `ok`, `unproven`, `unreachable` or `asleep`. `unproven` means that the phone's node is down and other

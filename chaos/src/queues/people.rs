@@ -97,6 +97,7 @@ impl QueueSimulation {
                 user_agent: String::new(),
                 device: String::new(),
                 uses_sha256: false,
+                granted_s: 0,
                 expires: ClusterTime(u64::MAX),
             };
             self.apply(Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None })?;

@@ -206,6 +206,7 @@ impl Client {
             user_agent: String::new(),
             device: String::new(),
             uses_sha256: false,
+            granted_s: 0,
             expires: view.time.plus_ms(24 * 3600 * 1000),
         };
         let replaces = former.map(|former| former.revision);

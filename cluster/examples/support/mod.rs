@@ -82,6 +82,7 @@ pub(crate) fn bind(
             user_agent: "bench".into(),
             device: String::new(),
             uses_sha256: false,
+            granted_s: 0,
             expires,
         },
         replaces,

@@ -72,6 +72,7 @@ impl State {
         exit_confirmed: bool,
         is_lost: impl Fn(&Flow) -> bool,
     ) {
+        self.shorten_bindings_at(node, step.now);
         self.fail_over_addresses(step, node);
         let lost = |binding: &Binding| binding.spec.flow.node == node && is_lost(&binding.spec.flow);
         self.move_legs_to_other_flows(node, &lost);

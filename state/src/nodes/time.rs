@@ -109,6 +109,22 @@ mod tests {
     }
 
     #[test]
+    fn a_lost_nodes_binding_expires_one_granted_period_after_the_loss() {
+        for (granted_s, is_kept) in [(60, false), (0, true)] {
+            let (mut state, mut command) = (State { apply_version: 5, ..started() }, bind("101", 1));
+            if let Command::Bind { binding, .. } = &mut command {
+                binding.granted_s = granted_s;
+            }
+            run_at(&mut state, 1_000, propose(1, 90, command));
+            run_at(&mut state, 2_000, propose(2, 0, end_lease(1, 1, 1)));
+            run_at(&mut state, 61_999, propose(2, 91, Command::Tick));
+            assert_eq!(state.registrations.bindings.len(), 1);
+            run_at(&mut state, 62_000, propose(2, 92, Command::Tick));
+            assert_eq!(state.registrations.bindings.len(), usize::from(is_kept));
+        }
+    }
+
+    #[test]
     fn the_state_machine_version_rises_only_when_every_member_supports_it() {
         let mut state = started();
         let raise = |to| Command::RaiseApplyVersion { to };

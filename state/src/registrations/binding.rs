@@ -113,6 +113,19 @@ pub struct NewBinding {
     /// The phone authenticated with SHA-256, so no node offers it MD5 alone.
     #[n(13, since = 3)]
     pub uses_sha256: bool,
+    /// No refresh since this record was granted a longer expiry, in seconds. 0 if unknown.
+    #[n(14, since = 5)]
+    pub granted_s: u32,
+}
+
+impl NewBinding {
+    /// The latest time at which the binding expires if the phone has not refreshed it after `now`.
+    pub fn expiry_without_refresh(&self, now: ClusterTime) -> ClusterTime {
+        match self.granted_s {
+            0 => self.expires,
+            granted_s => self.expires.min(now.plus_ms(u64::from(granted_s) * 1_000)),
+        }
+    }
 }
 
 /// A binding in the table.

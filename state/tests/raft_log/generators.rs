@@ -209,6 +209,7 @@ pub(super) fn binding() -> impl Strategy<Value = NewBinding> {
             user_agent: call_id.clone(),
             device: String::new(),
             uses_sha256: false,
+            granted_s: 0,
             call_id,
             cseq: cseq % 5,
             q_milli: q % 1020,

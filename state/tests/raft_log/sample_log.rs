@@ -120,6 +120,7 @@ fn bind(number: &str, transport: Transport, replaces: Option<Revision>) -> Comma
         user_agent: "story".into(),
         device: String::new(),
         uses_sha256: false,
+        granted_s: 0,
         expires: ClusterTime(90_000),
     };
     Command::Bind { node_epoch: NodeEpoch(1), binding, replaces }

@@ -60,6 +60,7 @@ fn push_registration() -> Command {
         expires: ClusterTime(90_000),
         device: String::new(),
         uses_sha256: false,
+        granted_s: 0,
     };
     let address =
         PushAddress { service: "web".into(), token: "https://push.example/1".into(), keys: "a.b".into() };

@@ -189,7 +189,8 @@ impl Registration {
     /// The coarse expiry on the steady clock, and the input for a committed binding. `granted_s` is set if this node
     /// granted the expiry.
     pub fn bound(now: Now, binding: &Binding, granted_s: Option<u32>) -> (u64, Input) {
-        let coarse_ms = now.steady_ms.saturating_add(binding.spec.expires.since_ms(now.cluster));
+        let expires = binding.spec.expiry_without_refresh(now.cluster);
+        let coarse_ms = now.steady_ms.saturating_add(expires.since_ms(now.cluster));
         let (revision, expires_s, connectivity) = (binding.revision, granted_s, Connectivity::of(binding));
         (coarse_ms, Input::Bound { revision, expires_s, coarse_ms, connectivity })
     }

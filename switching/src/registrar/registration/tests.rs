@@ -293,6 +293,7 @@ fn nat_is_detected_by_a_contact_that_differs_from_the_source_address() {
             user_agent: String::new(),
             device: String::new(),
             uses_sha256: false,
+            granted_s: 0,
             expires: tandem_state::ClusterTime(0),
         };
         Connectivity::of(&Binding { spec, revision: Revision(1), since: tandem_state::ClusterTime(0) })

@@ -292,6 +292,7 @@ fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host()
         user_agent: String::new(),
         device: String::new(),
         uses_sha256: false,
+        granted_s: 0,
         expires: tandem_state::ClusterTime(9_000_000),
     };
     let bind =
