@@ -266,7 +266,7 @@ impl Sim {
         if !skips_freeze || !owned.machine.is_frozen() {
             return;
         }
-        let proposed = owned.machine.poll_output();
+        let proposed = std::iter::from_fn(|| owned.machine.poll_output()).last();
         std::mem::swap(&mut owned.machine, &mut before);
         if let Some(output) = proposed {
             self.on_call_output(id, call, output);
