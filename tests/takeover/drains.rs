@@ -141,8 +141,11 @@ fn pjsip_follows_the_offer_of_a_new_port() {
     });
 }
 
+#[cfg(feature = "faults")]
 #[test]
-fn parties_that_never_send_are_offered_three_more_ports_and_are_counted() {
+fn parties_that_never_send_are_offered_three_more_ports_and_raise_an_alert() {
+    use crate::support::alerts::{await_cleared, await_raised, skip_hold_time};
+    use tandem_state::alerts::AlertKind;
     let demo = Demo::start();
     let (caller, callee) = two_phones(&demo, (1, 1));
     let ConnectedCall { mut caller, out, mut callee, inc, .. } = ConnectedCall::between(caller, callee);
@@ -157,4 +160,7 @@ fn parties_that_never_send_are_offered_three_more_ports_and_are_counted() {
     assert_eq!(offered.len(), 8, "{offered:?}");
     eventually(SOON, "the count", || (total(&demo, "tandem_takeover_silent_total") == 1.0).then_some(()));
     assert!(!caller.receives("INVITE", Duration::from_secs(1)));
+    await_raised(&demo, 2, AlertKind::TakeoverSilent);
+    skip_hold_time(&demo);
+    await_cleared(&demo, 2, AlertKind::TakeoverSilent);
 }

@@ -37,7 +37,7 @@ pub(super) async fn measure(calls: Arc<Calls>, id: CallId, session: Session, tak
                 metrics::histogram!("tandem_takeover_audio_seconds").record(seconds(at_us));
             }
             Some(Finding::Silent) => {
-                tracing::warn!(call = %id, "a party has sent no RTP since the takeover of its call");
+                tracing::warn!(alert = "takeover_silent", call = %id, "a party has sent no RTP since the takeover of its call");
                 metrics::counter!("tandem_takeover_silent_total").increment(1);
             }
             None => {}
