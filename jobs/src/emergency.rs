@@ -30,7 +30,14 @@ pub(crate) struct Task {
 pub(crate) struct Reports {
     cluster: Cluster,
     /// The e-mails that are sent, of the calls in the outbox.
-    sent: Mutex<BTreeSet<(CallId, String)>>,
+    sent: Mutex<BTreeSet<SentMail>>,
+}
+
+/// The call, whether it had failed, and the recipient.
+type SentMail = (CallId, bool, String);
+
+fn sent_mail(call: &EmergencyCall, to: &str) -> SentMail {
+    (call.id, call.failure.is_some(), to.to_owned())
 }
 
 impl Reports {
@@ -38,7 +45,7 @@ impl Reports {
         Reports { cluster, sent: Mutex::default() }
     }
 
-    fn sent(&self) -> MutexGuard<'_, BTreeSet<(CallId, String)>> {
+    fn sent(&self) -> MutexGuard<'_, BTreeSet<SentMail>> {
         self.sent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -49,7 +56,7 @@ impl Reports {
             self.cluster.now().since_ms(call.at) >= KEPT_MS && (stored.is_some() || call.is_notified);
         stored.into_iter().for_each(|stored| _ = call.merge(stored));
         let mut unsent = if call.is_notified { BTreeSet::new() } else { contacts(view, call) };
-        unsent.retain(|to| !self.sent().contains(&(call.id, to.clone())));
+        unsent.retain(|to| !self.sent().contains(&sent_mail(call, to)));
         call.is_notified |= unsent.is_empty();
         let is_news = stored.is_none_or(|stored| stored.clone().merge(call));
         let commits = is_news && view.apply_version >= SINCE && view.tenant(call.tenant).is_some();
@@ -84,7 +91,7 @@ impl Job for Reports {
             let is_kept = view.apply_version < SINCE && now.since_ms(call.at) < KEPT_MS;
             tasks.len() > before || is_kept
         });
-        self.sent().retain(|(id, _)| pending.iter().any(|call| call.id == *id));
+        self.sent().retain(|(id, ..)| pending.iter().any(|call| call.id == *id));
         self.cluster.alert_board().set("emergency calls", alerts(&view, pending.iter(), now));
         tasks
     }
@@ -101,7 +108,7 @@ impl Job for Reports {
             return crate::commit(&self.cluster, Command::Emergency(Box::new(call))).await;
         };
         mail(&self.cluster.view(), &call, to).send(&self.cluster).await?;
-        self.sent().insert((call.id, to.clone()));
+        self.sent().insert(sent_mail(&call, to));
         Ok(())
     }
 
@@ -146,7 +153,11 @@ fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
         or_unknown(&call.callback),
     );
     let place = if call.location.is_empty() { String::new() } else { format!(" at {}", call.location) };
-    let subject = format!("Emergency call: extension {}{place} has dialled {dialled}", call.from.number);
-    let id = format!("emergency.{}.{}", call.id, to.replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
+    let (title, kind) = match call.failure {
+        Some(_) => ("FAILED emergency call", "emergency-failed"),
+        None => ("Emergency call", "emergency"),
+    };
+    let subject = format!("{title}: extension {}{place} has dialled {dialled}", call.from.number);
+    let id = format!("{kind}.{}.{}", call.id, to.replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
     TextMail { id, sender: view.tenant_name(call.tenant), to: to.to_owned(), subject, text }
 }

@@ -143,6 +143,9 @@ fn a_node_that_starts_without_a_quorum_routes_and_reports_an_emergency_call() {
     office.other.answer(&mut refused, 500, "Server Error");
     assert!(phone.await_response(&mut out, 200).status() >= Some(400));
     assert_eq!(await_raised(&office.demo, 3, AlertKind::EmergencyCallFailed)["severity"], "critical");
+    eventually(SOON, "the e-mail about the failure", || {
+        office.mails.mails().into_iter().find(|mail| header(mail, "Subject").contains("FAILED"))
+    });
 
     [1, 2].into_iter().for_each(|node| office.demo.restart(node));
     eventually(3 * SOON, "both calls are recorded, and have their CDRs", || {

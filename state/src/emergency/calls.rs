@@ -53,7 +53,7 @@ pub struct EmergencyCall {
     /// Why the call did not reach the emergency service.
     #[n(10)]
     pub failure: Option<Cause>,
-    /// All contacts have their e-mail.
+    /// All contacts have their e-mail. A failure needs another one.
     #[n(11)]
     pub is_notified: bool,
 }
@@ -77,8 +77,9 @@ impl EmergencyCall {
     /// Takes over what a later report of the same call adds. Returns whether that is anything.
     pub fn merge(&mut self, later: &EmergencyCall) -> bool {
         let before = (self.failure, self.is_notified);
-        (self.failure, self.is_notified) =
-            (self.failure.or(later.failure), self.is_notified || later.is_notified);
+        let progress = |call: &EmergencyCall| (call.failure.is_some(), call.is_notified);
+        self.is_notified = progress(self).max(progress(later)).1;
+        self.failure = self.failure.or(later.failure);
         before != (self.failure, self.is_notified)
     }
 

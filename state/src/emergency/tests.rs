@@ -195,3 +195,13 @@ fn the_cdr_of_a_refused_emergency_call_is_a_failure_without_any_report() {
     assert!(events.iter().any(|event| event.kind.name() == "call.emergency"));
     assert_eq!(office.alerts(), [AlertKind::EmergencyCallFailed]);
 }
+
+#[test]
+fn a_failure_needs_another_e_mail_in_whichever_order_the_reports_come() {
+    let notified = EmergencyCall { is_notified: true, ..EmergencyCall::default() };
+    let failed = EmergencyCall { failure: Some(Cause::NodeLost), ..EmergencyCall::default() };
+    for (mut known, later) in [(notified.clone(), &failed), (failed.clone(), &notified)] {
+        known.merge(later);
+        assert_eq!(known, failed);
+    }
+}
