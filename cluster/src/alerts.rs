@@ -17,7 +17,7 @@ use crate::reports::status::Status;
 /// All alerts. `reported` are those that the nodes have raised themselves.
 pub(crate) fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> Vec<Alert> {
     let view = node.shared.view.load();
-    let mut all = members::of_members(&view, status);
+    let mut all = members::of_members(&view, status, &node.record.name);
     all.extend(alerts::of_state(&view, |_| true));
     all.extend(node.shared.alerts.list(node.shared.now()));
     all.extend(reported);

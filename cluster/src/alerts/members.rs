@@ -11,11 +11,14 @@ const SKEW_MAX_MS: u64 = 3_000;
 /// Beyond this, carriers reject the time in a STIR/SHAKEN signature.
 const CRITICAL_SKEW_MS: u64 = 60_000;
 
-pub(super) fn of_members(view: &State, status: &Status) -> Vec<Alert> {
+pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<Alert> {
     let is_ready = |node: &NodeStatus| node.role == Role::Full && node.state == MemberState::Up;
     let mut alerts = Vec::new();
     if !status.quorum {
-        let message = "The cluster has no quorum. It refuses changes, and new calls except emergency calls.";
+        // The other nodes can have a quorum without this one.
+        let message = format!(
+            "Node {own_name} reaches no quorum. It refuses changes, and new calls except emergency calls."
+        );
         alerts.push(Alert::critical(AlertKind::NoQuorum, "cluster", message));
     } else if !status.nodes.iter().any(is_ready) {
         let message = "Every full node is down or draining, so no node accepts calls or registrations.";
