@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tandem_encoding::Record;
 use tandem_state::alerts::{Alert, AlertKey, AlertKind, AlertSeverity};
-use tandem_state::{ClusterTime, Event, EventKind, State, TenantId};
+use tandem_state::{Cause, ClusterTime, Event, EventKind, State, TenantId};
 
 /// The most incidents of one kind. The oldest makes room, so no kind and no tenant can crowd out another kind.
 const INCIDENTS_MAX: usize = 200;
@@ -82,6 +82,14 @@ impl AlertBoard {
                     Alert::critical(AlertKind::SpendCap, "cluster", message)
                 }
             },
+            // An inbound call is refused before it reaches the Raft log, so it has no `limit.hit`.
+            (EventKind::CallRefused(call, Cause::SpendLimit), Some(tenant))
+                if view.find_did(&call.to.number).is_some_and(|(owner, _)| owner == tenant) =>
+            {
+                let name = view.tenant_name(tenant);
+                let message = format!("A call to {} of {name} was refused by a spend limit.", call.to.number);
+                Alert::critical(AlertKind::SpendLimit, &name, message).of(tenant)
+            }
             (EventKind::TenantChanged(name) | EventKind::TenantRemoved(name), tenant) => {
                 self.raised().incidents.remove(&(AlertKind::SpendLimit, tenant, name.clone()));
                 return;
