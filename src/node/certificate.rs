@@ -123,8 +123,8 @@ impl Loader {
             _ => format!("expires in {}", span(left_s.saturating_mul(1_000))),
         };
         let message = format!("The certificate {setting} of node {node} {condition}.");
-        let alert =
-            Alert::warning(AlertKind::CertificateExpiring, node, message).critical_if(left_s < CRITICAL_S);
+        let alert = Alert::warning(AlertKind::CertificateExpiring, &format!("{node} {setting}"), message)
+            .critical_if(left_s < CRITICAL_S);
         self.cluster.alert_board().set(setting, (left_s < WARNING_S).then_some(alert));
     }
 

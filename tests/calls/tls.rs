@@ -140,7 +140,8 @@ fn a_phone_over_tls_talks_to_one_over_udp_and_the_certificate_changes_meanwhile(
         presented_names(secure(&demo, 1))
             .is_some_and(|presented_names| presented_names.contains("sip.first.example"))
     );
-    assert_eq!(await_raised(&demo, 2, AlertKind::CertificateExpiring)["subject"], "n1");
+    let alert = await_raised(&demo, 2, AlertKind::CertificateExpiring);
+    assert!(alert["subject"].as_str().unwrap().starts_with("n1 "), "{alert}");
     certificate_for_days(&folder, "sip.second.example", demo.sip(1), "90");
     eventually(Duration::from_secs(20), "new connections get the new certificate", || {
         presented_names(secure(&demo, 1))?.contains("sip.second.example").then_some(())
