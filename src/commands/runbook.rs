@@ -39,7 +39,7 @@ pub(super) fn show(name: Option<&str>) -> anyhow::Result<()> {
     let Some(name) = name else {
         let title = |text: &str| text.lines().next().unwrap_or_default().trim_start_matches("# ").to_owned();
         return print(
-            &RUNBOOKS.iter().map(|(name, text)| format!("{name:14} {}\n", title(text))).collect::<String>(),
+            &RUNBOOKS.iter().map(|(name, text)| format!("{name:20} {}\n", title(text))).collect::<String>(),
         );
     };
     match RUNBOOKS.iter().find(|(known, _)| *known == name) {
