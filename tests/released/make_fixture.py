@@ -182,9 +182,9 @@ def downloads(node: Node) -> dict[str, str]:
 
 
 def stored_items(node: Node, path: str) -> list[Any]:
-    """The items of a list, without what depends on registrations. Tokens of format 0 have `scope` for `role`."""
+    """The items of a list, without what changes while a node runs. Tokens of format 0 have `scope` for `role`."""
     items = [item for item in node.json(f"{path}?limit=200")["items"] if item.get("state") != "idle"]
-    omitted = ("registrations", "usage", "scope")
+    omitted = ("registrations", "usage", "scope", "pending_events")
     return [{key: value for key, value in item.items() if key not in omitted} for item in items]
 
 
@@ -245,7 +245,7 @@ def main() -> None:
         identity = second.folder / "data/identity.json"
         identity.write_text(json.dumps(json.loads(identity.read_text()) | {"birth": None}))
         with tarfile.open(output, "w:gz") as archive:
-            for name in ("backup", "data", "expected.json", "tandem.toml"):
+            for name in ("backup", "data", "expected.json", "tandem.toml", *(["storage.key"] if version >= 4 else [])):
                 archive.add(second.folder / name, name)
 
 
