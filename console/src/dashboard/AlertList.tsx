@@ -1,16 +1,25 @@
+import { Code } from "@mantine/core";
 import { ShieldCheck } from "lucide-react";
-import { DataTable, Page, formatRelative, useNow } from "../kit";
-import { Severity, causePath, keyOf, titleOf } from "./alerts";
+import { useSession } from "../api";
+import { DataTable, Page, formatRelative, useNow, withCode } from "../kit";
+import { type Alert, Severity, causePath, keyOf, titleOf } from "./alerts";
 
 const SEVERITIES = [
   { value: "critical", label: "Critical" },
   { value: "warning", label: "Warning" },
 ];
 
+const runbookCommand = ({ runbook }: Alert) =>
+  runbook && <Code style={{ whiteSpace: "nowrap" }}>tandem runbook {runbook}</Code>;
+
 export default function AlertList() {
   const now = useNow(10_000);
+  const isOperator = useSession().role === "operator";
   return (
-    <Page title="Alerts" description="Conditions that need attention now. An alert disappears when its cause is fixed.">
+    <Page
+      title="Alerts"
+      description="An alert disappears when its cause is fixed. One that reports a past event stays for up to an hour."
+    >
       <DataTable
         list="/v1/alerts"
         label="Alerts"
@@ -20,7 +29,8 @@ export default function AlertList() {
         columns={[
           { header: "Alert", cell: titleOf },
           { header: "Severity", cell: (alert) => <Severity alert={alert} /> },
-          { header: "Details", cell: ({ message }) => message },
+          { header: "Details", cell: ({ message }) => withCode(message) },
+          isOperator && { header: "Runbook", cell: runbookCommand },
           { header: "Since", sort: "since", cell: ({ since }) => formatRelative(since, now) },
         ]}
         empty={{

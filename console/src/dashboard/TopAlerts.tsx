@@ -1,7 +1,7 @@
 import { Text } from "@mantine/core";
 import { ChevronRight } from "lucide-react";
 import { Link } from "wouter";
-import { ErrorAlert, Section, TextLink, formatRelative, useNow } from "../kit";
+import { ErrorAlert, Section, TextLink, formatRelative, useNow, withCode } from "../kit";
 import { Severity, causePath, keyOf, useTopAlerts } from "./alerts";
 import classes from "./dashboard.module.css";
 
@@ -23,7 +23,7 @@ export function TopAlerts() {
               <Severity alert={alert} />
             </span>
             <Text span size="sm" flex={1}>
-              {alert.message}
+              {withCode(alert.message)}
             </Text>
             <Text span size="xs" c="dimmed" visibleFrom="sm">
               {alert.since && formatRelative(alert.since, now)}

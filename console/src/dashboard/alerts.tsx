@@ -6,39 +6,90 @@ import { StatusBadge, humanize, tenantPath } from "../kit";
 
 export type Alert = Schemas["AlertView"];
 
-const TITLES: Record<Alert["kind"], string> = {
-  no_quorum: "No quorum",
-  no_node_ready: "No node accepts calls",
-  node_down: "Node down",
-  node_disk: "Disk problem",
-  audio_at_risk: "Audio at risk",
-  node_overloaded: "Node overloaded",
-  trunk_down: "Trunk down",
-  trunk_unregistered: "Trunk not registered",
-  trunk_demoted: "Poor trunk quality",
-  fraud_block: "Suspected toll fraud",
-  spend_limit: "Spend limit reached",
-  low_balance: "Low balance",
-  task_failing: "Task failing",
-  integration_failing: "Integration failing",
-  stir_certificate_expiring: "STIR/SHAKEN certificate",
-  backup_too_old: "Backup too old",
-  invoice_overdue: "Invoice overdue",
-  port_action_required: "Port order needs action",
+type Target = (alert: Alert) => string;
+
+const cluster: Target = () => "/cluster";
+const trunk: Target = ({ subject }) => trunkPath(subject);
+
+/** A page of the alert's tenant. */
+const ofTenant =
+  (...parts: string[]): Target =>
+  ({ tenant }) =>
+    tenant ? tenantPath(tenant, ...parts) : "/cluster";
+
+/** The subject's page, below a list of its tenant or of the provider. */
+const subjectIn =
+  (list: string): Target =>
+  ({ tenant, subject }) =>
+    `${tenant ? tenantPath(tenant) : ""}/${list}/${encodeURIComponent(subject)}`;
+
+/** The page of each type of integration, by the noun in the alert's message. */
+const INTEGRATIONS: Record<string, Target> = {
+  "CDR feed": () => "/settings?tab=feeds",
+  CRM: subjectIn("crms"),
+  "HEP collector": () => "/hep-collectors",
+  flow: subjectIn("flows"),
+  "identity provider": subjectIn("single-sign-on"),
+  "Microsoft app": ofTenant("microsoft"),
+  "object store": () => "/object-stores",
+  "push service": () => "/push-services",
+  "SMS gateway": () => "/sms-gateways",
+  "speech service": () => "/speech-services",
+  "STIR/SHAKEN profile": () => "/stir-shaken",
+  trunk,
+  webhook: subjectIn("webhooks"),
 };
 
-export const titleOf = ({ kind }: Alert) => TITLES[kind] ?? humanize(kind);
-export const keyOf = ({ kind, tenant, subject }: Alert) => `${kind}/${tenant}/${subject}`;
+const integration: Target = (alert) => {
+  const found = Object.entries(INTEGRATIONS).find(([noun]) => alert.message.startsWith(`The ${noun} `));
+  return (found?.[1] ?? ofTenant())(alert);
+};
 
-export function causePath({ kind, tenant, subject }: Alert): string {
-  if (kind === "task_failing") return "/tasks";
-  if (kind === "backup_too_old") return "/object-stores";
-  if (kind === "stir_certificate_expiring") return "/stir-shaken";
-  if (tenant && kind === "invoice_overdue") return `${tenantPath(tenant)}?tab=invoices`;
-  if (tenant && kind === "port_action_required") return tenantPath(tenant, "port-orders", subject);
-  if (tenant) return tenantPath(tenant);
-  return kind.startsWith("trunk") ? trunkPath(subject) : "/cluster";
-}
+const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
+  emergency_call_failed: ["Emergency call failed", ofTenant("emergency")],
+  emergency_call_flood: ["Many emergency calls", ofTenant("emergency")],
+  no_quorum: ["No quorum", cluster],
+  no_node_ready: ["No node accepts calls", cluster],
+  node_down: ["Node down", cluster],
+  node_disk: ["Disk problem", cluster],
+  disk_low: ["Low disk space", cluster],
+  audio_at_risk: ["Audio at risk", cluster],
+  node_overloaded: ["Node overloaded", cluster],
+  certificate_expiring: ["Certificate expiring", cluster],
+  clock_skew: ["Clock or cluster time wrong", cluster],
+  data_damaged: ["Damaged data", cluster],
+  books_differ: ["Ledger does not reconcile", cluster],
+  cluster_forked: ["Cluster forked", cluster],
+  job_failing: ["Background job failing", cluster],
+  calls_lost: ["Calls lost", cluster],
+  takeover_silent: ["No audio after a takeover", cluster],
+  audio_lost: ["Recording or prompt lost", cluster],
+  message_lost: ["Message not delivered", cluster],
+  money_at_risk: ["Charges may be wrong", cluster],
+  internal_error: ["Internal error", cluster],
+  trunk_down: ["Trunk down", trunk],
+  trunk_unregistered: ["Trunk not registered", trunk],
+  trunk_demoted: ["Poor trunk quality", trunk],
+  fraud_block: ["Suspected toll fraud", ofTenant()],
+  spend_limit: ["Spend limit reached", ofTenant()],
+  spend_cap: ["Spend cap reached", () => "/settings?tab=caps"],
+  low_balance: ["Low balance", ofTenant()],
+  invoice_overdue: ["Invoice overdue", (alert) => `${ofTenant()(alert)}?tab=invoices`],
+  port_action_required: ["Port order needs action", subjectIn("port-orders")],
+  task_failing: ["Task failing", () => "/tasks"],
+  integration_failing: ["Integration failing", integration],
+  feed_backlog: ["CDR feed backlog", () => "/settings?tab=feeds"],
+  stir_certificate_expiring: ["STIR/SHAKEN certificate", () => "/stir-shaken"],
+  backup_too_old: ["Backup too old", () => "/object-stores"],
+  erasure_stalled: ["Erasure stalled", cluster],
+};
+
+/** During an upgrade, a newer node can report a kind that this console does not know. */
+const kindOf = ({ kind }: Alert) => KINDS[kind] ?? [humanize(kind), ofTenant()];
+
+export const titleOf = (alert: Alert) => kindOf(alert)[0];
+export const causePath = (alert: Alert) => kindOf(alert)[1](alert);
+export const keyOf = ({ kind, tenant, subject }: Alert) => `${kind}/${tenant}/${subject}`;
 
 export function Severity({ alert }: { alert: Alert }) {
   return <StatusBadge tone={alert.severity === "critical" ? "bad" : "warning"}>{humanize(alert.severity)}</StatusBadge>;

@@ -1,6 +1,6 @@
 // Small components that show values.
 
-import { ActionIcon, Anchor, Card, Group, Text, TextInput, Tooltip } from "@mantine/core";
+import { ActionIcon, Anchor, Card, Code, Group, Text, TextInput, Tooltip } from "@mantine/core";
 import { useClipboard } from "@mantine/hooks";
 import { Check, Copy } from "lucide-react";
 import type { ReactNode } from "react";
@@ -27,6 +27,12 @@ export function TextLink({ href, children }: { href: string; children: ReactNode
 }
 
 export const orDash = (value: ReactNode) => (value === null || value === undefined || value === "" ? NO_VALUE : value);
+
+/** A text of the server, with its commands between backticks and its names of settings shown as code. */
+export const withCode = (text: string) =>
+  text
+    .split(/(`[^`]*`|(?<![^\s(])[a-z]+(?:_[a-z0-9]+)+(?![\w@-]))/)
+    .map((part, index) => (index % 2 ? <Code key={index}>{part.replaceAll("`", "")}</Code> : part));
 
 interface StatProps {
   label: string;

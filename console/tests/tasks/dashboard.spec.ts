@@ -64,3 +64,16 @@ test("the dashboard shows a call's revenue and margin, and an alert leads to its
   await page.getByRole("row", { name }).getByRole("link", { name: "Low balance" }).click();
   await expect(page).toHaveURL(new RegExp(`/t/${name}`));
 });
+
+test("an alert of an unknown kind is listed, and a failing integration leads to its page", async ({ page, logIn }) => {
+  const items = [
+    { kind: "fan_stopped", subject: "n1", message: "Run `tandem doctor`.", runbook: "fans" },
+    { kind: "integration_failing", tenant: "acme", subject: "crm", message: "The webhook crm fails: timeout" },
+  ].map((alert) => ({ severity: "warning", ...alert }));
+  await page.route("**/v1/alerts*", (route) => route.fulfill({ json: { items } }));
+  await logIn("operator", { path: "/alerts" });
+  const link = (name: string) => page.getByRole("link", { name });
+  await expect(link("Fan stopped")).toHaveAttribute("href", "/cluster");
+  await expect(page.getByRole("row", { name: "Fan stopped" })).toContainText("Run tandem doctor.tandem runbook fans");
+  await expect(link("Integration failing")).toHaveAttribute("href", "/t/acme/webhooks/crm");
+});

@@ -1,17 +1,12 @@
-import { Button, Code, Switch, Text } from "@mantine/core";
+import { Button, Switch, Text } from "@mantine/core";
 import { CircleCheck } from "lucide-react";
 import { useState } from "react";
 import { useGet } from "../../api";
-import { Loaded, Section, SimpleTable, StatusBadge, humanize, plural } from "../../kit";
+import { Loaded, Section, SimpleTable, StatusBadge, humanize, plural, withCode } from "../../kit";
 
 const NAMES: Record<string, string> = { books: "Ledger reconciliation", "sip.advertise": "Advertised SIP address" };
 
-/** A finding as a sentence. The server puts commands between backticks. */
-const sentence = (text: string) =>
-  text
-    .replace(/^[a-z](?=[a-z]*[ ,])/, (first) => first.toUpperCase())
-    .split("`")
-    .map((part, index) => (index % 2 ? <Code key={index}>{part}</Code> : part));
+const sentence = (text: string) => withCode(text.replace(/^[a-z](?=[a-z]*[ ,])/, (first) => first.toUpperCase()));
 
 function Level({ level }: { level: string }) {
   if (level === "ok") return <StatusBadge tone="good">Passed</StatusBadge>;
