@@ -48,3 +48,36 @@ test("an operator sets, changes and deletes an exchange rate", async ({ page, ap
   await expect(row).toBeHidden();
   await expect(stored()).rejects.toThrow("404");
 });
+
+test("an operator sets cluster time, but only if the browser's clock agrees", async ({ page, logIn }) => {
+  const dialog = page.getByRole("dialog");
+  const section = page.getByRole("region", { name: "Cluster time" });
+  await logIn("operator", { path: "/cluster" });
+  await expect(section.getByRole("row", { name: "n1" })).toContainText("In step");
+  await section.getByRole("button", { name: "Set cluster time" }).click();
+  await expect(dialog).toContainText("Neither can be undone");
+  await page.clock.setSystemTime(Date.now() + 3_600_000);
+  await dialog.getByRole("button", { name: "Set cluster time" }).click();
+  await expect(dialog).toContainText("which is not the expected time");
+  await page.clock.setSystemTime(Date.now());
+  await dialog.getByRole("button", { name: "Set cluster time" }).click();
+  await expect(page.getByText("Cluster time is set and confirmed")).toBeVisible();
+});
+
+test("the cluster page explains a skipped downtime, and clocks that differ", async ({ page, logIn }) => {
+  const [now, later] = ["2030-01-01T12:00:00Z", "2030-01-05T12:00:00Z"];
+  const section = page.getByRole("region", { name: "Cluster time" });
+  const show = async (time: Partial<Schemas["ClusterTimeView"]>) => {
+    const json = { cluster_time: now, unconfirmed_s: 0, nodes: [{ name: "n1", clock: time.clocks ?? now }], ...time };
+    await page.route("**/v1/cluster/time", (route) => route.fulfill({ json }));
+  };
+  await show({ clocks: now, ahead_s: 0, unconfirmed_s: 7_200 });
+  await logIn("operator", { path: "/cluster" });
+  await expect(section).toContainText("skipped a downtime of 2 hours");
+  await expect(section.getByRole("button", { name: "Confirm cluster time" })).toBeEnabled();
+  await show({ clocks: later, ahead_s: -345_600 });
+  await expect(section).toContainText("Cluster time is 4 days behind the nodes' clocks");
+  await expect(section.getByRole("row", { name: "n1" })).toContainText("4 days ahead");
+  await show({ clocks: null, ahead_s: null });
+  await expect(section.getByRole("button", { name: "Set cluster time" })).toBeDisabled();
+});

@@ -5,6 +5,7 @@ import { apiUrl, fetchAll, useGet } from "../../api";
 import { Loaded, Page, Section, Stat, StatGrid, formatNumber } from "../../kit";
 import { Checkup } from "./Checkup";
 import { type Cluster, ClusterBadges, ClusterMap } from "./ClusterMap";
+import { ClusterTime } from "./ClusterTime";
 import { NodeDetails } from "./NodeDetails";
 import { PhoneFailover } from "./PhoneFailover";
 
@@ -75,6 +76,7 @@ export default function ClusterPage() {
           </>
         )}
       </Loaded>
+      <ClusterTime />
       <PhoneFailover />
       <Checkup />
     </Page>
