@@ -46,6 +46,7 @@ specs! {
     customers: "customers" in start_with_sample_data,
     dashboard: "dashboard" in start,
     desk: "desk" in start,
+    emergency: "emergency" in start,
     flows: "flows" in start,
     frame: "frame" in start,
     hep: "hep" in start,

@@ -16,6 +16,7 @@ const STEPS: Record<string, string> = {
   forward: "Call forwarding",
   free: "Free minutes",
   guest: "Hot desking",
+  location: "Emergency location",
 };
 
 const TARGETS: Record<string, string> = { flow: "call flow" };
@@ -42,7 +43,7 @@ function Result({ steps, decision: { outcome, target, cause, sip } }: Schemas["E
         {steps.map(({ step, found }, index) => (
           <Timeline.Item key={index} title={STEPS[step] ?? humanize(step)} fz="sm">
             <Text size="sm" c="dimmed">
-              {inWords(found)}
+              {step === "location" ? found : inWords(found)}
             </Text>
           </Timeline.Item>
         ))}

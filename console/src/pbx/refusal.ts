@@ -5,8 +5,17 @@ import { formatMac } from "../kit";
 
 const NOUNS: Record<string, string> = { room: "conference", flow: "call flow" };
 
+/** What a DID or location is for emergency calls, by the field that a refusal names. */
+function emergencyUse(field: string): string | undefined {
+  const location = /^location [^/]+\/(\S+) callback$/.exec(field)?.[1];
+  if (location) return `callback number of location ${location}`;
+  return /^tenant \S+ (main_number|default_location)$/.exec(field)?.[1]?.replace("_", " ");
+}
+
 /** Rewords the refusal to delete something that is in use, and throws it. */
 export function explainInUse(error: unknown): never {
+  const role = error instanceof ApiError && emergencyUse(error.field ?? "");
+  if (role) throw new Error(`This is the ${role}. Choose another under "Emergency calls" first.`);
   const users = error instanceof ApiError && /^is referred to by ([^;]+)/.exec(error.message)?.[1];
   if (!users) throw error;
   const list = users

@@ -1,7 +1,9 @@
 import { SwitchField, useField } from "../kit";
 import { AddressFields } from "../kit/form/AddressFields";
 
-export const EMERGENCY_HELP = "The place to which emergency services are sent for calls from this number.";
+export const EMERGENCY_HELP =
+  "For emergency calls that present this number from a phone without a location. " +
+  "Emergency services can look the address up only after it is registered with the carrier.";
 
 /** The `emergency_address` of the surrounding form. Its `hasAddress` says whether the number has one. */
 export function EmergencyFields({ required }: { required?: boolean }) {

@@ -3,7 +3,8 @@ import { Form, Loaded, Page, useForm, useNavigate, useParam } from "../../kit";
 import { TRUNKS, trunkPath } from "../paths";
 import { AdvancedSection, FormatSection, QualitySection } from "./advancedSections";
 import { type Trunk, toBody, validate } from "./model";
-import { AuthenticationSection, ConnectionSection, MediaSection, PresetSection, RoutingSection } from "./sections";
+import { AuthenticationSection, ConnectionSection, EmergencySection, MediaSection } from "./sections";
+import { PresetSection, RoutingSection } from "./sections";
 import { TeamsSection } from "./teams";
 
 function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
@@ -31,6 +32,7 @@ function TrunkForm({ name, saved }: { name: string; saved: Trunk }) {
       <AuthenticationSection hasPassword={Boolean(saved.auth)} />
       <RoutingSection />
       <MediaSection />
+      <EmergencySection />
       <PresetSection />
       <FormatSection />
       <QualitySection />

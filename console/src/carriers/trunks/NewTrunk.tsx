@@ -3,7 +3,8 @@ import { Form, Page, useForm, useNavigate } from "../../kit";
 import { tidyName } from "../checks";
 import { TRUNKS, trunkPath } from "../paths";
 import { type Trunk, toBody, validate } from "./model";
-import { AuthenticationSection, ConnectionSection, MediaSection, PresetSection, RoutingSection } from "./sections";
+import { AuthenticationSection, ConnectionSection, EmergencySection, MediaSection } from "./sections";
+import { PresetSection, RoutingSection } from "./sections";
 import { TeamsSection } from "./teams";
 
 const DEFAULTS: Trunk = { options_ping: "30s" };
@@ -33,6 +34,7 @@ export default function NewTrunk() {
             <AuthenticationSection />
             <RoutingSection />
             <MediaSection />
+            <EmergencySection />
           </>
         )}
       </Form>

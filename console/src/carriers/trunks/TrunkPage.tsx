@@ -49,6 +49,11 @@ function Health({ trunk }: { trunk: Trunk }) {
   );
 }
 
+function emergencyUse({ emergency_preferred, emergency_location }: Trunk): string {
+  const address = emergency_location === "pidf_lo" ? "with the address as PIDF-LO" : "without the address";
+  return `${emergency_preferred ? "Preferred" : "Not preferred"}, ${address}`;
+}
+
 function Settings({ trunk }: { trunk: Trunk }) {
   const deck = trunk.rate_deck;
   return (
@@ -61,6 +66,7 @@ function Settings({ trunk }: { trunk: Trunk }) {
           { label: "Source addresses", value: trunk.from?.join(", ") || "None, so inbound calls are refused" },
           { label: "Rate deck", value: deck && <TextLink href={deckPath(deck)}>{deck}</TextLink> },
           { label: "Codecs", value: trunk.codecs?.join(", ") || "All" },
+          { label: "Emergency calls", value: emergencyUse(trunk) },
         ]}
       />
     </Section>

@@ -32,8 +32,11 @@ export function validate(trunk: Trunk, saved?: Trunk): FormErrors {
 /** Leaves out the groups of settings that the user has emptied. */
 export function toBody(trunk: Trunk, isNew = false): Trunk {
   const { name, preset, teams, proxy, backup_proxies, from, options_ping } = trunk;
-  // The server fills in Microsoft's values where a new trunk has none.
-  if (preset === "teams") return { name, preset, teams, proxy, backup_proxies, from, ...(!isNew && { options_ping }) };
+  if (preset === "teams") {
+    // The server fills in Microsoft's values where a new trunk has none. It keeps omitted emergency settings.
+    const changed = { options_ping, emergency_preferred: false, emergency_location: "none" as const };
+    return { name, preset, teams, proxy, backup_proxies, from, ...(!isNew && changed) };
+  }
   const hasHours = trunk.hours?.open?.length || trunk.hours?.holidays?.length;
   return {
     ...trunk,

@@ -1,8 +1,10 @@
 // The sections of the trunk form that every trunk needs.
 
+import { Switch } from "@mantine/core";
 import { FieldRow, NumberField, PickerField, SecretField, Section } from "../../kit";
 import { SwitchField, TagsField, TextField, useField } from "../../kit";
 import { NameField, PrefixesField } from "../fields";
+import type { Trunk } from "./model";
 import { PresetCards } from "./PresetCards";
 import { CODECS } from "./presets";
 
@@ -85,6 +87,25 @@ export function RoutingSection() {
         />
         <NumberField name="channels" label="Channels" placeholder="No limit" description="Concurrent calls." />
       </FieldRow>
+    </Section>
+  );
+}
+
+export function EmergencySection() {
+  const location = useField<Trunk["emergency_location"]>("emergency_location");
+  return (
+    <Section title="Emergency calls">
+      <SwitchField
+        name="emergency_preferred"
+        label="Prefer this trunk for emergency calls"
+        description="For the countries of its prefixes, or for all if it has none. Other trunks are the fallback."
+      />
+      <Switch
+        label="Send the caller's address as PIDF-LO"
+        description="RFC 6442. Otherwise the carrier must look up the address by the presented number."
+        checked={location.value === "pidf_lo"}
+        onChange={(event) => location.onChange(event.currentTarget.checked ? "pidf_lo" : "none")}
+      />
     </Section>
   );
 }

@@ -1,7 +1,7 @@
 import { Alert } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";
 import type { Schemas } from "../../api";
-import { FieldRow, type FormErrors, TagsField, TextField, useFormContext } from "../../kit";
+import { FieldRow, type FormErrors, TagsField, TextField } from "../../kit";
 import type { Country } from "../countries";
 
 type DialRules = Schemas["DialRules"];
@@ -28,14 +28,13 @@ export function dialRuleErrors(rules: DialRules | null | undefined): FormErrors 
 export function EmergencyWarning() {
   return (
     <Alert color="yellow" role="status" icon={<TriangleAlert size={18} />}>
-      Without emergency numbers, this customer cannot make emergency calls.
+      Without dial rules, this customer cannot make emergency calls.
     </Alert>
   );
 }
 
 /** The `dial_rules` of the surrounding form. */
 export function DialRuleFields() {
-  const rules = (useFormContext().values as { dial_rules?: DialRules }).dial_rules;
   return (
     <>
       <FieldRow columns={3}>
@@ -46,9 +45,8 @@ export function DialRuleFields() {
       <TagsField
         name="dial_rules.emergency"
         label="Emergency numbers"
-        description="Calls to them are free, and bypass all limits and blocks. Check them against local rules."
+        description="They are free, and bypass all limits. Without any, the country's apply. Check local rules."
       />
-      {!rules?.emergency?.length && <EmergencyWarning />}
     </>
   );
 }

@@ -1,8 +1,10 @@
-// A customer's notices: credit, fraud blocks and faults in its configuration.
+// A customer's notices: emergency calls, credit, fraud blocks and faults in its configuration.
 
 import { Alert, List } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";
 import { type Schemas, errorText, useAll, useGet } from "../../api";
+import { EmergencyNotices } from "../../emergency/Notices";
+import { useEmergency, useReferenceWarnings } from "../../emergency/queries";
 import { Section, SimpleTable, TextLink, tenantPath } from "../../kit";
 import { type Customer, balanceTone, useManages } from "../account";
 import { BLOCK_COLUMNS } from "../blocks";
@@ -21,25 +23,17 @@ export function Notices({ customer, account }: { customer: Customer; account?: S
   const tenant = customer.name ?? "";
   const manages = useManages(tenant);
   const blocks = useAll("/v1/tenants/{tenant}/blocks", { path: { tenant } }).data ?? [];
-  const warnings = useGet("/v1/tenants/{tenant}/warnings", { path: { tenant }, live: false }).data?.warnings ?? [];
+  const warnings = useReferenceWarnings();
+  const emergency = useEmergency().data;
   const tone = account && balanceTone(account, customer);
   const icon = <TriangleAlert size={18} />;
   return (
     <>
+      {emergency && <EmergencyNotices view={emergency} isLinked />}
       {tone && (
         <Alert color="yellow" role="status" icon={icon} title={tone === "bad" ? "No credit" : "Low balance"}>
           {tone === "bad" ? "Paid calls are refused." : "Paid calls stop when the credit runs out."}{" "}
           {manages ? "Top up the account." : <TopUpAdvice tenant={tenant} />}
-        </Alert>
-      )}
-      {!customer.dial_rules?.emergency?.length && (
-        <Alert color="yellow" role="status" icon={icon} title="Emergency calls do not work">
-          The dial rules have no emergency numbers.{" "}
-          {manages ? (
-            <TextLink href={tenantPath(tenant, "settings")}>Add them in the settings</TextLink>
-          ) : (
-            "Ask your provider to add them."
-          )}
         </Alert>
       )}
       {warnings.length > 0 && (

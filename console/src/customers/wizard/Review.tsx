@@ -19,7 +19,7 @@ export function Review({ answers }: { answers: Answers }) {
           !!account && { label: "Invoices", value: account.invoices ? `From ${account.invoices.issuer}` : "None" },
           !!answers.reseller && { label: "Reseller", value: answers.reseller },
           { label: "Country code", value: `+${rules?.country}` },
-          { label: "Emergency numbers", value: rules?.emergency?.join(", ") },
+          { label: "Emergency numbers", value: rules && (rules.emergency?.join(", ") || "Those of the country") },
           {
             label: "Extensions",
             value: extensions.map(({ number, name = "" }) => `${number} ${name}`.trim()).join(", "),
@@ -29,7 +29,7 @@ export function Review({ answers }: { answers: Answers }) {
         ]}
       />
       <NoIssuerWarning customer={answers} />
-      {!rules?.emergency?.length && <EmergencyWarning />}
+      {!rules && <EmergencyWarning />}
     </Section>
   );
 }

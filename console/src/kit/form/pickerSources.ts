@@ -15,6 +15,7 @@ const LISTS = {
   queue: "/v1/tenants/{tenant}/queues",
   flow: "/v1/tenants/{tenant}/flows",
   conference: "/v1/tenants/{tenant}/rooms",
+  location: "/v1/tenants/{tenant}/locations",
   prompt: "/v1/tenants/{tenant}/objects",
   tenant: "/v1/tenants",
   trunk: "/v1/trunks",

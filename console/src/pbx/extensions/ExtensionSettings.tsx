@@ -1,5 +1,7 @@
 import { Autocomplete, Switch } from "@mantine/core";
 import { api, useMay, useSession, useTenant } from "../../api";
+import { EmergencySection } from "../../emergency/ExtensionSection";
+import { locationOf } from "../../emergency/fields";
 import {
   FieldRow,
   Form,
@@ -22,7 +24,7 @@ function CallerId() {
   const label = "Outbound caller ID";
   const { value = "", ...field } = useField<string>("caller_id", { label });
   const dids = (useNumbers().data ?? []).map(({ number = "" }) => number).filter(isDid);
-  const description = "Defaults to the extension's own DID, or else to your first DID.";
+  const description = "Defaults to the extension's own DID, or else to the main number.";
   return <Autocomplete {...{ label, description, value }} {...field} placeholder="Default" limit={50} data={dids} />;
 }
 
@@ -86,7 +88,10 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
   const form = useForm({
     initial: extension,
     draft: `extensions/${path.tenant}/${path.key}`,
-    onSubmit: (values) => api.put(EXTENSION, { path, body: { ...values, mobile: toNumber(values.mobile), caller_id: toNumber(values.caller_id) } }),
+    onSubmit: (values) => {
+      const numbers = { mobile: toNumber(values.mobile), caller_id: toNumber(values.caller_id) };
+      return api.put(EXTENSION, { path, body: { ...values, ...numbers, location: locationOf(values, extension) } });
+    },
     success: "Extension saved",
   });
   return (
@@ -112,6 +117,7 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
             placeholder="None"
           />
         </Section>
+        <EmergencySection saved={extension} />
         <Voicemail />
         <Permissions />
         <Advanced />

@@ -2,11 +2,12 @@ import { Button, Group, Modal, Stack } from "@mantine/core";
 import { useState } from "react";
 import { Link } from "wouter";
 import { api, useTenant } from "../../api";
+import { LocationField } from "../../emergency/fields";
 import { FieldRow, FormDialog, SwitchField, TextField, tenantPath, useForm } from "../../kit";
 import { digitsError, toNumber } from "../names";
 import { refuseUsedNumber, useNumbers } from "../routing/numbers";
 import { useExtensionNames } from "../useExtensionLabel";
-import { EXTENSION } from "./extension";
+import { EXTENSION, type Extension } from "./extension";
 import { generatePassword } from "./password";
 import { SipSettings } from "./SipSettings";
 
@@ -14,6 +15,8 @@ interface Credentials {
   number: string;
   password: string;
 }
+
+type Values = Pick<Extension, "number" | "name" | "email" | "location"> & { voicemail: boolean };
 
 const TO_VOICEMAIL = { busy: "voicemail", no_answer: "voicemail", unreachable: "voicemail" };
 
@@ -29,14 +32,14 @@ function useFreeNumber(): string | undefined {
 
 function Details({ onCreated, onClose }: { onCreated: (credentials: Credentials) => void; onClose: () => void }) {
   const tenant = useTenant();
-  const form = useForm<{ number?: string; name?: string; email?: string; voicemail: boolean }, Credentials>({
+  const form = useForm<Values, Credentials>({
     initial: { number: useFreeNumber(), voicemail: true },
     draft: `extensions/${tenant}/new`,
     validate: ({ number }) => ({ number: digitsError(number) }),
-    onSubmit: async ({ voicemail, name, email, ...values }) => {
+    onSubmit: async ({ voicemail, name, email, location, ...values }) => {
       const [number, password] = [toNumber(values.number), generatePassword()];
       await refuseUsedNumber(tenant, number);
-      const body = { name, email: email?.trim(), password, forward: voicemail ? TO_VOICEMAIL : undefined };
+      const body = { name, email: email?.trim(), location, password, forward: voicemail ? TO_VOICEMAIL : undefined };
       await api.put(EXTENSION, { path: { tenant, key: number }, body });
       return { number, password };
     },
@@ -54,6 +57,7 @@ function Details({ onCreated, onClose }: { onCreated: (credentials: Credentials)
         label="E-mail address"
         description="Receives the extension's voicemail and faxes."
       />
+      <LocationField description="Where its phones are, for emergency calls." placeholder="The default location" />
       <SwitchField name="voicemail" label="Send missed calls to voicemail" />
     </FormDialog>
   );

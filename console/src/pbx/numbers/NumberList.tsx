@@ -3,6 +3,7 @@ import { Hash, Plus, ShoppingBag } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
 import { type Schemas, api, errorText, useGet, useMay, useSession, useTenant } from "../../api";
+import { useReferenceWarnings } from "../../emergency/queries";
 import { DataTable, FormDialog, Page, StatusBadge, TextField, formatPhone, tenantPath, useForm } from "../../kit";
 import { formatAmount, toE164 } from "../../kit";
 import { sellsNumbers, useCatalog, useSubscriptions } from "../../shop/catalog";
@@ -53,10 +54,9 @@ const SHOWN_WARNINGS = 10;
 
 /** Forwards and transfers whose number does not exist. */
 function Warnings() {
-  const all = useGet("/v1/tenants/{tenant}/warnings", { path: { tenant: useTenant() }, live: false }).data?.warnings;
   // The server also warns of each speed dial key, because it is not an extension.
-  const warnings = all?.filter((warning) => !warning.startsWith("device "));
-  if (!warnings?.length) return null;
+  const warnings = useReferenceWarnings().filter((warning) => !warning.startsWith("device "));
+  if (warnings.length === 0) return null;
   return (
     <Alert color="yellow" role="status" title="Some settings name a number that does not exist">
       <List size="sm">

@@ -1,4 +1,5 @@
 import { type Schemas, api, useTenant } from "../../api";
+import { PhoneLocationField } from "../../emergency/fields";
 import { FormDialog, PickerField, TextField, tenantPath, useForm, useNavigate } from "../../kit";
 import { ModelFields } from "./ModelFields";
 import { DEVICE, macKey, modelKey } from "./models";
@@ -30,6 +31,7 @@ export function NewPhone({ extension, onClose }: { extension?: string; onClose: 
       />
       <ModelFields required />
       <PickerField name="extension" kind="extension" label="Extension" placeholder="None: the phone is in stock" />
+      <PhoneLocationField />
     </FormDialog>
   );
 }

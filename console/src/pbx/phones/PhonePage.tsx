@@ -1,4 +1,5 @@
 import { type Schemas, api, useGet, useMay, useTenant } from "../../api";
+import { PhoneLocationField, locationOf } from "../../emergency/fields";
 import { Form, Loaded, Page, PickerField, Section, formatMac, tenantPath, useForm, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
 import { Registrations } from "../extensions/Registrations";
@@ -21,7 +22,10 @@ function PhoneForm({ phone }: { phone: Device }) {
   const form = useForm({
     initial: phone,
     draft: `phones/${path.tenant}/${path.key}`,
-    onSubmit: (values) => api.put(DEVICE, { path, body: { ...values, model: modelKey(values.model ?? "") } }),
+    onSubmit: (values) => {
+      const body = { ...values, model: modelKey(values.model ?? ""), location: locationOf(values, phone) };
+      return api.put(DEVICE, { path, body });
+    },
     success: "Phone saved",
   });
   return (
@@ -29,6 +33,7 @@ function PhoneForm({ phone }: { phone: Device }) {
       <Section title="Phone">
         <ModelFields required />
         <PickerField name="extension" kind="extension" label="Extension" placeholder="None: the phone is in stock" />
+        <PhoneLocationField />
       </Section>
       <KeyEditor line={form.values.extension} capacity={capacityOf(form.values, phone)} />
     </Form>

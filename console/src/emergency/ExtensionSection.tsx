@@ -1,0 +1,45 @@
+import type { Schemas } from "../api";
+import { DescriptionList, Section, StatusBadge, formatPhone } from "../kit";
+import { fullAddress } from "./address";
+import { LocationField } from "./fields";
+
+/** An extension's live field `emergency`. */
+interface Presented {
+  callback?: string | null;
+  address?: Schemas["PostalAddress"] | null;
+  location?: string | null;
+  located_by?: string | null;
+}
+
+const LOCATED_BY: Record<string, string> = {
+  device: "the desk phone's location",
+  network: "by the phone's network",
+  extension: "the extension's location",
+  default: "the default location",
+};
+
+const missing = (text: string) => <StatusBadge tone="warning">{text}</StatusBadge>;
+
+/** The `location` of the surrounding form, and what an emergency call of the saved extension would present. */
+export function EmergencySection({ saved }: { saved: Schemas["Extension"] }) {
+  const { callback, address, location, located_by } = (saved.emergency ?? {}) as Presented;
+  const rule = LOCATED_BY[located_by ?? ""];
+  return (
+    <Section
+      title="Emergency calls"
+      description="The number and address are those of the phone that registered last, with the saved settings."
+    >
+      <LocationField
+        description="A desk phone's own location, or one that lists the phone's network, takes precedence."
+        placeholder="The default location"
+      />
+      <DescriptionList
+        items={[
+          { label: "Presented number", value: callback ? formatPhone(callback) : missing("No DID") },
+          { label: "Address", value: fullAddress(address) || missing("No address") },
+          !!location && { label: "Location in use", value: rule ? `${location} (${rule})` : location },
+        ]}
+      />
+    </Section>
+  );
+}

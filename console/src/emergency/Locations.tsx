@@ -1,0 +1,74 @@
+import { MapPin } from "lucide-react";
+import { type Schemas, api, useTenant } from "../api";
+import { FieldRow, TagsField, TextField, formatPhone } from "../kit";
+import { AddressFields } from "../kit/form/AddressFields";
+import { NAME_HELP, nameError, toName } from "../pbx/names";
+import { explainInUse } from "../pbx/refusal";
+import { ResourceTable } from "../system/ResourceTable";
+import { fullAddress } from "./address";
+import { DidField } from "./fields";
+
+type Location = Schemas["Location"];
+const LOCATION = "/v1/tenants/{tenant}/locations/{key}";
+
+function Fields({ isNew }: { isNew: boolean }) {
+  return (
+    <>
+      <FieldRow>
+        {isNew && <TextField name="name" label="Name" description={NAME_HELP} required data-autofocus />}
+        <DidField
+          name="callback"
+          label="Callback number"
+          description="Emergency calls present this DID. For an hour, it then also rings the phone that called."
+          required
+        />
+      </FieldRow>
+      <AddressFields name="address" required />
+      <TagsField
+        name="networks"
+        label="Networks"
+        placeholder="Add an address or a network"
+        description="Phones that connect from these IP addresses are here. Behind NAT, enter the public ones."
+      />
+      <TagsField
+        name="notify"
+        label="Contacts"
+        placeholder="Add an e-mail address"
+        description="They get an e-mail for each emergency call from here. Without any, the administrators do."
+      />
+    </>
+  );
+}
+
+export function Locations() {
+  const tenant = useTenant();
+  const save = (values: Location, isNew: boolean) => {
+    const name = toName(values.name);
+    return (isNew ? api.create : api.put)(LOCATION, { path: { tenant, key: name }, body: { ...values, name } });
+  };
+  return (
+    <ResourceTable<Location>
+      list="/v1/tenants/{tenant}/locations"
+      tenant={tenant}
+      label="Locations"
+      noun="location"
+      description="A call uses its desk phone's location, else its network's, else its extension's, else the default."
+      icon={MapPin}
+      keyOf={({ name }) => name}
+      columns={[
+        { header: "Location", sort: "name", cell: ({ name }) => name },
+        { header: "Callback number", cell: ({ callback }) => formatPhone(callback) },
+        { header: "Address", cell: ({ address }) => fullAddress(address) },
+        { header: "Networks", secondary: true, cell: ({ networks }) => networks?.join(", ") },
+        { header: "Contacts", secondary: true, cell: ({ notify }) => notify?.join(", ") || "Administrators" },
+      ]}
+      blank={{}}
+      fields={(_, isNew) => <Fields isNew={isNew} />}
+      validate={({ name }) => ({ name: nameError(name) })}
+      save={save}
+      remove={(key) => api.delete(LOCATION, { path: { tenant, key } }).catch(explainInUse)}
+      removal="Phones in its networks then use their extension's location, or the default."
+      absence="Add each office or floor that has phones. A location needs a DID as its callback number."
+    />
+  );
+}

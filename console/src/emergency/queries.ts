@@ -1,0 +1,21 @@
+import { useQuery } from "@tanstack/react-query";
+import { type Schemas, api, useGet, useTenant } from "../api";
+import { queryOptions } from "../api/hooks";
+
+export type Emergency = Schemas["EmergencyView"];
+export const EMERGENCY = "/v1/tenants/{tenant}/emergency";
+
+export const useEmergency = () => useGet(EMERGENCY, { path: { tenant: useTenant() } });
+
+/** The tenant's warnings about references that lead nowhere. The API lists those of emergency calls among them. */
+export function useReferenceWarnings(): string[] {
+  const path = { tenant: useTenant() };
+  const queryFn = async () => {
+    const [all, emergency] = await Promise.all([
+      api.get("/v1/tenants/{tenant}/warnings", { path }),
+      api.get(EMERGENCY, { path }),
+    ]);
+    return all.warnings.filter((warning) => !emergency.warnings.includes(warning));
+  };
+  return useQuery({ queryKey: ["reference warnings", path], queryFn, ...queryOptions({ live: false }) }).data ?? [];
+}
