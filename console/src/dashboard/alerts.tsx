@@ -48,6 +48,7 @@ const integration: Target = (alert) => {
 const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   emergency_call_failed: ["Emergency call failed", ofTenant("emergency")],
   emergency_call_flood: ["Many emergency calls", ofTenant("emergency")],
+  emergency_address_unregistered: ["Emergency address not registered", ofTenant("numbers")],
   no_quorum: ["No quorum", cluster],
   no_node_ready: ["No node accepts calls", cluster],
   node_down: ["Node down", cluster],

@@ -1,5 +1,5 @@
 import { MapPin } from "lucide-react";
-import { type Schemas, api, useTenant } from "../api";
+import { type Schemas, api, useGet, useTenant } from "../api";
 import { FieldRow, TagsField, TextField, formatPhone } from "../kit";
 import { AddressFields } from "../kit/form/AddressFields";
 import { NAME_HELP, nameError, toName } from "../pbx/names";
@@ -7,11 +7,28 @@ import { explainInUse } from "../pbx/refusal";
 import { ResourceTable } from "../system/ResourceTable";
 import { fullAddress } from "./address";
 import { DidField } from "./fields";
+import { RegistrationBadge, RegistrationStatus, useLocationOfDid } from "./registration";
 
 type Location = Schemas["Location"];
 const LOCATION = "/v1/tenants/{tenant}/locations/{key}";
 
-function Fields({ isNew }: { isNew: boolean }) {
+interface FieldsProps {
+  values: Location;
+  isNew: boolean;
+}
+
+/** It reads the location again, because the dialog's values do not follow the status. */
+function Registration({ values: { name = "", callback, address }, isNew }: FieldsProps) {
+  const saved = useGet(LOCATION, { path: { tenant: useTenant(), key: name }, enabled: !isNew }).data;
+  const ofDid = useLocationOfDid()(callback)?.address;
+  const hasAddress = (other?: Location["address"]) => fullAddress(other) === fullAddress(address);
+  const isChanged = isNew || (saved && (saved.callback !== callback || !hasAddress(saved.address)));
+  // Locations that share a callback number cannot each register their address.
+  const confirmable = hasAddress(ofDid) ? address : undefined;
+  return <RegistrationStatus of={saved ?? {}} did={callback} address={confirmable} isChanged={isChanged} />;
+}
+
+function Fields({ values, isNew }: FieldsProps) {
   return (
     <>
       <FieldRow>
@@ -24,6 +41,7 @@ function Fields({ isNew }: { isNew: boolean }) {
         />
       </FieldRow>
       <AddressFields name="address" required />
+      <Registration values={values} isNew={isNew} />
       <TagsField
         name="networks"
         label="Networks"
@@ -59,11 +77,12 @@ export function Locations() {
         { header: "Location", sort: "name", cell: ({ name }) => name },
         { header: "Callback number", cell: ({ callback }) => formatPhone(callback) },
         { header: "Address", cell: ({ address }) => fullAddress(address) },
+        { header: "At the carrier", cell: (location) => <RegistrationBadge of={location} /> },
         { header: "Networks", secondary: true, cell: ({ networks }) => networks?.join(", ") },
         { header: "Contacts", secondary: true, cell: ({ notify }) => notify?.join(", ") || "Administrators" },
       ]}
       blank={{}}
-      fields={(_, isNew) => <Fields isNew={isNew} />}
+      fields={(values, isNew) => <Fields values={values} isNew={isNew} />}
       validate={({ name }) => ({ name: nameError(name) })}
       save={save}
       remove={(key) => api.delete(LOCATION, { path: { tenant, key } }).catch(explainInUse)}

@@ -1,4 +1,4 @@
-// What is wrong with a tenant's emergency calls. The tenant's overview shows it too.
+// A tenant's failed emergency calls and the warnings about its settings. Its overview shows them too.
 
 import { Alert, List, Stack } from "@mantine/core";
 import { Siren, TriangleAlert } from "lucide-react";

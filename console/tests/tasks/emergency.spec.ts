@@ -150,7 +150,7 @@ test("the alert of a failed emergency call leads to the call", async ({ page, ap
   // The cluster has no trunk, so the call fails.
   await once(await startSipp(port, ["-sn", "uac", "-m", "1", "-s", "999", new URL(TANDEM_URL).hostname]), "exit");
   await logIn("operator", { path: "/alerts" });
-  const alert = page.getByRole("row", { name: tenant });
+  const alert = page.getByRole("row", { name: tenant }).filter({ hasText: "Emergency call failed" });
   await expect(alert).toContainText("tandem runbook emergency-call");
   await alert.getByRole("link", { name: "Emergency call failed" }).click();
   await expect(page.getByRole("table", { name: "Emergency calls" })).toContainText(
@@ -160,4 +160,37 @@ test("the alert of a failed emergency call leads to the call", async ({ page, ap
   expect(await pageFaults(page)).toEqual([]);
   await page.getByRole("link", { name: "Overview" }).click();
   await expect(page.getByText("1 emergency call failed")).toBeVisible();
+});
+
+test("an address is not registered until an operator confirms it, and again after a change", async ({
+  page,
+  api,
+  logIn,
+  office: { tenant, url, london, leeds },
+}) => {
+  const status = page.getByRole("group", { name: "Address registration" });
+  const confirm = async () => {
+    await status.getByRole("button", { name: "Mark as registered" }).click();
+    const dialog = page.getByRole("dialog", { name: "Have you registered" });
+    await expect(dialog).toContainText(ADDRESS_LINE);
+    await dialog.getByRole("button", { name: "Mark as registered" }).click();
+    await expect(status).toContainText("The carrier has this address");
+  };
+  await api.put(`${url}/locations/leeds`, { callback: leeds, address: ADDRESS });
+  await api.put(`${url}/numbers/${london}`, { to: { extension: "102" }, emergency_address: ADDRESS });
+  await logIn("operator", { path: `/t/${tenant}/emergency` });
+  await expect(page.getByRole("row", { name: "leeds" })).toContainText("Not registered");
+  await page.getByRole("button", { name: "leeds" }).click();
+  await confirm();
+  await page.goto(`/t/${tenant}/numbers`);
+  await expect(page.getByRole("row", { name: leeds })).toContainText("1 Park Row, Leeds Registered");
+  await page.getByRole("link", { name: london }).click();
+  await confirm();
+
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/numbers/${london}` });
+  await page.getByRole("textbox", { name: "Street" }).fill("2 Park Row");
+  await expect(status).toBeHidden();
+  await save(page);
+  await expect(status).toContainText("Not registered");
+  await expect(status.getByRole("button")).toBeHidden();
 });

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { Link } from "wouter";
 import { type Schemas, api, errorText, useGet, useMay, useSession, useTenant } from "../../api";
 import { useReferenceWarnings } from "../../emergency/queries";
+import { RegistrationBadge, useLocationOfDid } from "../../emergency/registration";
 import { DataTable, FormDialog, Page, StatusBadge, TextField, formatPhone, tenantPath, useForm } from "../../kit";
 import { formatAmount, toE164 } from "../../kit";
 import { sellsNumbers, useCatalog, useSubscriptions } from "../../shop/catalog";
@@ -84,15 +85,22 @@ function OrderButtons({ tenant }: { tenant: string }) {
   );
 }
 
-function emergencyAddress({ number, emergency_address: address }: Schemas["Number"]) {
-  if (!isDid(number)) return null;
-  return address?.street ? `${address.street}, ${address.city}` : <StatusBadge tone="warning">Not set</StatusBadge>;
+function emergencyAddress(did: Schemas["Number"], location?: Schemas["Location"]) {
+  if (!isDid(did.number)) return null;
+  if (!did.emergency_registration) return <StatusBadge tone="warning">Not set</StatusBadge>;
+  const address = location?.address ?? did.emergency_address;
+  return (
+    <>
+      {address && `${address.street}, ${address.city}`} <RegistrationBadge of={did} />
+    </>
+  );
 }
 
 export default function NumberList() {
   const tenant = useTenant();
   const [isAdding, setAdding] = useState(false);
   const mayEdit = useMay()(`PUT ${NUMBER}`);
+  const locationOf = useLocationOfDid();
   const canBuy = sellsNumbers(useCatalog().data);
   const { items = [], currency } = useSubscriptions().data ?? {};
   const fees = new Map(
@@ -123,7 +131,11 @@ export default function NumberList() {
               isDid(number) ? <StatusBadge tone="info">DID</StatusBadge> : <StatusBadge>Internal</StatusBadge>,
           },
           { header: "Destination", cell: ({ to }) => <DestinationLink to={to} /> },
-          { header: "Emergency address", secondary: true, cell: emergencyAddress },
+          {
+            header: "Emergency address",
+            secondary: true,
+            cell: (did) => emergencyAddress(did, locationOf(did.number)),
+          },
           fees.size > 0 && {
             header: "Monthly",
             align: "right",

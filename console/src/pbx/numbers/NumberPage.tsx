@@ -1,9 +1,9 @@
 import { Text } from "@mantine/core";
 import { type Schemas, api, useGet, useMay, useSession, useTenant } from "../../api";
+import { AddressSection } from "../../emergency/NumberSection";
 import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectField, formatAmount } from "../../kit";
 import { formatPhone, tenantPath, useForm, useNavigate, useParam } from "../../kit";
 import { productsOf, useCatalog, useSubscriptions } from "../../shop/catalog";
-import { EMERGENCY_HELP, EmergencyFields } from "../../shop/EmergencyFields";
 import { NumberSms } from "../../sms/NumberSms";
 import { DeleteButton } from "../DeleteButton";
 import { explainInUse } from "../refusal";
@@ -67,9 +67,7 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
       </Section>
       {isDid(saved.number) && (
         <>
-          <Section title="Emergency address" description={EMERGENCY_HELP}>
-            <EmergencyFields />
-          </Section>
+          <AddressSection saved={saved} />
           <NumberSms isOn={form.values.hasSms} />
           <Price saved={saved} />
         </>

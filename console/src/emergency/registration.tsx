@@ -1,0 +1,96 @@
+// Whether the carrier has the emergency address of a DID or a location.
+
+import { Group, Stack, Text } from "@mantine/core";
+import { type Schemas, api, useAll, useGet, useMay, useTenant } from "../api";
+import { ConfirmButton, StatusBadge, type Tone, formatPhone, humanize } from "../kit";
+import { fullAddress } from "./address";
+
+const CONFIRM = "/v1/tenants/{tenant}/numbers/{number}/emergency-registration";
+const LOCATIONS = "/v1/tenants/{tenant}/locations";
+
+type Registrable = Schemas["Number"] | Schemas["Location"];
+
+const registrationOf = ({ emergency_registration }: Registrable) =>
+  emergency_registration as { status: string; detail: string } | null | undefined;
+
+const STATES: Record<string, [string, Tone]> = {
+  registered: ["Registered", "good"],
+  pending: ["Pending", "info"],
+  failed: ["Registration failed", "bad"],
+  not_registered: ["Not registered", "warning"],
+};
+
+export function RegistrationBadge({ of }: { of: Registrable }) {
+  const status = registrationOf(of)?.status;
+  if (!status) return null;
+  const [label, tone] = STATES[status] ?? [humanize(status), "neutral"];
+  return <StatusBadge tone={tone}>{label}</StatusBadge>;
+}
+
+/**
+ * Finds the location whose address a DID is registered with: of those with this callback number, the default location,
+ * or else the first by name.
+ */
+export function useLocationOfDid() {
+  const [path, enabled] = [{ tenant: useTenant() }, useMay()(`GET ${LOCATIONS}`)];
+  const locations = useAll(LOCATIONS, { path, enabled }).data ?? [];
+  const preferred = useGet("/v1/tenants/{tenant}", { path, enabled }).data?.default_location;
+  return (did?: string) => {
+    const sharing = locations.filter(({ callback }) => callback === did);
+    return sharing.find(({ name }) => name === preferred) ?? sharing[0];
+  };
+}
+
+function ConfirmRegistration({ did, address }: { did: string; address: string }) {
+  const path = { tenant: useTenant(), number: did };
+  const message = (
+    <Stack gap="sm">
+      <b>{address}</b>
+      Confirm only after the carrier has this address. Tandem records your confirmation, and sends nothing to the
+      carrier.
+    </Stack>
+  );
+  return (
+    <ConfirmButton
+      size="xs"
+      danger={false}
+      title={`Have you registered this address for ${formatPhone(did)}?`}
+      message={message}
+      success="Address marked as registered"
+      onConfirm={() => api.post(CONFIRM, { path })}
+    >
+      Mark as registered
+    </ConfirmButton>
+  );
+}
+
+interface StatusProps {
+  of: Registrable;
+  did?: string;
+  /** The saved address that an operator can confirm for the DID. */
+  address?: Schemas["PostalAddress"] | null;
+  /** Whether the form has another address or number than the saved one. */
+  isChanged?: boolean;
+}
+
+export function RegistrationStatus({ of, did, address, isChanged }: StatusProps) {
+  const registration = registrationOf(of);
+  const mayConfirm = useMay()(`POST ${CONFIRM}`) && registration?.status !== "registered";
+  if (isChanged) {
+    return (
+      <Text size="sm" c="dimmed">
+        The carrier does not have a new address at once. After saving, check that it becomes “Registered”.
+      </Text>
+    );
+  }
+  if (!registration) return null;
+  return (
+    <Group gap="xs" role="group" aria-label="Address registration">
+      <RegistrationBadge of={of} />
+      <Text size="sm" flex="1 1 200px">
+        {registration.detail}
+      </Text>
+      {mayConfirm && did && address && <ConfirmRegistration did={did} address={fullAddress(address)} />}
+    </Group>
+  );
+}
