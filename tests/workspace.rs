@@ -3,6 +3,9 @@
 //! `docs/internals/decisions/`, and then an entry here.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
+#[path = "workspace/alert_coverage.rs"]
+mod alert_coverage;
+
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::process::Command;

@@ -1,5 +1,5 @@
 //! The table of alerts. The API, `cluster status`, `doctor`, the metric `tandem_alerts`, the Prometheus rules and the
-//! reference page all come from it. Each kind needs a test that provokes it: see `tests/alert_coverage.rs`.
+//! reference page all come from it. `tests/workspace/alert_coverage.rs` demands a test for each kind.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
