@@ -7,6 +7,9 @@ use crate::prompt::Prompt;
 use crate::step::Action;
 use crate::variables::MaskedDigits;
 
+/// The longest entry of a secret. Further digits are dropped.
+pub(crate) const SECRET_DIGITS_MAX: usize = 40;
+
 /// The progress of a caller's DTMF input.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct DtmfInput {
@@ -36,6 +39,17 @@ impl DtmfInput {
 
     pub(crate) fn push(&mut self, digit: char) {
         self.digits.0.push(digit);
+    }
+
+    /// Adds a digit of a secret, and waits for the next. The actions do not depend on the secret, so that they reveal
+    /// neither its digits nor its length.
+    pub(crate) fn push_secret(&mut self, digit: char, timeout: Span) -> Vec<Action> {
+        let stop_playback = self.digits().is_empty().then_some(Action::StopPlayback);
+        // One digit beyond the limit keeps an overlong entry wrong.
+        if self.digits().len() <= SECRET_DIGITS_MAX {
+            self.push(digit);
+        }
+        stop_playback.into_iter().chain([Action::SetTimer(timeout)]).collect()
     }
 
     /// Returns the digits entered so far, and clears them.

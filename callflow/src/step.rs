@@ -202,7 +202,7 @@ pub enum Action {
     /// list.
     RequestAdmission {
         conference: String,
-        /// The digits entered so far.
+        /// The caller's whole entry, or empty before the caller is asked for a PIN.
         pin: String,
     },
     /// Connects the caller's audio to a conference.

@@ -98,7 +98,7 @@ fn a_conference_across_three_nodes_survives_the_failure_of_the_mixing_node() {
     // Carla is not a moderator and needs the PIN. `*` restarts the entry, because the first DTMF digits may be missed.
     let carla = phone(c, 3, 1300.0);
     eventually(Duration::from_secs(30), "the PIN is accepted", || {
-        "*4711".chars().for_each(|key| carla.0.command("sndcode", &key.to_string()));
+        "*4711#".chars().for_each(|key| carla.0.command("sndcode", &key.to_string()));
         std::thread::sleep(Duration::from_secs(1));
         (conference(&demo, 1)["present"].as_array()?.len() == 3).then_some(())
     });
@@ -209,16 +209,23 @@ fn a_moved_participant_gets_one_rtp_stream_and_pin_brute_force_is_locked_out() {
     let (mut bob, mut call, end) = dial_in(&b, 2);
     let (old, last) =
         eventually(SOON, "the PIN prompt", || end.received_packets(Duration::from_millis(100)).pop());
-    "4711".chars().for_each(|key| bob.send_dtmf(&mut call, key));
+    "4711#".chars().for_each(|key| bob.send_dtmf(&mut call, key));
     bob.accept_takeover_reinvite(&call);
     let heard = end.received_packets(Duration::from_secs(2));
     let moved = heard.iter().position(|(ssrc, _)| *ssrc != old).expect("the conference's stream");
     assert!((1..3_000).contains(&heard[moved].1.wrapping_sub(last)), "{last}, then {heard:?}");
     assert!(heard[moved..].iter().filter(|(ssrc, _)| *ssrc == old).count() < 25, "{heard:?}");
 
-    // A `*` before the length of the longer PIN does not use up any of the call's three attempts.
-    let (mut attacker, mut call, _end) = dial_in(&c, 3);
-    (1000..1020).for_each(|pin| format!("*{pin}").chars().for_each(|key| attacker.send_dtmf(&mut call, key)));
+    // A call has three tries, and the twentieth wrong PIN locks the conference.
+    for tries in [3, 3, 3, 3, 3, 3, 2] {
+        let (mut caller, mut call, _end) = dial_in(&c, 3);
+        "1000#".repeat(tries).chars().for_each(|key| caller.send_dtmf(&mut call, key));
+        if tries == 3 {
+            caller.await_bye(&call);
+        } else {
+            caller.hang_up(&mut call);
+        }
+    }
     eventually(SOON, "the PIN lockout is replicated", || {
         (conference(&demo, 2)["pins_refused"] == json!(["inside"])).then_some(())
     });

@@ -144,6 +144,6 @@ fn calls_within_the_limits_are_not_refused() {
     carla.set_server(demo.sip(2));
     let reinvite = carla.accept_takeover_reinvite(&out);
     out.leg.refresh(&reinvite);
-    "4711".chars().for_each(|key| carla.send_dtmf(&mut out, key));
+    "4711#".chars().for_each(|key| carla.send_dtmf(&mut out, key));
     assert!(pstn.next(SOON, |message| message.start.starts_with("INVITE sip:+4930777@")).is_some());
 }

@@ -175,7 +175,7 @@ fn a_hot_desking_user_makes_and_receives_calls_at_another_phone() {
     };
     let dial = |to: &str| at.command("dial", &format!("sip:{to}@{}", desk.domain));
     dial(&format!("*0{}", a.number));
-    send_dtmf_until(&at, "4711", || guest() == json!(a.number));
+    send_dtmf_until(&at, "*4711#", || guest() == json!(a.number));
     demo.await_no_calls(desk);
     // The desk phone auto-answers.
     let mut out = carla.call(&a.number);
@@ -260,7 +260,7 @@ fn an_outbound_call_needs_the_pin_and_repeated_failures_lock_it() {
     phone.command("dial", &format!("sip:+4930123456@{}", hall.domain));
     assert!(pstn.incoming_within(Duration::from_secs(4)).is_none(), "no call before the PIN");
     let mut inc = eventually(Duration::from_secs(40), "the PIN is accepted", || {
-        "4711".chars().for_each(|key| phone.command("sndcode", &key.to_string()));
+        "*4711#".chars().for_each(|key| phone.command("sndcode", &key.to_string()));
         pstn.incoming_within(Duration::from_secs(3))
     });
     pstn.answer(&mut inc, 200, "OK");

@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
-use crate::dtmf_input::{self, DtmfInput};
+use crate::dtmf_input::{self, DtmfInput, SECRET_DIGITS_MAX};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -42,6 +42,11 @@ pub struct Menu {
     /// Tries. How many tries the caller gets, from 1 to 10. Example: `3`.
     #[n(4)]
     pub tries: u32,
+    /// Secret choices. Set it if the choices are PINs. The step collects digits until `#` or the timeout, and then
+    /// compares the whole entry. `*` starts the entry again. The choices must consist of up to 40 digits.
+    #[n(5, since = 5)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub secret: bool,
 }
 
 /// The inter-digit timeout, while the input is a prefix of a longer choice.
@@ -49,7 +54,7 @@ const INTER_DIGIT_TIMEOUT: Span = Span::seconds(3);
 
 impl Default for Menu {
     fn default() -> Self {
-        Menu { prompt: Prompt::default(), digits: None, timeout: Span::seconds(5), tries: 3 }
+        Menu { prompt: Prompt::default(), digits: None, timeout: Span::seconds(5), tries: 3, secret: false }
     }
 }
 
@@ -60,6 +65,10 @@ impl Kind for Menu {
 
     fn check(&self, then: &Then) -> Result<(), String> {
         dtmf_input::check(&self.prompt, self.tries, self.timeout)?;
+        let is_pin = |choice: &str| choice.len() <= SECRET_DIGITS_MAX && !choice.contains(['*', '#']);
+        if self.secret && !choices(then).all(is_pin) {
+            return Err(format!("a secret choice has up to {SECRET_DIGITS_MAX} digits, and no * or #"));
+        }
         let longest = choices(then).map(str::len).max();
         match (self.digits, longest) {
             (_, None) => Err("the menu has no choice: name one in `then`, such as \"1\"".to_owned()),
@@ -87,6 +96,10 @@ impl Kind for Menu {
             // A digit has already set the timer.
             Event::Played if !state.digits().is_empty() => Vec::new(),
             Event::Played => vec![Action::SetTimer(self.timeout)],
+            Event::Digit('*') if self.secret => self.handle_event(state, Event::Started, then),
+            Event::Digit('#') if self.secret && state.digits().is_empty() => Vec::new(),
+            Event::Digit('#') if self.secret => self.evaluate(state, then),
+            Event::Digit(digit) if self.secret => state.push_secret(digit, self.timeout),
             Event::Digit(digit) => {
                 let mut actions =
                     if state.digits().is_empty() { vec![Action::StopPlayback] } else { Vec::new() };
@@ -118,7 +131,8 @@ impl Menu {
         if choices(then).any(|choice| choice == state.digits()) {
             return vec![Action::End(state.take())];
         }
-        let again = vec![Prompt::built_in("invalid-choice"), self.prompt.clone()];
+        let error = if self.secret { "invalid-entry" } else { "invalid-choice" };
+        let again = vec![Prompt::built_in(error), self.prompt.clone()];
         state.missed(self.tries, "invalid", again)
     }
 }
@@ -201,5 +215,39 @@ mod tests {
         assert!(Menu { digits: Some(1), ..menu() }.check(&then(&["12"])).is_err());
         assert!(Menu { tries: 0, ..menu() }.check(&then(&["1"])).is_err());
         assert!(Menu::default().check(&then(&["1"])).is_err());
+    }
+
+    /// The actions for each key of an entry at a menu whose secret is 2580. `.` stands for the timeout.
+    fn enter_secret(keys: &str) -> Vec<Vec<Action>> {
+        let (menu, mut state) = (Menu { secret: true, ..menu() }, DtmfInput::default());
+        let events = keys.chars().map(|key| if key == '.' { TimerExpired } else { Digit(key) });
+        events.map(|event| menu.handle_event(&mut state, event, &then(&["2580"]))).collect()
+    }
+
+    #[test]
+    fn the_digits_of_a_secret_get_the_same_response_whether_right_or_wrong() {
+        for wrong in ["99999", "21111", "25111", "25811"] {
+            assert_eq!(enter_secret(wrong), enter_secret("25801"), "{wrong}");
+        }
+        assert_eq!(enter_secret("25801").pop().unwrap(), [Action::SetTimer(Span::seconds(5))]);
+    }
+
+    #[test]
+    fn a_secret_is_compared_as_a_whole_after_the_hash_key_or_the_timeout() {
+        let result = |keys: &str| enter_secret(keys).pop().unwrap();
+        for right in ["2580#", "2580.", "#2580#", "99*2580#", "2111#2580#"] {
+            assert_eq!(result(right), [Action::End("2580".into())], "{right}");
+        }
+        let again = [Action::Play(vec![Prompt::built_in("invalid-entry"), menu().prompt])];
+        for wrong in ["258#", "25801#", "12580#", "2111."] {
+            assert_eq!(result(wrong), again, "{wrong}");
+        }
+        assert_eq!(result("1#2#"), [Action::End("invalid".into())]);
+    }
+
+    #[test]
+    fn a_secret_choice_has_only_digits() {
+        let check = |choice| Menu { secret: true, ..menu() }.check(&then(&[choice, "invalid"])).is_ok();
+        assert_eq!(["2580", "2580#", "*1"].map(check), [true, false, false]);
     }
 }

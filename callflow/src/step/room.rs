@@ -45,9 +45,9 @@ pub enum AdmissionResult {
     },
     /// The page ended before the caller joined.
     PageEnded,
-    /// The digits so far are not a valid PIN.
+    /// The caller needs a valid PIN.
     PinRequired {
-        /// The input is complete and wrong, rather than incomplete.
+        /// The caller has entered a wrong one, rather than none.
         is_wrong: bool,
     },
     Full,
@@ -110,8 +110,10 @@ enum NameRecording {
 }
 
 const PIN_TRIES: u32 = 3;
-/// How long to wait after the PIN prompt and between digits.
+/// How long to wait after the PIN prompt.
 const PIN_TIMEOUT: Span = Span::seconds(8);
+/// A pause of this length ends the entry of a PIN, as `#` does.
+const PIN_DIGIT_TIMEOUT: Span = Span::seconds(5);
 /// The longest recording of a participant's name.
 const NAME_LENGTH_MAX: Span = Span::seconds(3);
 /// Waits for the end of the recorded name, which arrives slightly late.
@@ -176,10 +178,7 @@ impl Kind for ConferenceStep {
                 let again = [vec![Prompt::built_in("invalid-entry")], ask].concat();
                 state.input.missed(PIN_TRIES, "refused", again)
             }
-            Event::Admission(AdmissionResult::PinRequired { .. }) if state.input.digits().is_empty() => {
-                vec![Action::Play(ask)]
-            }
-            Event::Admission(AdmissionResult::PinRequired { .. }) => vec![Action::SetTimer(PIN_TIMEOUT)],
+            Event::Admission(AdmissionResult::PinRequired { is_wrong: false }) => vec![Action::Play(ask)],
             Event::Admission(AdmissionResult::PageEnded) | Event::Conference(ConferenceUpdate::PageEnded) => {
                 vec![Action::End("over".to_owned())]
             }
@@ -196,10 +195,11 @@ impl Kind for ConferenceStep {
                 state.input.take();
                 vec![Action::Play(ask)]
             }
-            Event::Digit(key) => {
-                let stop_playback = state.input.digits().is_empty().then_some(Action::StopPlayback);
-                state.input.push(key);
-                stop_playback.into_iter().chain(request_admission(state.input.digits())).collect()
+            Event::Digit('#') if state.input.digits().is_empty() => Vec::new(),
+            Event::Digit('#') => request_admission(state.input.digits()),
+            Event::Digit(key) => state.input.push_secret(key, PIN_DIGIT_TIMEOUT),
+            Event::TimerExpired if !state.has_joined() && !state.input.digits().is_empty() => {
+                request_admission(state.input.digits())
             }
             Event::TimerExpired if !state.has_joined() => state.input.missed(PIN_TRIES, "refused", ask),
             Event::Conference(ConferenceUpdate::Muted(is_muted)) => {
@@ -313,15 +313,16 @@ mod tests {
             Event::Admission(AdmissionResult::PinRequired { is_wrong: true }),
         );
         assert_eq!(take(Started), [request_admission("")]);
-        assert_eq!(take(asks.clone()), [play(&["enter-pin"])]);
-        assert_eq!(take(Digit('4')), [Action::StopPlayback, request_admission("4")]);
-        assert_eq!(take(asks.clone()), [Action::SetTimer(PIN_TIMEOUT)]);
-        assert_eq!(take(Digit('8')), [request_admission("48")]);
+        assert_eq!(take(asks), [play(&["enter-pin"])]);
+        assert_eq!(take(Digit('4')), [Action::StopPlayback, Action::SetTimer(PIN_DIGIT_TIMEOUT)]);
+        assert_eq!(take(Digit('8')), [Action::SetTimer(PIN_DIGIT_TIMEOUT)]);
+        assert_eq!(take(Digit('#')), [request_admission("48")]);
         assert_eq!(take(wrong.clone()), [play(&["invalid-entry", "enter-pin"])]);
         assert_eq!(take(Played), [Action::SetTimer(PIN_TIMEOUT)]);
         assert_eq!(take(TimerExpired), [play(&["enter-pin"])]);
         take(Digit('4'));
-        assert_eq!(take(Digit('7')), [request_admission("47")]);
+        take(Digit('7'));
+        assert_eq!(take(TimerExpired), [request_admission("47")]);
         let join = Action::JoinConference { conference: "board".into(), is_muted: false, chimes: true };
         assert_eq!(take(admitted(false)), [Action::StopPlayback, join, Action::Checkpoint]);
         assert_eq!(state.conference, "board");

@@ -61,9 +61,7 @@ pub(crate) fn admission(
         && !conference.pin.is_empty()
         && pin != conference.pin
     {
-        return AdmissionResult::PinRequired {
-            is_wrong: pin.len() >= conference.pin.len().max(conference.moderator_pin.len()),
-        };
+        return AdmissionResult::PinRequired { is_wrong: !pin.is_empty() };
     }
     if state.is_locked(tenant, name) && !is_moderator && !has_moderator_pin {
         return AdmissionResult::Locked;
@@ -74,8 +72,7 @@ pub(crate) fn admission(
     open(is_moderator || has_moderator_pin)
 }
 
-/// The command that counts these digits as a wrong PIN. They count as soon as they are as long as one of the PINs: not
-/// being admitted reveals that they are wrong, even if the caller starts over before the error prompt.
+/// The command that counts an entry towards the lockout, if it is a wrong PIN.
 pub(crate) fn wrong_pin_command(
     state: &State,
     (tenant, _, by): (TenantId, CallId, Option<&str>),
@@ -85,9 +82,7 @@ pub(crate) fn wrong_pin_command(
     let conference = state
         .find::<Conference>(tenant, name)
         .filter(|conference| !conference.is_pin_locked(by.is_none(), state.time))?;
-    let pins = [&conference.pin, &conference.moderator_pin];
-    let is_wrong_pin =
-        pins.iter().any(|pin| pin.len() == typed.len()) && !pins.iter().any(|pin| pin.starts_with(typed));
+    let is_wrong_pin = !["", conference.pin.as_str(), conference.moderator_pin.as_str()].contains(&typed);
     let change = ConferenceChange::WrongPin { is_external: by.is_none() };
     is_wrong_pin.then(|| Command::Moderate { tenant, room: name.to_owned(), change })
 }
@@ -166,12 +161,9 @@ mod tests {
             records_name: false,
         };
         assert_eq!(try_pin(&state, None, ""), AdmissionResult::PinRequired { is_wrong: false });
-        assert_eq!(
-            try_pin(&state, None, "9999"),
-            AdmissionResult::PinRequired { is_wrong: false },
-            "the digits may be the start of the longer PIN"
-        );
-        assert_eq!(try_pin(&state, None, "999999"), AdmissionResult::PinRequired { is_wrong: true });
+        for wrong in ["4", "9999", "0815", "47110", "999999"] {
+            assert_eq!(try_pin(&state, None, wrong), AdmissionResult::PinRequired { is_wrong: true });
+        }
         assert_eq!(try_pin(&state, None, "4711"), open(false));
         assert_eq!(try_pin(&state, None, "081500"), open(true));
         assert_eq!(try_pin(&state, Some("101"), ""), open(true));
@@ -179,7 +171,8 @@ mod tests {
 
         let wrong_pin =
             |state: &State, typed| wrong_pin_command(state, (TenantId(1), CallId(77), None), "board", typed);
-        assert!(["", "999", "4711", "0815", "081500"].iter().all(|typed| wrong_pin(&state, typed).is_none()));
+        assert!(["", "4711", "081500"].iter().all(|typed| wrong_pin(&state, typed).is_none()));
+        assert!(["999", "0815", "47110"].iter().all(|typed| wrong_pin(&state, typed).is_some()));
         for _ in 0..20 {
             assert_eq!(try_pin(&state, None, "4711"), open(false));
             let wrong = wrong_pin(&state, "9999").unwrap();

@@ -113,7 +113,8 @@ impl FlowPosition {
     /// A flow that runs `step` only after the caller has entered the PIN.
     fn behind_pin(name: &str, (owner, pin): (&str, &str), id: &str, step: Step) -> Option<FlowPosition> {
         let prompt_id = format!("{PIN_STEP_PREFIX}{owner}/{id}");
-        let mut menu = Step::from(Menu { prompt: "enter-pin".to_owned().into(), ..Menu::default() });
+        let prompt = "enter-pin".to_owned().into();
+        let mut menu = Step::from(Menu { prompt, secret: true, ..Menu::default() });
         menu.then = [(pin.to_owned(), id.to_owned())].into();
         let steps = [(prompt_id.clone(), menu), (id.to_owned(), step)].into();
         FlowPosition::first(Arc::new(Callflow { name: name.to_owned(), start: prompt_id, steps }), "UTC")
@@ -503,6 +504,7 @@ impl FlowPosition {
 
 #[cfg(test)]
 mod tests {
+    use tandem_callflow::{Event, StepState};
     use tandem_state::ClusterTime;
 
     use super::*;
@@ -524,5 +526,24 @@ mod tests {
             let now = Now { steady_ms: 0, cluster: ClusterTime(ms.try_into().unwrap()), ..Now::default() };
             assert_eq!(position.local_time(now), shown.parse().unwrap(), "{at}");
         }
+    }
+
+    /// Every release replicates the PIN step as a menu with this ID, so that any node can take the call over.
+    #[test]
+    fn a_call_that_is_taken_over_at_the_pin_prompt_goes_on_only_after_the_whole_pin() {
+        let kind = StepKind::Named(StepState::Menu(Default::default()));
+        let path = vec![state::ProgramStep { id: "pin/101/+4930123".to_owned(), kind }];
+        let program =
+            state::Program { flow: PIN_PROTECTED.to_owned(), path, recordings_done: 0, payer: None };
+        let passes = |keys: &str| {
+            let position = FlowPosition::pin_protected("101", "2580", "+4930123").unwrap();
+            let FlowPosition { flow, mut progress, .. } = position.at_step_of(&program);
+            assert!(matches!(progress.step_state(), StepState::Menu(_)));
+            for key in keys.chars() {
+                progress.handle_event(&flow.steps, Event::Digit(key));
+            }
+            progress.step() == "+4930123"
+        };
+        assert_eq!(["2580", "25801#", "2580#", "2111#2511#2580#"].map(passes), [false, false, true, true]);
     }
 }

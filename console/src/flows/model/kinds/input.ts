@@ -36,6 +36,12 @@ export const menu: Kind = {
       min: 1,
       max: 4_294_967_295,
     },
+    {
+      key: "secret",
+      label: "The choices are PINs",
+      help: "Waits for # or the timeout, and then compares the whole entry.",
+      type: "switch",
+    },
   ],
   outcomes: NO_INPUT,
   custom: {
