@@ -230,6 +230,9 @@ fn is_unicast(address: Ipv6Addr) -> bool {
     address.segments()[0] & 0xe000 == 0x2000
 }
 
+/// Azure's host service. It lies in a public range, but each virtual machine reaches its own host there.
+const AZURE_HOST: Ipv4Addr = Ipv4Addr::new(168, 63, 129, 16);
+
 fn is_public_v4(address: Ipv4Addr) -> bool {
     let shared = |[a, b, c, _]: [u8; 4]| match (a, b) {
         (0, _) | (192, 0) => a == 0 || c == 0,
@@ -240,6 +243,7 @@ fn is_public_v4(address: Ipv4Addr) -> bool {
         || address.is_loopback()
         || address.is_link_local()
         || address.is_documentation()
+        || address == AZURE_HOST
         || shared(address.octets()))
 }
 
@@ -265,6 +269,7 @@ mod tests {
         for public in [
             "8.8.8.8",
             "192.0.1.1",
+            "168.63.129.17",
             "100.63.0.1",
             "100.128.0.1",
             "2a00:1450::1",
@@ -279,6 +284,8 @@ mod tests {
             "172.16.0.1",
             "192.168.1.1",
             "169.254.169.254",
+            "168.63.129.16",
+            "64:ff9b::a83f:8110",
             "100.64.0.1",
             "0.0.0.0",
             "192.0.0.1",
