@@ -48,7 +48,7 @@ impl Outside {
     }
 
     /// Starts a request to a URL that `owner` configured. A tenant's URL, and each of its redirects, must be public or
-    /// within `inner_networks`. Only 307 and 308 are followed.
+    /// within `inner_networks`. Only 307 and 308 within the origin are followed.
     pub fn request(&self, owner: TenantId, method: Method, url: &str) -> Result<RequestBuilder, String> {
         self.client(owner)?.request(method, url).map_err(|error| error.to_string())
     }

@@ -67,7 +67,7 @@ impl SafeHttpClient {
         Ok(SafeHttpClient { calendar_client: post_client.clone(), post_client, filter })
     }
 
-    /// Starts a request. Only redirects that keep its method and body are followed.
+    /// Starts a request. Only redirects that keep its method, body and origin are followed.
     pub fn request(&self, method: Method, url: &str) -> Result<RequestBuilder, HttpClientError> {
         Ok(self.post_client.request(method, self.allowed(url)?))
     }
@@ -365,6 +365,14 @@ mod tests {
             }
             assert_eq!(web.calendar(&url, None, None, TIMEOUT).await.unwrap(), "\"GET\"");
         }
+    }
+
+    #[tokio::test]
+    async fn a_post_does_not_follow_a_redirect_to_another_origin_and_a_calendar_does() {
+        let web = SafeHttpClient::new(Arc::new(|_| true)).unwrap();
+        let url = format!("{}/307/{}/end", redirecting_server("127.0.0.1"), redirecting_server("127.0.0.1"));
+        assert!(matches!(post(&web, &url, TIMEOUT).await, Err(HttpClientError::Status(307))));
+        assert_eq!(web.calendar(&url, None, None, TIMEOUT).await.unwrap(), "\"GET\"");
     }
 
     #[tokio::test]
