@@ -92,17 +92,27 @@ pub(super) fn tn_auth_list<'a>(certificate: &X509Certificate<'a>) -> Option<&'a 
     Some(content(extension.value)).filter(|entries| !entries.is_empty())
 }
 
-/// Whether the certificate may sign for a number. A service provider code covers every number.
+/// Whether the certificate may sign for a number.
 pub(super) fn may_sign_for(certificate: &X509Certificate<'_>, number: &str) -> bool {
-    let covers = |(tag, entry): (u8, &[u8])| match tag {
+    let signs =
+        certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|one| one.value.digital_signature()));
+    signs && covers(certificate, number)
+}
+
+/// Whether a CA may delegate a number. One with a `TNAuthList` has only that scope (RFC 9060 section 4).
+pub(super) fn may_delegate(ca: &X509Certificate<'_>, number: &str) -> bool {
+    ca.extensions().iter().all(|one| one.oid.as_bytes() != TN_AUTH_LIST) || covers(ca, number)
+}
+
+/// Whether the `TNAuthList` has the number. A service provider code covers every number.
+fn covers(certificate: &X509Certificate<'_>, number: &str) -> bool {
+    let has_number = |(tag, entry): (u8, &[u8])| match tag {
         SERVICE_PROVIDER_CODE => !content(entry).is_empty(),
         NUMBER_RANGE => is_in_range(content(entry), number).unwrap_or(false),
         ONE_NUMBER => content(entry) == number.as_bytes(),
         _ => false,
     };
-    let signs =
-        certificate.key_usage().is_ok_and(|usage| usage.is_none_or(|one| one.value.digital_signature()));
-    signs && tn_auth_list(certificate).is_some_and(|entries| elements(entries).any(covers))
+    tn_auth_list(certificate).is_some_and(|entries| elements(entries).any(has_number))
 }
 
 fn is_in_range(range: &[u8], number: &str) -> Option<bool> {

@@ -165,6 +165,23 @@ async fn a_certificate_needs_a_trusted_root_its_validity_and_authority_over_the_
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_delegate_certificate_covers_no_more_than_its_ca() {
+    let world = World::new();
+    let number = |number: &str| der(0xa2, &[&der(0x16, &[number.as_bytes()])]);
+    let cases = [
+        (provider_code(), number(CALLER), Passed),
+        (number(CALLER), number(CALLER), Passed),
+        (number(FORMER), number(CALLER), CertificateUntrusted),
+        (number(FORMER), provider_code(), CertificateUntrusted),
+    ];
+    for (nth, (of_ca, of_signer, result)) in cases.into_iter().enumerate() {
+        let params = signer_params(1, Some(of_signer));
+        let signer = world.publish(&world.ca.delegate(of_ca).issue(&format!("{URL}{nth}"), &params));
+        assert_eq!(world.result(fresh(&signer)).await, result, "case {nth}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_indirect_revocation_list_counts_only_from_a_known_signer_and_for_the_named_ca() {
     let (mut world, administrator) = (World::new(), Ca::new("Administrator", None));
     world.repository.put(CRL_URL, administrator.revoke(1, &world.ca));

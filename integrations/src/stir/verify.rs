@@ -179,6 +179,9 @@ fn check_passport(
         chain.first().and_then(|der| parse(der)).filter(|one| certificate::may_sign_for(one, number));
     let signer =
         signer.ok_or_else(|| untrusted("its TNAuthList or key usage does not allow this signature"))?;
+    if !path.iter().skip(1).all(|der| parse(der).is_some_and(|ca| certificate::may_delegate(&ca, number))) {
+        return Err(untrusted("the TNAuthList of one of its CAs does not cover the number"));
+    }
     let key = UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, certificate::public_key(&signer));
     key.verify(passport.signed.as_bytes(), &passport.signature)
         .map_err(|_| VerificationResult::BadSignature)?;

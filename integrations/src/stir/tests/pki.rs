@@ -59,7 +59,19 @@ pub(super) struct Ca {
 
 impl Ca {
     pub(super) fn new(name: &str, parent: Option<&Ca>) -> Ca {
-        let (mut params, key) = (named(name), KeyPair::generate().unwrap());
+        Ca::with_params(named(name), parent)
+    }
+
+    /// A CA below this one, whose `TNAuthList` has this entry. Its `pem` includes this CA.
+    pub(super) fn delegate(&self, entry: Vec<u8>) -> Ca {
+        let mut params = named("Delegate");
+        params.custom_extensions = signer_params(1, Some(entry)).custom_extensions;
+        let Ca { pem, issuer } = Ca::with_params(params, Some(self));
+        Ca { pem: pem + &self.pem, issuer }
+    }
+
+    fn with_params(mut params: CertificateParams, parent: Option<&Ca>) -> Ca {
+        let key = KeyPair::generate().unwrap();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let certificate = match parent {
             Some(parent) => params.signed_by(&key, &parent.issuer),
