@@ -6,6 +6,8 @@ use tandem_state::config::IdentityProvider;
 
 use super::text;
 
+const GOOGLE_ISSUER: &str = "https://accounts.google.com";
+
 /// The person that an ID token describes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Person {
@@ -47,11 +49,25 @@ fn verified_email(claims: &Value, provider: &IdentityProvider) -> Result<String,
             "the identity provider sent no e-mail address; ask your administrator to release it".to_owned()
         );
     }
+    if provider.issuer.trim_end_matches('/') == GOOGLE_ISSUER
+        && !is_hosted_by_google(claims, provider, &email)
+    {
+        return Err("this Google account is not part of your organisation; use your work account".to_owned());
+    }
     let is_guest = claims.get("tid").is_some() && !["", text(claims, "iss")].contains(&text(claims, "idp"));
     if stated.unwrap_or(provider.trust_email && provider.lists_domain_of(&email) && !is_guest) {
         return Ok(email);
     }
     Err("the identity provider has not verified your e-mail address; ask your administrator".to_owned())
+}
+
+/// A private Google account can have any address, which stays verified after its owner has lost the mailbox. Only the
+/// claim `hd` shows that an organisation manages the account.
+fn is_hosted_by_google(claims: &Value, provider: &IdentityProvider, email: &str) -> bool {
+    match text(claims, "hd") {
+        "" => email.ends_with("@gmail.com") || email.ends_with("@googlemail.com"),
+        domain => provider.admits(&format!("@{domain}")),
+    }
 }
 
 /// Takes the address and the name from the UserInfo response, which must be about the same subject.
@@ -101,5 +117,26 @@ mod tests {
     #[test]
     fn details_about_another_subject_are_refused() {
         assert!(add_user_info(&mut json!({"sub": "1"}), &json!({"sub": "2", "email": "a@b"})).is_err());
+    }
+
+    #[test]
+    fn google_vouches_only_for_gmail_and_for_workspace_accounts() {
+        let cases = [
+            ("ann@acme.example", Some("acme.example"), [true, true]),
+            ("ann@acme.example", Some("globex.example"), [true, false]),
+            ("ann@acme.example", None, [false, false]),
+            ("ann@gmail.com", None, [true, true]),
+            ("ann@notgmail.com", None, [false, false]),
+        ];
+        for (email, hd, expected) in cases {
+            let claims = json!({"email": email, "email_verified": true, "hd": hd});
+            let accepts = |domains: Vec<String>| {
+                let provider =
+                    IdentityProvider { issuer: GOOGLE_ISSUER.into(), domains, ..Default::default() };
+                verified_email(&claims, &provider).is_ok()
+            };
+            let listed = vec!["acme.example".to_owned(), "gmail.com".to_owned()];
+            assert_eq!([Vec::new(), listed].map(accepts), expected, "{claims}");
+        }
     }
 }
