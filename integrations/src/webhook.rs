@@ -52,9 +52,13 @@ pub struct Message {
 }
 
 impl Message {
-    /// The `webhook-id`, which is the same in each try and replay. It must not contain a dot.
-    fn id(&self) -> String {
+    /// The `webhook-id`, which is the same in each try and replay. It must not contain a dot. After
+    /// `recovered_at`, the time tells an event from the one that the lost cluster had at its position.
+    fn id(&self, recovered_at: Option<u64>) -> String {
         match self.event {
+            Some(EventId { position, index }) if recovered_at.is_some_and(|at| position > at) => {
+                format!("evt_{position}_{index}_{}", self.at.0)
+            }
             Some(EventId { position, index }) => format!("evt_{position}_{index}"),
             None if self.name.starts_with("alert.") => format!("alert_{}", Timestamp::now().as_nanosecond()),
             None => format!("test_{}", Timestamp::now().as_microsecond()),
@@ -105,7 +109,8 @@ async fn exchange(
 ) -> Result<(StatusCode, Option<Duration>), String> {
     let body =
         json!({"type": message.name, "timestamp": message.at.rfc3339(), "data": message.data}).to_string();
-    let (id, time) = (message.id(), Timestamp::now().as_second().to_string());
+    let recovered_at = outside.cluster().view().integrations.recovered_at;
+    let (id, time) = (message.id(recovered_at), Timestamp::now().as_second().to_string());
     let secrets = webhook.secrets(outside.cluster().view().time);
     let signatures: Vec<String> =
         secrets.map(|secret| signature(&key_of(secret), &id, &time, &body)).collect();
@@ -151,5 +156,13 @@ mod tests {
         let texts = ["7", "Thu, 24 Dec 2026 10:02:00 GMT", "Thu, 24 Dec 2026 09:00:00 GMT", "soon"];
         let seconds = texts.map(|text| parse_retry_after(text, now).map(|wait| wait.as_secs()));
         assert_eq!(seconds, [Some(7), Some(120), None, None]);
+    }
+
+    #[test]
+    fn only_events_after_a_recovery_have_their_time_in_the_id() {
+        let event = Some(EventId { position: 120, index: 1 });
+        let message = Message { event, name: "call.ended", at: ClusterTime(5_000), data: Value::Null };
+        let ids = [None, Some(120), Some(119)].map(|recovered_at| message.id(recovered_at));
+        assert_eq!(ids, ["evt_120_1", "evt_120_1", "evt_120_1_5000"]);
     }
 }

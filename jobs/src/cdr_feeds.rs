@@ -192,9 +192,9 @@ async fn post(
     (from, next): (u64, u64),
     cdrs: Vec<CdrView>,
 ) -> Result<(), String> {
+    let id = batch_id(view, &feed.name, (from, next), cdrs.last().map_or("", |cdr| cdr.id.as_str()));
     let (kind, body) = format_body(view, feed.format, cdrs)?;
     let (time, signature) = sign(feed, &body);
-    let id = format!("{}_{from}_{next}", feed.name.replace('.', "_"));
     let request = http
         .post(&feed.url)
         .header("content-type", kind)
@@ -216,6 +216,12 @@ async fn post(
         return Err(format!("the server returned {}", response.status()));
     }
     Ok(())
+}
+
+/// The `webhook-id`. A recovered cluster uses sequence numbers again, so its batches also name their last CDR.
+fn batch_id(view: &State, feed: &str, (from, next): (u64, u64), last_cdr: &str) -> String {
+    let suffix = view.integrations.recovered_at.map(|_| format!("_{last_cdr}")).unwrap_or_default();
+    format!("{feed}_{from}_{next}{suffix}").replace('.', "_")
 }
 
 pub(super) fn format_body(
@@ -263,5 +269,13 @@ mod tests {
             let signature = standard_signature(secret, "cdrs_0_2", "1798106400", "{}");
             assert_eq!(signature, "v1,OC7Nc61oHzXOsTxed1NEPxER4gMwdLvvMRLM8NfL+Kk=");
         }
+    }
+
+    #[test]
+    fn a_batch_id_names_the_last_cdr_only_after_a_recovery() {
+        let mut view = State::default();
+        assert_eq!(batch_id(&view, "a.b", (3, 5), "0f"), "a_b_3_5");
+        view.integrations.recovered_at = Some(7);
+        assert_eq!(batch_id(&view, "a.b", (3, 5), "0f"), "a_b_3_5_0f");
     }
 }

@@ -53,6 +53,9 @@ pub struct IntegrationTables {
     pub crm: crm::CrmTables,
     pub sms: sms::SmsTables,
     pub line_tests: line_test::LineTests,
+    /// The log position of the first restore or forced quorum. The lost cluster may have used later positions, and
+    /// later CDR sequence numbers, for other records.
+    pub recovered_at: Option<u64>,
 }
 
 impl State {

@@ -57,6 +57,8 @@ struct SnapshotHead {
     last_commerce_id: u64,
     #[n(8, since = 5)]
     clock: crate::nodes::clock::ClockSteps,
+    #[n(12, since = 5)]
+    recovered_at: Option<u64>,
 }
 
 /// Generates the encoder and decoder of the primary (not derived) tables, each with its number.
@@ -190,6 +192,7 @@ impl State {
             last_queue_position: self.queues.last_position,
             last_commerce_id: self.commerce.last_id,
             clock: self.nodes.clock,
+            recovered_at: self.integrations.recovered_at,
         };
         rows.write(|row| head.put(row))?;
         write_tables(self, &mut rows)?;
@@ -255,6 +258,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         last_queue_position,
         last_commerce_id,
         clock,
+        recovered_at,
     } = SnapshotHead::take(&mut from)?;
     if apply_version > newest.0 {
         return Err(SnapshotError::UnknownApplyVersion(apply_version));
@@ -265,6 +269,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
     state.queues.last_position = last_queue_position;
     state.commerce.last_id = last_commerce_id;
     state.nodes.clock = clock;
+    state.integrations.recovered_at = recovered_at;
     while !from.is_at_end() {
         let table = from.number()?;
         read_row(&mut state, table, &mut from)?;

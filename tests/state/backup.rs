@@ -10,7 +10,7 @@ use crate::support::demo::{ChildGuard, Demo, tandem};
 use crate::support::eventually;
 use crate::support::phone::Phone;
 use crate::support::subnet;
-use crate::support::tone;
+use crate::support::{tone, web};
 use serde_json::Value;
 
 const LONG: Duration = Duration::from_secs(20);
@@ -139,4 +139,24 @@ fn a_backup_becomes_a_new_cluster_with_the_same_tenants_and_records() {
         let answer = phone.try_register(&contact, 600, Duration::from_millis(500))?;
         (answer.status() == Some(200)).then_some(())
     });
+
+    // The old cluster goes on using the same log positions, so the IDs of new events have a further part.
+    let (at, requests) = web::serve(|_| (200, "{}".to_owned()));
+    let url = format!("http://{at}/");
+    let webhook = serde_json::json!({"webhooks": [{"name": "all", "url": url, "events": ["tenant.*"]}]});
+    let room = serde_json::json!({"tenants": [{"name": "acme", "rooms": [{"name": "new"}]}]});
+    for (net, parts) in [(demo.net, 3), (new, 4)] {
+        for change in [&webhook, &room] {
+            let file = demo.dir.join("change.json");
+            fs::write(&file, change.to_string()).expect("a file");
+            let (code, _, error) =
+                run(demo.token(), "", &["apply", "-f", &file.to_string_lossy(), "--api", &api(net)]);
+            assert_eq!(code, 0, "{error}");
+        }
+        eventually(LONG, "an event with such an ID", || {
+            requests
+                .try_iter()
+                .find(|one| one.header("webhook-id").is_some_and(|id| id.split('_').count() == parts))
+        });
+    }
 }

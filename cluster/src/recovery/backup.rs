@@ -319,6 +319,10 @@ async fn restore_into(
     }
     store_names(data, &state, &archive)?;
     let object_stores = state.detach_object_stores();
+    // This holds for a backup of an older format too: the only node raises the version when it starts.
+    if newest() >= 5 {
+        state.integrations.recovered_at.get_or_insert(head.position);
+    }
     let position = head.position + 1;
     let applied = state.apply_unchecked(position, &remove_all_nodes(&state, identity.node));
     archive.append(&applied.archive).map_err(|e| damaged(&e))?;

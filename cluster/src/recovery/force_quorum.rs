@@ -14,7 +14,8 @@ use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, EntryPayload, Membership};
 use tandem_state::archive::Archived;
-use tandem_state::{ClusterId, ClusterTime, NodeId, State};
+use tandem_state::integrations::IntegrationAction;
+use tandem_state::{Batch, ClusterId, ClusterTime, Incarnation, NodeId, Origin, Principal, Proposal, State};
 use tokio::net::TcpStream;
 
 use crate::cluster::StartError;
@@ -270,8 +271,26 @@ impl OfflineNode {
             log_id: LogId::new(RaftLeaderId::new(term, me), self.last.index + 1),
             payload: EntryPayload::Membership(single_voter.map_err(|e| raft(&e))?),
         };
-        self.log.blocking_append([entry]).await.map_err(|e| raft(&e))?;
+        let mut entries = vec![entry];
+        if self.state.apply_version >= 5 {
+            let log_id = LogId::new(RaftLeaderId::new(term, me), self.last.index + 2);
+            entries.push(Entry { log_id, payload: EntryPayload::Normal(self.note_recovery().into()) });
+        }
+        self.log.blocking_append(entries).await.map_err(|e| raft(&e))?;
         Ok(ForcedQuorum { generation: identity.generation, fork: identity.fork.to_string() })
+    }
+
+    /// A last proposal of this node's last process, with a sequence number that the process cannot have used.
+    fn note_recovery(&self) -> Batch {
+        let node = self.identity.node;
+        let incarnation = self.state.nodes.windows.get(&node).map_or(Incarnation(0), |one| one.incarnation);
+        let proposal = Proposal {
+            origin: Origin { node, incarnation, seq: u64::MAX, low_water: 0 },
+            principal: Principal::Node(node),
+            idempotency: None,
+            command: IntegrationAction::NoteRecovery.into(),
+        };
+        Batch { stamp: self.state.nodes.clock.stamp_at(self.state.time), proposals: vec![proposal] }
     }
 }
 

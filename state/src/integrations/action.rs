@@ -38,6 +38,9 @@ pub enum IntegrationAction {
     /// A command about the object store with this name.
     #[n(12)]
     ObjectStore(#[n(1)] String, #[n(2)] super::object_store::ObjectStoreAction),
+    /// Marks the position at which a quorum was forced.
+    #[n(16, since = 5)]
+    NoteRecovery,
 }
 
 impl From<IntegrationAction> for Command {
@@ -70,6 +73,10 @@ impl State {
             }
             IntegrationAction::LineTest(action) => self.line_test_action(step, action),
             IntegrationAction::ObjectStore(store, action) => self.object_store_action(step, store, action),
+            IntegrationAction::NoteRecovery => {
+                self.integrations.recovered_at.get_or_insert(step.position);
+                Ok(Reply::Done)
+            }
             IntegrationAction::NoteError(counterpart, error) => {
                 self.note_error(counterpart, error, step.now);
                 Ok(Reply::Done)
