@@ -4,6 +4,7 @@
 pub(crate) mod direct;
 mod invoice;
 mod rejections;
+mod submission;
 mod voicemail;
 
 use std::collections::HashMap;
@@ -11,11 +12,12 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tandem_cluster::Cluster;
-use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, MailTls, VoicemailMessage};
+use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, VoicemailMessage};
 use tandem_state::{Command, FileHash, State, TenantId};
-use tandem_transport::smtp::{self, Attachment, Email, MailError, Relay};
+use tandem_transport::smtp::{Attachment, Email, MailError};
 
 use self::rejections::Rejections;
+use self::submission::submit;
 use crate::runner::{Failure, Job};
 
 /// The timeout of a mail's first SMTP exchange. It doubles with each retry, so that a slow server eventually accepts
@@ -113,17 +115,15 @@ async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), S
     let (mut relays, demoted) =
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
     relays.sort_by_key(|relay| demoted.contains(&relay.name));
-    let own_host = view.nodes.records.get(&cluster.node_id()).map_or("", |node| node.sip_advertise.as_str());
     for relay in relays {
         if let Some(reason) = rejections.reason(key, relay, Instant::now()) {
             why = reason;
             continue;
         }
-        let Some(server) = server_of(relay, own_host) else { continue };
         let Content { id: message_id, sender, subject, text, attachments } = content.clone();
         let (from, to) = (relay.from.clone(), mail.to.clone());
         let email = Email { id: message_id, from, from_name: sender, to, subject, text, attachment: None };
-        match smtp::send_with(&server, email, attachments, timeout).await {
+        match submit(cluster, relay, email, attachments, timeout).await {
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");
@@ -142,17 +142,6 @@ async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), S
         }
     }
     Err(why)
-}
-
-fn server_of(relay: &MailRelay, own_host: &str) -> Option<Relay> {
-    let (tls, host, port) = relay.endpoint()?;
-    let tls = match tls {
-        MailTls::None => smtp::MailTls::None,
-        MailTls::StartTls => smtp::MailTls::StartTls,
-        MailTls::Implicit => smtp::MailTls::Implicit,
-    };
-    let login = relay.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
-    Some(Relay { host: host.to_owned(), port, tls, login, own_host: own_host.to_owned() })
 }
 
 /// The parts of a mail that are the same for every relay.

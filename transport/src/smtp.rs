@@ -67,10 +67,10 @@ pub enum MailError {
     /// The message cannot be built, for example because of a bad address.
     #[error("cannot build the e-mail: {0}")]
     InvalidMessage(String),
-    /// The server cannot be reached, or refuses the mail.
+    /// The server cannot be reached, or refuses the mail for a reason that may concern every mail.
     #[error("{0}")]
     Refused(String),
-    /// The server refuses this mail permanently, for example for its recipient or its size.
+    /// The server refuses this mail permanently, for its recipient or its size.
     #[error("{0}")]
     Rejected(String),
     /// The server did not finish the SMTP exchange in time.
@@ -105,10 +105,18 @@ pub async fn send_with(
     }
 }
 
-/// The replies 550 to 559 concern the mail. Other permanent replies, such as a failed login, concern the session.
+/// The enhanced status codes (RFC 3463, RFC 7505) that blame the recipient or the size. A plain 550 does not: relays
+/// also send it for a spent quota or a forbidden sender. Nor does 5.2.2, which can mean the sender's own mailbox.
+const ABOUT_THE_MAIL: [&str; 9] =
+    ["5.1.1", "5.1.2", "5.1.3", "5.1.4", "5.1.6", "5.1.10", "5.2.1", "5.2.3", "5.3.4"];
+
 fn refusal(error: &Error) -> MailError {
-    let concerns_mail = error.status().is_some_and(|code| code.to_string().starts_with("55"));
-    if concerns_mail { MailError::Rejected(chain(error)) } else { MailError::Refused(chain(error)) }
+    let reply = std::error::Error::source(error).map(ToString::to_string).unwrap_or_default();
+    let status = reply.split_whitespace().next().unwrap_or_default();
+    if error.is_permanent() && ABOUT_THE_MAIL.contains(&status) {
+        return MailError::Rejected(chain(error));
+    }
+    MailError::Refused(chain(error))
 }
 
 /// Trusts the system's CA certificates, and the public ones that lettre has built in.
@@ -233,8 +241,16 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_permanent_reply_about_the_mail_is_a_rejection() {
-        const REPLIES: [(&[&str], bool); 3] = [
-            (&["220 ready", "250 hello", "250 sender", "550 no such user", "221 bye"], true),
+        const REPLIES: [(&[&str], bool); 8] = [
+            (&["220 ready", "250 hello", "250 sender", "550 5.1.1 no such user", "221 bye"], true),
+            (
+                &["220 ready", "250 hello", "250 sender", "250 recipient", "552 5.3.4 too big", "221 bye"],
+                true,
+            ),
+            (&["220 ready", "250 hello", "250 sender", "550 relaying is denied", "221 bye"], false),
+            (&["220 ready", "250 hello", "250 sender", "250 recipient", "550 5.4.5 quota", "221 bye"], false),
+            (&["220 ready", "250 hello", "550 5.7.30 no password login", "221 bye"], false),
+            (&["220 ready", "250 hello", "553 5.1.8 unknown sender", "221 bye"], false),
             (&["220 ready", "250 hello", "250 sender", "450 try later", "221 bye"], false),
             (&["220 ready", "250 hello", "530 log in first", "221 bye"], false),
         ];

@@ -5,9 +5,9 @@ use std::time::Duration;
 use tandem_cluster::Cluster;
 use tandem_state::TenantId;
 use tandem_state::config::MailRelay;
-use tandem_transport::smtp::{self, Attachment, Email, MailError};
+use tandem_transport::smtp::{Attachment, Email, MailError};
 
-use super::{NO_RELAY, server_of};
+use super::{NO_RELAY, submit};
 
 /// The timeout for each relay. It is short, because somebody is waiting for the result.
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -57,13 +57,10 @@ impl TextMail {
         timeout: Duration,
     ) -> Result<(), NotSent> {
         let view = cluster.view();
-        let own_host =
-            view.nodes.records.get(&cluster.node_id()).map_or("", |node| node.sip_advertise.as_str());
         let relays: Vec<&MailRelay> = view.all_of(TenantId::PROVIDER).collect();
         let (mut why, mut is_permanent) = (NO_RELAY.to_owned(), !relays.is_empty());
         for relay in relays {
-            let Some(server) = server_of(relay, own_host) else { continue };
-            let Err(error) = smtp::send_with(&server, self.via(relay), attachments.to_vec(), timeout).await
+            let Err(error) = submit(cluster, relay, self.via(relay), attachments.to_vec(), timeout).await
             else {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 return Ok(());

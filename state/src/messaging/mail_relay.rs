@@ -6,7 +6,8 @@ use utoipa::ToSchema;
 
 use crate::bounds::MAIL_RELAYS_MAX;
 use crate::config::credentials::{self, Login};
-use crate::config::{Resource, ResourceEnv, ValidationError, check_email, check_name};
+use crate::config::{LiveField, Resource, ResourceEnv, ValidationError, check_email, check_name};
+use crate::integrations::CounterpartError;
 
 /// An SMTP relay (RFC 5321) that sends voicemail, faxes, invoices, invitations and password resets for all tenants.
 /// Tandem tries the relays in name order.
@@ -67,6 +68,8 @@ impl MailRelay {
 impl Resource for MailRelay {
     const NOUN: &'static str = "mail relay";
     const KEY: &'static str = "name";
+    const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
+    const LISTS_LIVE_FIELDS: bool = true;
     const PROVIDER_OWNED: bool = true;
     const MAX: usize = MAIL_RELAYS_MAX;
 
