@@ -8,6 +8,7 @@ pub mod buckets;
 pub mod crm;
 pub mod graph;
 pub mod hep;
+pub mod mail_token;
 pub mod oidc;
 mod outside;
 pub mod push;

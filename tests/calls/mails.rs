@@ -6,9 +6,10 @@ use crate::support::demo::Demo;
 use crate::support::mails::{MailServer, header};
 use crate::support::phone::{Call, Phone};
 use crate::support::rtp::RtpEndpoint;
-use crate::support::{SOON, eventually, ivr, tone};
+use crate::support::{SOON, eventually, ivr, tone, web};
 use serde_json::json;
 use std::net::TcpListener;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 #[test]
@@ -138,4 +139,65 @@ fn a_mailed_password_link_works_after_its_node_has_failed() {
         assert_eq!(post(3, "/v1/session/password-reset/confirm", confirmation).0, 401);
         assert_eq!(post(3, "/v1/session", json!({"email": email, "password": "a-long-one-please"})).0, 201);
     }
+}
+
+#[test]
+fn a_relay_takes_an_oauth_token_and_its_failure_is_an_alert() {
+    let demo = Demo::start();
+    let server = MailServer::start("oauth-relay");
+    let issued = AtomicU32::new(1);
+    let (at, requests) = web::serve(move |_| {
+        let token = format!("token-{}", issued.fetch_add(1, Ordering::SeqCst));
+        (200, json!({"access_token": token, "expires_in": 3600}).to_string())
+    });
+    let oauth = json!({"username": "pbx@provider.example", "token_url": format!("http://{at}/token"),
+        "client_id": "tandem", "client_secret": "of-the-client", "scope": "smtp"});
+    demo.apply(&json!({
+        "mail_relays": [{"name": "main", "server": format!("smtp://127.0.0.1:{}", server.port),
+            "from": "pbx@provider.example", "oauth": oauth}],
+        "tenants": [{"name": "acme", "users": [{"email": "invited@acme.example"}]}],
+    }));
+    let write = |name: &str, text: &str| std::fs::write(server.folder.join(name), text).expect("a file");
+    let accept =
+        |token: &str| write("login", &format!("user=pbx@provider.example\x01auth=Bearer {token}\x01\x01"));
+    let is_mailed = || {
+        let path = "/v1/tenants/acme/users/invited@acme.example/invitation";
+        demo.request(1, "POST", path, "{}").expect("the node answers").1.contains(r#""mailed":true"#)
+    };
+    let await_alert = |code: Option<&str>| {
+        eventually(SOON, "the relay's alert", || {
+            let alerts = demo.items(2, "/v1/alerts");
+            let message =
+                alerts.iter().find(|one| one["subject"] == "main").and_then(|one| one["message"].as_str());
+            code.map_or(message.is_none(), |code| message.is_some_and(|text| text.contains(code)))
+                .then_some(())
+        });
+    };
+
+    accept("token-1");
+    assert!(is_mailed() && is_mailed());
+    let form = requests.recv_timeout(SOON).expect("a token request").body;
+    assert_eq!(form, "grant_type=client_credentials&client_id=tandem&client_secret=of-the-client&scope=smtp");
+
+    // The relay revokes the token, so the next mail needs a new one.
+    accept("token-2");
+    assert!(!is_mailed());
+    await_alert(Some("535"));
+    assert!(is_mailed());
+    await_alert(None);
+
+    write("reply", "550 5.4.5 daily quota exceeded");
+    assert!(!is_mailed());
+    await_alert(Some("5.4.5"));
+    write("reply", "550 5.1.1 no such user");
+    assert!(!is_mailed());
+    await_alert(None);
+    assert_eq!(server.mails().len(), 3);
+
+    let (_, shown) = demo.get(1, "/v1/mail-relays/main").expect("the node answers");
+    assert!(shown.contains("token_url") && !shown.contains("of-the-client"), "{shown}");
+    let (status, text) = demo.request(1, "PUT", "/v1/mail-relays/main", &shown).expect("the node answers");
+    assert_eq!(status, 200, "the stored secret stays: {text}");
+    let moved = demo.request(1, "PUT", "/v1/mail-relays/main", &shown.replace("/token", "/other"));
+    assert!(moved.expect("the node answers").1.contains("client_secret"), "it goes to no other URL");
 }

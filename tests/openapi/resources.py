@@ -62,7 +62,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
         ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
         ("issuers_key", ("tandem-ltd",), example("Issuer", "name", postal_address=ADDRESS)),
-        ("mail_relays_key", ("main",), example("MailRelay", "name", auth=example("Login", "register"))),
+        ("mail_relays_key", ("main",), example("MailRelay", "name oauth", auth=example("Login", "register"))),
         ("plans_key", ("basic",), example("Plan", "name")),
         ("spend_caps_key", ("GBP",), example("SpendCap", "currency")),
         ("retention_key", ("cdrs",), example("Retention", "name")),

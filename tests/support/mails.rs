@@ -8,7 +8,7 @@ use super::{SOON, eventually, scratch};
 
 pub struct MailServer {
     pub port: u16,
-    /// Files named `refuse` and `forget` in this directory inject faults: see `tests/data/mail_server.py`.
+    /// Files named `refuse`, `forget`, `reply` and `login` here change its behaviour: see `tests/data/mail_server.py`.
     pub folder: PathBuf,
     _process: ChildGuard,
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use lettre::address::{Address, Envelope};
 use lettre::transport::smtp::Error;
-use lettre::transport::smtp::authentication::Credentials;
+use lettre::transport::smtp::authentication::{Credentials, Mechanism};
 use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
 use lettre::{AsyncSmtpTransport, AsyncTransport, Tokio1Executor};
@@ -22,10 +22,19 @@ pub struct Relay {
     pub port: u16,
     /// The TLS mode.
     pub tls: MailTls,
-    /// User name and password.
-    pub login: Option<(String, String)>,
+    /// `None` if the relay trusts the node's address.
+    pub login: Option<Login>,
     /// This node's host name or IP address, for `EHLO`.
     pub own_host: String,
+}
+
+/// A user name with its secret.
+#[derive(Debug, Clone)]
+pub enum Login {
+    /// A password, for the mechanism PLAIN or LOGIN.
+    Password(String, String),
+    /// An OAuth access token, for the mechanism XOAUTH2.
+    Token(String, String),
 }
 
 /// The TLS mode of an SMTP connection.
@@ -70,6 +79,9 @@ pub enum MailError {
     /// The server cannot be reached, or refuses the mail for a reason that may concern every mail.
     #[error("{0}")]
     Refused(String),
+    /// The server refuses the password or the access token, or lacks what the login needs.
+    #[error("{0}")]
+    LoginRefused(String),
     /// The server refuses this mail permanently, for its recipient or its size.
     #[error("{0}")]
     Rejected(String),
@@ -116,6 +128,10 @@ fn refusal(error: &Error) -> MailError {
     if error.is_permanent() && ABOUT_THE_MAIL.contains(&status) {
         return MailError::Rejected(chain(error));
     }
+    // Gmail explains a refused token in a challenge, which lettre reports as an error of the client.
+    if error.is_client() || error.status().is_some_and(|code| code.to_string() == "535") {
+        return MailError::LoginRefused(chain(error));
+    }
     MailError::Refused(chain(error))
 }
 
@@ -149,7 +165,10 @@ fn client(relay: &Relay) -> Result<AsyncSmtpTransport<Tokio1Executor>, Error> {
     let client = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&relay.host);
     let client = client.port(relay.port).tls(tls).hello_name(client_id(&relay.own_host)).timeout(None);
     Ok(match relay.login.clone() {
-        Some((name, password)) => client.credentials(Credentials::new(name, password)).build(),
+        Some(Login::Password(name, password)) => client.credentials(Credentials::new(name, password)).build(),
+        Some(Login::Token(name, token)) => {
+            client.authentication(vec![Mechanism::Xoauth2]).credentials(Credentials::new(name, token)).build()
+        }
         None => client.build(),
     })
 }

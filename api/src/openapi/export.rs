@@ -14,6 +14,7 @@ const WITH_SECRETS: &[&str] = &[
     "Extension",
     "HepCollector",
     "Login",
+    "MailOauth",
     "MailRelay",
     "NumberSupplier",
     "ObjectStore",

@@ -1,13 +1,18 @@
 //! Submits one mail to one relay, and records the result as the relay's last error.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
 use tandem_integrations::Outside;
+use tandem_integrations::mail_token::MailTokens;
 use tandem_state::TenantId;
 use tandem_state::config::{MailRelay, MailTls};
 use tandem_state::integrations::Counterpart;
-use tandem_transport::smtp::{self, Attachment, Email, MailError, Relay};
+use tandem_transport::smtp::{self, Attachment, Email, Login, MailError, Relay};
+
+/// The jobs and the API share the process's tokens.
+static TOKENS: LazyLock<MailTokens> = LazyLock::new(MailTokens::default);
 
 /// A relay that rejects one mail for its recipient or size is working.
 pub(super) async fn submit(
@@ -18,8 +23,13 @@ pub(super) async fn submit(
     timeout: Duration,
 ) -> Result<(), MailError> {
     let (outside, recipient) = (Outside::new(cluster.clone()), email.to.clone());
-    let server = server_of(cluster, relay)?;
-    let result = smtp::send_with(&server, email, attachments, timeout).await;
+    let result = match server_of(&outside, relay, timeout).await {
+        Ok(server) => smtp::send_with(&server, email, attachments, timeout).await,
+        Err(why) => Err(MailError::Refused(why)),
+    };
+    if let (Err(MailError::LoginRefused(_)), Some(oauth)) = (&result, &relay.oauth) {
+        TOKENS.forget(oauth).await;
+    }
     let error = match &result {
         Err(MailError::InvalidMessage(_)) => return result,
         Ok(()) | Err(MailError::Rejected(_)) => None,
@@ -30,16 +40,22 @@ pub(super) async fn submit(
     result
 }
 
-fn server_of(cluster: &Cluster, relay: &MailRelay) -> Result<Relay, MailError> {
-    let invalid = || MailError::Refused("the relay's `server` is invalid".to_owned());
-    let (tls, host, port) = relay.endpoint().ok_or_else(invalid)?;
+async fn server_of(outside: &Outside, relay: &MailRelay, timeout: Duration) -> Result<Relay, String> {
+    let (tls, host, port) = relay.endpoint().ok_or("the relay's `server` is invalid")?;
     let tls = match tls {
         MailTls::None => smtp::MailTls::None,
         MailTls::StartTls => smtp::MailTls::StartTls,
         MailTls::Implicit => smtp::MailTls::Implicit,
     };
+    let login = match (&relay.oauth, &relay.auth) {
+        (Some(oauth), _) => {
+            Some(Login::Token(oauth.username.clone(), TOKENS.get(outside, oauth, timeout).await?))
+        }
+        (None, Some(auth)) => Some(Login::Password(auth.username.clone(), auth.password.0.clone())),
+        (None, None) => None,
+    };
+    let cluster = outside.cluster();
     let own_host =
         cluster.view().nodes.records.get(&cluster.node_id()).map(|node| node.sip_advertise.clone());
-    let login = relay.auth.as_ref().map(|login| (login.username.clone(), login.password.0.clone()));
     Ok(Relay { host: host.to_owned(), port, tls, login, own_host: own_host.unwrap_or_default() })
 }

@@ -57,7 +57,7 @@ pub use crate::integrations::webhook::Webhook;
 pub use crate::messaging::chat::ChatGroup;
 pub use crate::messaging::instant_message::InstantMessage;
 pub use crate::messaging::mail::Mail;
-pub use crate::messaging::mail_relay::{MailRelay, MailTls};
+pub use crate::messaging::mail_relay::{MailOauth, MailRelay, MailTls};
 pub use crate::messaging::voicemail::VoicemailMessage;
 pub use crate::numbers::did::{Number, NumberSms, NumberTarget};
 pub use crate::numbers::range::NumberRange;
