@@ -7,9 +7,10 @@ use std::time::Duration;
 use tandem_cluster::Cluster;
 use tandem_integrations::Outside;
 use tandem_integrations::speech::{Channels, Segment, SpeechClient, SpeechError, Turn, plain_text};
+use tandem_state::config::SpeechService;
 use tandem_state::integrations::IntegrationAction;
 use tandem_state::integrations::speech::{AudioKey, AudioKind, SpeechAction, Transcript};
-use tandem_state::{ClusterTime, FileHash};
+use tandem_state::{ClusterTime, FileHash, TenantId};
 
 use crate::runner::{Failure, Job};
 
@@ -95,6 +96,19 @@ impl Job for Transcripts {
             let AudioKey { tenant, id, .. } = &task.audio;
             tracing::warn!(%tenant, id, why = failure.error, "cannot transcribe a file; will retry");
         }
+    }
+
+    fn report(&self, _: Vec<(&Task, &Failure)>) {
+        let view = self.cluster.view();
+        let services = view.all_of::<SpeechService>(TenantId::PROVIDER).filter(|_| self.cluster.is_leader());
+        let retired = services.flat_map(|service| {
+            service
+                .retired_models()
+                .map(|model| format!("{} uses {model}, which OpenAI retires", service.name))
+        });
+        let advice = "set `transcription_model: gpt-transcribe` and an empty `speech_model`; text-to-speech needs \
+                      another server";
+        self.cluster.warn("speech models", retired, advice);
     }
 
     fn stand_by(&self) {

@@ -1,3 +1,4 @@
+import { useEffect, useRef } from "react";
 import { type Schemas, api } from "../api";
 import { DurationField, FieldRow, FormDialog, SecretField, SwitchField, TextField, useForm } from "../kit";
 import { nameError, toName } from "../pbx/names";
@@ -5,13 +6,13 @@ import { nameError, toName } from "../pbx/names";
 export type Service = Schemas["SpeechService"];
 
 const PATH = "/v1/speech-services/{key}";
-const NEW: Service = {
-  transcription_model: "whisper-1",
-  speech_model: "tts-1",
-  voice: "alloy",
-  say_timeout: "3s",
-  mail_wait: "1m",
-};
+const OWN_MODELS = { transcription_model: "whisper-1", speech_model: "tts-1" };
+const OPENAI_MODELS = { transcription_model: "gpt-transcribe", speech_model: "" };
+const NEW: Service = { ...OWN_MODELS, voice: "alloy", say_timeout: "3s", mail_wait: "1m" };
+
+const isOpenAi = ({ url }: Service) => /^https:\/\/api\.openai\.com(\/|$)/.test(url ?? "");
+const hasModels = (service: Service, models: typeof OWN_MODELS) =>
+  service.transcription_model === models.transcription_model && (service.speech_model ?? "") === models.speech_model;
 
 function save(service: Service, isNew: boolean) {
   const key = isNew ? toName(service.name) : (service.name ?? "");
@@ -29,11 +30,26 @@ export function ServiceDialog({ saved, onClose }: { saved?: Service; onClose: ()
     success: "Speech service saved",
     onSuccess: onClose,
   });
+  const atOpenAi = isOpenAi(form.values);
+  const wasAtOpenAi = useRef(atOpenAi);
+  // Models that the user has not changed follow the URL.
+  useEffect(() => {
+    if (wasAtOpenAi.current === atOpenAi) return;
+    wasAtOpenAi.current = atOpenAi;
+    const [from, to] = atOpenAi ? [OWN_MODELS, OPENAI_MODELS] : [OPENAI_MODELS, OWN_MODELS];
+    if (hasModels(form.values, from)) Object.entries(to).forEach(([path, model]) => form.set(path, model));
+  }, [atOpenAi, form]);
   const isMoved = saved && saved.url !== form.values.url;
   return (
     <FormDialog form={form} size="lg" title={saved ? `Edit ${saved.name}` : "Add speech service"} onClose={onClose}>
       {!saved && <TextField name="name" label="Name" description="Your customers see this name." required />}
-      <TextField name="url" label="Base URL" placeholder="https://api.openai.com/v1" required />
+      <TextField
+        name="url"
+        label="Base URL"
+        placeholder="https://api.openai.com/v1"
+        description={atOpenAi ? "At OpenAI, use gpt-transcribe. Text-to-speech needs another server." : undefined}
+        required
+      />
       <SecretField
         name="api_key"
         label="API key"

@@ -23,6 +23,9 @@ test("adds a speech service, opts in, and makes a greeting from text", async ({ 
   await logIn("operator", { path: "/speech-services" });
   await click(page, "Add speech service");
   await fill(page, "Name", service);
+  await fill(page, "Base URL", "https://api.openai.com/v1");
+  await expect(page.getByLabel("Transcription model")).toHaveValue("gpt-transcribe");
+  await expect(page.getByLabel("Text-to-speech model")).toHaveValue("");
   await fill(page, "Base URL", `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1`);
   await click(page, "Save");
   await page.getByRole("row", { name: service }).getByRole("button", { name: "Test" }).click();

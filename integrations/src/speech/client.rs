@@ -132,7 +132,9 @@ fn form(model: &str, language: Option<Language>, wav: &[u8]) -> Vec<u8> {
     let head = |name: &str| format!("--{BOUNDARY}\r\nContent-Disposition: form-data; name=\"{name}\"");
     let field = |name: &str, value: &str| format!("{}\r\n\r\n{value}\r\n", head(name));
     let mut text = field("model", model) + &field("response_format", "json");
-    text.extend(language.map(|language| field("language", &language.code())));
+    // OpenAI's newer model takes a list in place of the one language.
+    let name = if model.starts_with("gpt-transcribe") { "languages[]" } else { "language" };
+    text.extend(language.map(|language| field(name, &language.code())));
     text += &format!("{}; filename=\"audio.wav\"\r\nContent-Type: audio/wav\r\n\r\n", head("file"));
     [text.as_bytes(), wav, format!("\r\n--{BOUNDARY}--\r\n").as_bytes()].concat()
 }
@@ -168,6 +170,16 @@ mod tests {
         let text = |tenant| accepted(response.clone(), tenant).unwrap_err().text;
         assert!(text(TenantId::PROVIDER).ends_with("check the API key"));
         assert!(text(TenantId(1)).ends_with("ask your provider to check the speech service"));
+    }
+
+    #[test]
+    fn the_model_decides_the_name_of_the_language_field() {
+        let has = |model: &str, name: &str| {
+            let form = String::from_utf8(form(model, Some(Language::default()), b"")).unwrap();
+            form.contains(&format!("name=\"{name}\"\r\n\r\nen\r\n"))
+        };
+        assert!(has("whisper-1", "language") && !has("whisper-1", "languages[]"));
+        assert!(has("gpt-transcribe", "languages[]") && !has("gpt-transcribe", "language"));
     }
 
     #[test]

@@ -28,10 +28,12 @@ pub struct SpeechService {
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub api_key: Secret,
-    /// Transcription model. If empty, the service offers no transcripts. Example: `"whisper-1"`.
+    /// Transcription model. If empty, the service offers no transcripts. For OpenAI, set `gpt-transcribe`.
+    /// Example: `"whisper-1"`.
     #[n(4)]
     pub transcription_model: String,
-    /// Text-to-speech model. If empty, the service offers no text-to-speech. Example: `"tts-1"`.
+    /// Text-to-speech model. If empty, the service offers no text-to-speech. For OpenAI, set it to empty.
+    /// Example: `"tts-1"`.
     #[n(5)]
     pub speech_model: String,
     /// Default voice. The voice for tenants that select none. Example: `"alloy"`.
@@ -76,6 +78,14 @@ impl SpeechService {
 
     pub fn speaks(&self) -> bool {
         !self.speech_model.is_empty()
+    }
+
+    /// The models that OpenAI retires: `whisper-1`, and all of `/audio/speech`. Other servers keep those names.
+    pub fn retired_models(&self) -> impl Iterator<Item = &str> {
+        let is_openai = self.url.starts_with("https://api.openai.com/");
+        let transcription = Some(self.transcription_model.as_str()).filter(|model| *model == "whisper-1");
+        let speech = Some(self.speech_model.as_str()).filter(|_| self.speaks());
+        transcription.into_iter().chain(speech).filter(move |_| is_openai)
     }
 
     /// Everything that determines the audio of a text, to name it in a cache.
@@ -139,5 +149,20 @@ impl Resource for SpeechService {
 
     fn redact(&mut self) {
         self.api_key = Secret::default();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_default_models_are_retired_only_at_openai() {
+        let at = |url: &str| SpeechService { url: url.into(), ..SpeechService::default() };
+        let openai = at("https://api.openai.com/v1");
+        assert_eq!(Vec::from_iter(openai.retired_models()), ["whisper-1", "tts-1"]);
+        assert_eq!(at("http://127.0.0.1:8000/v1").retired_models().count(), 0);
+        let (transcription_model, speech_model) = ("gpt-transcribe".to_owned(), String::new());
+        assert_eq!(SpeechService { transcription_model, speech_model, ..openai }.retired_models().count(), 0);
     }
 }
