@@ -3,7 +3,8 @@
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;
-use crate::support::eventually;
+use crate::support::talk::ConnectedCall;
+use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -88,4 +89,25 @@ fn a_supervisor_monitors_whispers_barges_and_takes_over() {
     assert!(audit.contains(&format!("extension {} takes the place of {}", c.number, a.number)), "{audit}");
     customer.hang_up();
     demo.await_no_calls(&a);
+}
+
+#[test]
+fn a_supervisor_with_queues_hangs_up_no_other_call() {
+    let demo = Demo::start();
+    let agent = demo.account();
+    let users = json!([{"email": "sue@acme.example", "role": "supervisor", "queues": ["sales"]},
+        {"email": "tom@acme.example", "role": "supervisor"}]);
+    let queues = json!([{"name": "sales", "agents": [agent.number]}]);
+    demo.apply(&json!({"tenants": [{"name": "acme", "queues": queues, "users": users}]}));
+    let _call = ConnectedCall::begin(&demo, (1, 2));
+    let call = eventually(SOON, "the call", || demo.items(1, "/v1/calls").pop());
+    let path = format!("/v1/tenants/acme/calls/{}", call["id"].as_str().expect("an ID"));
+    let [sue, tom] = ["sue@acme.example", "tom@acme.example"].map(|user| {
+        let made = demo.request(1, "POST", "/v1/tokens", &json!({"user": user}).to_string());
+        let made: Value = serde_json::from_str(&made.expect("the node answers").1).expect("JSON");
+        made["token"].as_str().expect("a token").to_owned()
+    });
+    assert_eq!(demo.status_for(&sue, 1, "DELETE", &path), 404);
+    assert_eq!(demo.status_for(&sue, 1, "GET", &path), 200);
+    assert_eq!(demo.status_for(&tom, 1, "DELETE", &path), 204);
 }

@@ -114,7 +114,8 @@ pub(crate) async fn hangup_any(
 
 /// Hang up a tenant's call
 ///
-/// The request is safe to repeat. It returns 404 once the call has ended.
+/// The request is safe to repeat. It returns 404 once the call has ended. A supervisor with `queues` can hang up only
+/// the own calls and those of these queues.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/calls/{id}", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)),
     responses((status = 204, description = "The node that owns the call has accepted the hang-up")))]
@@ -124,7 +125,7 @@ pub(crate) async fn hangup(
     order: WriteRequest,
 ) -> Result<NoContent, Problem> {
     let (tenant, _) = order.session.tenant(&tenant)?;
-    find_visible(&order.session, tenant, &id)?;
+    find_controllable(&order.session, tenant, &id)?;
     hang_up(&api, &order.session, Some(tenant), &id).await
 }
 
@@ -183,6 +184,22 @@ pub(super) fn find_visible<'a>(
         true => Ok(call),
         false => find(&session.view, Some(tenant), ""),
     }
+}
+
+/// Finds a call that the session may act on. A supervisor sees all calls, but acts only within `queues`.
+pub(super) fn find_controllable<'a>(
+    session: &'a Session,
+    tenant: TenantId,
+    id: &str,
+) -> Result<&'a Call, Problem> {
+    let (call, extension) = (find_visible(session, tenant, id)?, &session.identity.extension);
+    let queue = call.queued.as_ref().map_or("", |queued| &queued.queue);
+    // An anonymous party has no number either.
+    let is_own = !extension.is_empty() && involves(&session.view, call, extension);
+    if is_own || session.identity.can_see_queue(queue) {
+        return Ok(call);
+    }
+    Err(Problem::not_found("no such call in your queues"))
 }
 
 pub(super) fn involves(state: &State, call: &Call, extension: &str) -> bool {

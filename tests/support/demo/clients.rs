@@ -18,6 +18,14 @@ impl Demo {
         Ok((status, if chunked { unchunk(body) } else { body.to_owned() }))
     }
 
+    /// Sends a request without a body, with another token than the operator's. Returns the status.
+    pub fn status_for(&self, token: &str, node: u8, method: &str, path: &str) -> u16 {
+        self.catch_up(node);
+        let response = self.send_as(token, node, (method, path), "", Duration::from_secs(5));
+        let text = String::from_utf8_lossy(&response.expect("the node answers")).into_owned();
+        text.get(9..12).and_then(|code| code.parse().ok()).expect("a status")
+    }
+
     /// Downloads a file from the API.
     pub fn download(&self, node: u8, path: &str) -> Vec<u8> {
         let response = self.exchange(node, "GET", path, "").expect("the node answers");
@@ -44,6 +52,17 @@ impl Demo {
         body: &str,
         timeout: Duration,
     ) -> std::io::Result<Vec<u8>> {
+        self.send_as(&self.token, node, (method, path), body, timeout)
+    }
+
+    fn send_as(
+        &self,
+        token: &str,
+        node: u8,
+        (method, path): (&str, &str),
+        body: &str,
+        timeout: Duration,
+    ) -> std::io::Result<Vec<u8>> {
         let address = SocketAddrV4::new(Ipv4Addr::new(127, 0, self.net, node), 8080);
         let mut stream = TcpStream::connect_timeout(&address.into(), Duration::from_millis(500))?;
         stream.set_read_timeout(Some(timeout))?;
@@ -52,9 +71,8 @@ impl Demo {
             length => format!("Content-Type: application/json\r\nContent-Length: {length}\r\n"),
         };
         let request = format!(
-            "{method} {path} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {}\r\n{content}Connection: close\r\n\
-             \r\n{body}",
-            self.token
+            "{method} {path} HTTP/1.1\r\nHost: {address}\r\nAuthorization: Bearer {token}\r\n{content}\
+             Connection: close\r\n\r\n{body}"
         );
         stream.write_all(request.as_bytes())?;
         let mut response = Vec::new();

@@ -12,7 +12,7 @@ use crate::api::Api;
 use crate::change::write_audit_record;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
-use crate::routes::calls::{find_visible, involves};
+use crate::routes::calls::find_controllable;
 use crate::session::Session;
 use crate::switch::ControlError;
 use crate::views::CallView;
@@ -40,13 +40,7 @@ impl ControlledCall {
         // A program acts on an event that another node may have published first.
         session.view = api.consistent_view().await?;
         let (tenant, _) = session.tenant(&tenant)?;
-        let call = find_visible(&session, tenant, &id)?.clone();
-        let queue = call.queued.as_ref().map_or("", |queued| &queued.queue);
-        if !session.identity.can_see_queue(queue)
-            && !involves(&session.view, &call, &session.identity.extension)
-        {
-            return Err(Problem::not_found("no such call in your queues"));
-        }
+        let call = find_controllable(&session, tenant, &id)?.clone();
         if session.view.is_emergency(tenant, &call.to.number) {
             return Err(Problem::conflict("call control does not act on an emergency call"));
         }
