@@ -85,10 +85,9 @@ impl Fetched {
     /// The command that updates the extension's `busy_until` and calendar error, or `None` if they are up to date.
     fn update_command(self, view: &State, source: &Source, now: ClusterTime) -> Option<Command> {
         let own = view.extension(source.tenant, &source.number)?;
-        let (mut updated, until) = (own.clone(), icalendar::until(&self.busy, now));
-        if until.is_some() || own.busy_until > now {
-            updated.busy_until = until.unwrap_or_default();
-        }
+        let mut updated = own.clone();
+        // A time that has passed is cleared too, because BLF follows only changes of the state.
+        updated.busy_until = icalendar::until(&self.busy, now).unwrap_or_default();
         // An earlier state machine version would refuse the whole command.
         if view.apply_version >= 3 {
             updated.calendar.as_mut()?.error = self.error;

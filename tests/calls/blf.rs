@@ -1,5 +1,6 @@
 //! BLF and instant messages, across nodes and after the failure of the notifying node.
 
+use crate::support::calendars::Radicale;
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 use crate::support::timing;
@@ -102,4 +103,27 @@ fn blf_on_a_feature_code_shows_its_setting() {
             phone.bye(&mut call);
         }
     }
+}
+
+#[test]
+fn blf_is_busy_during_a_calendar_event_and_idle_after_it() {
+    let demo = Demo::start();
+    let (owner, w) = (demo.account(), demo.account());
+    let mut subscriber = Phone::registered(&demo, &w, 1);
+    subscriber.subscribe(&owner.number, "dialog");
+    subscriber.await_notify(IDLE);
+    let host = demo.host();
+    let server = Radicale::start(host);
+    let added = Instant::now();
+    server.add_daily_meeting(40, 1);
+    let calendar =
+        serde_json::json!({"url": server.url(), "auth": {"username": "ann", "password": "secret"}});
+    demo.apply(&serde_json::json!({"inner_networks": [{"network": format!("{host}/32")}],
+        "tenants": [{"name": "acme", "extensions": [{"number": owner.number, "calendar": calendar}]}]}));
+    for state in [IN_CALL, IDLE] {
+        let is_wanted = |message: &tandem_phones::message::Message| message.body.contains(state);
+        let notify = subscriber.next(Duration::from_secs(40), is_wanted).expect(state);
+        subscriber.reply(&notify, 200, "OK");
+    }
+    assert!(added.elapsed() >= Duration::from_secs(18), "BLF is busy until the event ends");
 }

@@ -102,11 +102,13 @@ impl BusyExtensions {
         changed.extend(bound);
         if !before.config.extensions.ptr_eq(&now.config.extensions) {
             let quiet = |one: &Extension| one.is_dnd(now.time, "");
+            // A calendar event has already ended when its time is cleared.
+            let differ = |old: &Extension, new: &Extension| {
+                quiet(old) != quiet(new) || old.busy_until != new.busy_until
+            };
             let items = before.config.extensions.diff(&now.config.extensions);
             changed.extend(items.filter_map(|item| match item {
-                DiffItem::Update { old: (_, old), new: (row, new) } if quiet(old) != quiet(new) => {
-                    Some(row.clone())
-                }
+                DiffItem::Update { old: (_, old), new: (row, new) } if differ(old, new) => Some(row.clone()),
                 _ => None,
             }));
         }
@@ -397,6 +399,23 @@ mod tests {
             Command::Bind { node_epoch: tandem_state::NodeEpoch(1), binding, replaces: None },
         );
         state
+    }
+
+    #[test]
+    fn the_start_and_the_end_of_a_calendar_event_are_notified() {
+        let (mut busy, mut state) = (BusyExtensions::default(), state_with_subscription("101"));
+        state.apply_version = 3;
+        for (now, until) in [(2_000, 10_000), (12_000, 0)] {
+            let calendar =
+                serde_json::from_value(serde_json::json!({"url": "https://calendar.example/a.ics"}));
+            let own = state.extension(TenantId(1), "101").unwrap().clone();
+            let own = Extension { calendar: calendar.unwrap(), busy_until: ClusterTime(until), ..own };
+            state.time = ClusterTime(now);
+            busy.follow(&Arc::new(state.clone()));
+            apply(&mut state, now, Command::Configure { changes: vec![ConfigChange::put("acme", own)] });
+            let affected = busy.follow(&Arc::new(state.clone()));
+            assert_eq!(affected, BTreeSet::from([(TenantId(1), "w1".to_owned())]), "at {now}");
+        }
     }
 
     #[test]
