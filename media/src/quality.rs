@@ -3,6 +3,7 @@
 //! The MOS comes from the E-model (ITU-T G.107) with default values, except for delay (Id) and for the codec and its
 //! packet loss (Ie,eff). Loss is assumed to be random. All arithmetic is in thousandths.
 
+use crate::relay::{EndCounters, Evidence};
 use crate::stream::Received;
 
 /// The media quality fields of a CDR.
@@ -52,6 +53,29 @@ impl Impairment {
 const R_BEST: i64 = 93_200;
 /// Packetization delay plus the minimum jitter buffer delay.
 const BUFFER_MS: u64 = 40;
+/// A party's audio has stopped after this long without RTP and RTCP.
+const STOPPED_MS: u64 = 15_000;
+/// It has stopped sooner if its RTCP counts this many packets that did not arrive.
+const MISSING_PACKETS: u64 = 100;
+
+/// The quality of the audio that arrived at an end. If that audio stopped for good, the MOS counts the rest of the call
+/// as lost. The loss itself does not, because no sequence number shows it.
+pub fn quality_at(end: &EndCounters, codec: Impairment) -> Option<Quality> {
+    let measured = quality(&end.received, end.rtt_us, codec)?;
+    let Evidence { expected_ms, silent_ms, .. } = end.evidence;
+    if !has_stopped(&end.evidence) {
+        return Some(measured);
+    }
+    let silent_ppm = saturate(u128::from(silent_ms) * 1_000_000 / u128::from(expected_ms.max(1)));
+    Some(Quality { mos_x100: measured.mos_x100.min(mos_x100(silent_ppm, BUFFER_MS, codec)), ..measured })
+}
+
+/// A party whose RTCP goes on and counts no packets is muted.
+fn has_stopped(evidence: &Evidence) -> bool {
+    let is_gone =
+        evidence.silent_ms >= STOPPED_MS && evidence.rtcp_silent_ms.is_none_or(|ms| ms >= STOPPED_MS);
+    is_gone || evidence.missing_packets >= MISSING_PACKETS
+}
 
 /// The quality of one direction. `rtt_us` is the round-trip time from RTCP, 0 when it is not known. `None` when nothing
 /// was received.
@@ -129,6 +153,26 @@ mod tests {
         assert_eq!(of_loss, [439, 430, 388, 336, 209, 115]);
         assert!(mos_x100(0, 200, Impairment::G711) > mos_x100(0, 400, Impairment::G711));
         assert_eq!(mos_x100(1_000_000, 2000, Impairment::G711), 100);
+    }
+
+    #[test]
+    fn audio_that_stops_lowers_the_mos_unless_rtcp_shows_that_the_party_is_muted() {
+        let mos = |silent_ms, rtcp_silent_ms, missing_packets| {
+            let evidence = Evidence {
+                expected_ms: 23_000,
+                silent_ms,
+                rtcp_silent_ms,
+                missing_packets,
+                ..Evidence::default()
+            };
+            let received = Received { packets: 150, ..Received::default() };
+            let end = EndCounters { received, evidence, ..EndCounters::default() };
+            quality_at(&end, Impairment::G711).unwrap().mos_x100
+        };
+        for stopped in [mos(20_000, None, 0), mos(20_000, Some(20_000), 0), mos(10_000, Some(1_000), 400)] {
+            assert!(stopped < 200, "{stopped}");
+        }
+        assert_eq!([mos(20_000, Some(1_000), 0), mos(3_000, None, 0)], [439; 2]);
     }
 
     #[test]

@@ -381,7 +381,7 @@ fn quality_stats(counters: &SessionCounters) -> Quality {
 
 /// The worst quality of the audio that arrived at these ends.
 fn stream_quality<'a>(ends: impl Iterator<Item = &'a EndCounters>) -> Option<StreamQuality> {
-    let each = ends.map(|end| quality::quality(&end.received, end.rtt_us, Impairment::G711));
+    let each = ends.map(|end| quality::quality_at(end, Impairment::G711));
     let worst = each.fold(None, quality::worse)?;
     let mos_x100 = u16::try_from(worst.mos_x100).unwrap_or(u16::MAX);
     Some(StreamQuality { mos_x100, loss_ppm: worst.loss_ppm, jitter_us: worst.jitter_us })

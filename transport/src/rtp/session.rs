@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 
 use tandem_media::plan::{EndId, MediaPlan};
-use tandem_media::quality::{Impairment, Quality, quality, worse};
+use tandem_media::quality::{Impairment, Quality, quality_at, worse};
 use tandem_media::relay::{ENDS_MAX, EndCounters};
 use tokio::sync::oneshot;
 
@@ -178,7 +178,7 @@ impl Session {
 impl SessionCounters {
     /// The worst quality over all directions, for the CDR. `None` if no RTP was received.
     pub fn quality(&self, codec: Impairment) -> Option<Quality> {
-        let of_end = |end: &EndCounters| quality(&end.received, end.rtt_us, codec);
+        let of_end = |end: &EndCounters| quality_at(end, codec);
         self.ends.iter().map(of_end).fold(None, worse)
     }
 }
