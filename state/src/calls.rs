@@ -40,6 +40,7 @@ pub use control_order::{
 pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use monitor::MonitorSession;
+pub use monitoring::{audited_extension, audited_supervisor};
 
 /// The replicated call tables. Rows are shared and keys are inline, because every call copies tree nodes of each table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -65,8 +65,11 @@ fn a_supervisor_monitors_whispers_barges_and_takes_over() {
             && hears(&customer, &[AGENT, SUPERVISOR], &[CUSTOMER])
     });
     let audit = demo.items(2, "/v1/audit").iter().map(ToString::to_string).collect::<String>();
+    let record = |how: &str| {
+        format!("user sue@acme.example at extension acme/{} {how} extension acme/{}", c.number, a.number)
+    };
     for how in ["listens to", "whispers to", "joins"] {
-        assert!(audit.contains(&format!("extension {} {how} {}", c.number, a.number)), "{audit}");
+        assert!(audit.contains(&record(how)), "{audit}");
     }
 
     supervisor.command("sndcode", "4");
@@ -86,7 +89,7 @@ fn a_supervisor_monitors_whispers_barges_and_takes_over() {
         });
     }
     let audit = demo.items(2, "/v1/audit").iter().map(ToString::to_string).collect::<String>();
-    assert!(audit.contains(&format!("extension {} takes the place of {}", c.number, a.number)), "{audit}");
+    assert!(audit.contains(&record("takes the place of")), "{audit}");
     customer.hang_up();
     demo.await_no_calls(&a);
 }

@@ -6,6 +6,7 @@ use tandem_callflow::{MonitorMode, StepState};
 use super::lifecycle::call_info;
 use crate::apply::{ApplyStep, Publication};
 use crate::calls::{Call, MonitorSession, StepKind};
+use crate::config::User;
 use crate::event::{EventKind, MonitorEvent};
 use crate::ids::*;
 use crate::tables::State;
@@ -19,6 +20,29 @@ impl Call {
         let (took_over, queue) = (false, String::new());
         Some(MonitorSession { call, agent: step.id.clone(), mode: step_state.mode, took_over, queue })
     }
+}
+
+/// A supervisor in an audit record, as an erasure finds it: `user ann@acme.example at extension acme/104`.
+pub fn audited_supervisor(state: &State, tenant: TenantId, number: &str) -> String {
+    let users = state.all_of::<User>(tenant).filter(|user| user.extension.as_deref() == Some(number));
+    let user = users.max_by_key(|user| user.role).map(|user| format!("user {} at ", user.email));
+    user.unwrap_or_default() + &audited_extension(state, tenant, number)
+}
+
+/// An extension in an audit record: `extension acme/101`.
+pub fn audited_extension(state: &State, tenant: TenantId, number: &str) -> String {
+    format!("extension {}/{number}", state.tenant(tenant).map_or("", |tenant| tenant.name.as_str()))
+}
+
+/// The audit record of a supervisor's step.
+fn audit(state: &State, call: &Call, verb: &str, session: &MonitorSession) -> Publication {
+    let (supervisor, MonitorSession { call: of, agent, .. }) = (&call.from.number, session);
+    if state.apply_version < 5 {
+        return Publication::Audit(format!("extension {supervisor} {verb} {agent} in call {of}"));
+    }
+    let supervisor = audited_supervisor(state, call.tenant, supervisor);
+    let agent = audited_extension(state, call.tenant, agent);
+    Publication::Audit(format!("{supervisor} {verb} {agent} in call {of}"))
 }
 
 impl State {
@@ -36,15 +60,13 @@ impl State {
         }
         let former = std::mem::replace(&mut call.monitor, now.clone());
         let Some(of) = now.as_ref().or(former.as_ref()) else { return };
-        if let Some(MonitorSession { call: of, agent, mode, .. }) = &now {
-            let supervisor = &call.from.number;
-            let verb = match mode {
+        if let Some(session) = &now {
+            let verb = match session.mode {
                 MonitorMode::Listen => "listens to",
                 MonitorMode::Whisper => "whispers to",
                 MonitorMode::Barge => "joins",
             };
-            step.effects
-                .push(Publication::Audit(format!("extension {supervisor} {verb} {agent} in call {of}")));
+            step.effects.push(audit(self, call, verb, session));
         }
         let event = MonitorEvent {
             call: call_info(call),
@@ -59,10 +81,7 @@ impl State {
     /// recorded if the monitored call was to be.
     fn replace_agent(&self, step: &mut ApplyStep<'_>, call: &mut Call, former: MonitorSession) {
         let MonitorSession { call: of, agent, .. } = &former;
-        step.effects.push(Publication::Audit(format!(
-            "extension {} takes the place of {agent} in call {of}",
-            call.from.number
-        )));
+        step.effects.push(audit(self, call, "takes the place of", &former));
         let event = MonitorEvent { call: call_info(call), monitored: *of, agent: agent.clone(), mode: None };
         step.event(Some(call.tenant), EventKind::Monitor(Box::new(event)));
         let monitored = self.calls.active.get(of);
@@ -89,5 +108,40 @@ impl State {
             .take_while(move |((monitored, _), ())| *monitored == of);
         rows.filter_map(|((_, by), ())| self.calls.active.get(by))
             .filter_map(|by| Some((by, by.monitor.as_ref()?)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::archive::{ArchivePayload, ArchiveRecord, AuditRecord};
+    use crate::config::{ConfigChange, UserRole};
+    use crate::fixture::{configure, leased, propose, run};
+
+    #[test]
+    fn an_erasure_finds_the_supervisor_and_the_agent_in_an_audit_record() {
+        let (mut state, acme) = (leased(), TenantId(1));
+        state.apply_version = 4;
+        let (email, extension) = ("sue@acme.example".to_owned(), Some("101".to_owned()));
+        let sue = User { email, extension, role: UserRole::Supervisor, ..User::default() };
+        let applied = run(&mut state, propose(1, 900, configure(vec![ConfigChange::put("acme", sue)])));
+        assert!(applied.outcomes.iter().all(Result::is_ok), "{applied:?}");
+        let action = format!(
+            "{} joins {}",
+            audited_supervisor(&state, acme, "101"),
+            audited_extension(&state, acme, "102")
+        );
+        assert_eq!(action, "user sue@acme.example at extension acme/101 joins extension acme/102");
+        for (number, left) in [
+            ("101", "user * at extension * joins extension acme/102"),
+            ("102", "user sue@acme.example at extension acme/101 joins extension *"),
+        ] {
+            let principal = crate::Principal::Node(NodeId(1));
+            let audit = AuditRecord { at: state.time, principal, action: action.clone() };
+            let payload = ArchivePayload::Audit(audit);
+            let mut record = ArchiveRecord { payload, ..applied.archive[0].record.clone() };
+            assert!(state.person(acme, number).unwrap().blank(&mut record));
+            assert!(matches!(record.payload, ArchivePayload::Audit(audit) if audit.action == left), "{left}");
+        }
     }
 }

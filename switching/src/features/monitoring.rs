@@ -1,31 +1,52 @@
 //! Call monitoring (listen, whisper, barge): which calls a supervisor may monitor, and the mode of a monitored call.
 
 use tandem_callflow::MonitorTarget;
+use tandem_state::bounds::ACTION_MAX;
+use tandem_state::calls::{audited_extension, audited_supervisor};
 use tandem_state::config::{Queue, User, UserRole};
-use tandem_state::{CallId, State, TenantId};
+use tandem_state::{CallId, Command, State, TenantId};
 
 use crate::call::Monitoring;
 use crate::features::linked_calls;
 
-/// The call of extension `of`, if the user of extension `by` may monitor it. That needs the supervisor role or higher.
-/// A user who is limited to certain queues may monitor only their agents.
+/// The call of extension `of`, if the user of extension `by` may monitor it.
 pub(crate) fn monitor_target(
     state: &State,
     tenant: TenantId,
     by: Option<&str>,
     of: &str,
 ) -> Option<MonitorTarget> {
-    let serves = |name: &String| state.find::<Queue>(tenant, name).is_some_and(|queue| queue.has_agent(of));
-    let may = |user: &User| {
-        user.role >= UserRole::Supervisor && (user.queues.is_empty() || user.queues.iter().any(serves))
-    };
-    let mut own = state.all_of::<User>(tenant).filter(|user| by.is_some() && user.extension.as_deref() == by);
-    if !own.any(may) || by == Some(of) {
+    if !may_monitor(state, tenant, by, of) || by == Some(of) {
         return None;
     }
     linked_calls::bridged_legs(state, tenant, of)
         .next()
         .map(|(call, leg)| MonitorTarget { call: call.id.0, leg: leg.id.0 })
+}
+
+/// Monitoring needs the supervisor role or higher. A user who is limited to certain queues may monitor only their
+/// agents.
+fn may_monitor(state: &State, tenant: TenantId, by: Option<&str>, of: &str) -> bool {
+    let serves = |name: &String| state.find::<Queue>(tenant, name).is_some_and(|queue| queue.has_agent(of));
+    let may = |user: &User| {
+        user.role >= UserRole::Supervisor && (user.queues.is_empty() || user.queues.iter().any(serves))
+    };
+    state.all_of::<User>(tenant).filter(|user| by.is_some() && user.extension.as_deref() == by).any(may)
+}
+
+/// The command that audits an attempt to monitor an extension without the right to.
+pub(crate) fn refusal_audit(state: &State, tenant: TenantId, by: Option<&str>, of: &str) -> Option<Command> {
+    if state.extension(tenant, of).is_none() || may_monitor(state, tenant, by, of) {
+        return None;
+    }
+    let agent = audited_extension(state, tenant, of);
+    let refused = |who: String| format!("{who} is refused monitoring of {agent}");
+    let Some(by) = by else {
+        return Some(Command::Audit { action: refused("an external caller".to_owned()) });
+    };
+    // An overlong record would be refused, and a truncated address would escape an erasure.
+    let action = Some(refused(audited_supervisor(state, tenant, by))).filter(|text| text.len() <= ACTION_MAX);
+    Some(Command::Audit { action: action.unwrap_or_else(|| refused(audited_extension(state, tenant, by))) })
 }
 
 /// How a call is monitored, in the most intrusive mode among its supervisors. `None` if it is not monitored.
@@ -35,4 +56,30 @@ pub(crate) fn monitoring_of(state: &State, call: CallId) -> Option<Monitoring> {
     let queue = call.queued.as_ref().and_then(|queued| state.find::<Queue>(call.tenant, &queued.queue));
     let plays_beep = queue.is_some_and(|queue| queue.tells_agents);
     Some(Monitoring { agent: supervisor.agent.clone(), mode: supervisor.mode, plays_beep })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tandem_state::config::ConfigChange;
+
+    use super::*;
+    use crate::fixture;
+
+    #[test]
+    fn an_attempt_is_audited_as_refused_only_if_the_caller_lacks_the_right() {
+        let mut state = fixture::state();
+        state.apply_version = 3;
+        let mut audit_for = |role: &str| {
+            let user = json!({"email": "ann@acme.example", "role": role, "extension": "101"});
+            let changes = vec![ConfigChange::put("acme", serde_json::from_value::<User>(user).unwrap())];
+            fixture::apply(&mut state, 1_000, Command::Configure { changes });
+            refusal_audit(&state, TenantId(1), Some("101"), "102")
+        };
+        let action =
+            "user ann@acme.example at extension acme/101 is refused monitoring of extension acme/102";
+        assert_eq!(audit_for("user"), Some(Command::Audit { action: action.to_owned() }));
+        assert_eq!(audit_for("supervisor"), None);
+        assert!(refusal_audit(&state, TenantId(1), None, "102").is_some());
+    }
 }

@@ -20,7 +20,7 @@ pub enum Request {
     QueueStatus(String),
     /// Changes forwarding, DND or another setting by a feature code; answered with [`Event::SettingChanged`].
     ChangeSetting { setting: Setting, extension: Option<String> },
-    /// Asks for admission with the digits typed so far; answered with [`Event::Admission`].
+    /// Asks for admission with the PIN that the caller has entered, if any; answered with [`Event::Admission`].
     JoinConference { conference: String, pin: String, extension: Option<String> },
     /// Mutes or locks the caller's conference.
     ControlConference(ConferenceCommand),
@@ -75,9 +75,12 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
             Response { input, ..propose(conference::wrong_pin_command(view, caller, &conference, &pin)) }
         }
         Request::ControlConference(order) => propose(conference::control_command(view, tenant, id, order)),
-        Request::Monitor { target, extension } => answer(Input::FlowEvent(Event::MonitorTarget(
-            monitoring::monitor_target(view, tenant, extension.as_deref(), &target),
-        ))),
+        Request::Monitor { target, extension } => {
+            let by = extension.as_deref();
+            let found = monitoring::monitor_target(view, tenant, by, &target);
+            let input = Some(Input::FlowEvent(Event::MonitorTarget(found)));
+            Response { input, ..propose(monitoring::refusal_audit(view, tenant, by, &target)) }
+        }
         Request::HandOver { leg, extension } => {
             let mobile = view.extension(tenant, &extension).map(|own| own.mobile.clone());
             let action = mobile.filter(|mobile| !mobile.is_empty()).map(ControlAction::ToMobile);
