@@ -210,6 +210,13 @@ mod tests {
     }
 
     #[test]
+    fn the_guide_does_not_mention_the_apply_file_which_only_operators_have() {
+        for (file, content) in files(&BRAND) {
+            assert!(!content.to_lowercase().replace('\n', " ").contains("apply file"), "{file}");
+        }
+    }
+
+    #[test]
     fn every_link_and_image_has_a_target_in_the_guide() {
         let files = files(&BRAND);
         for (file, content) in &files {
