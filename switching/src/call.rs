@@ -46,7 +46,7 @@ pub use interface::{Effect, Input, Output, Proposal};
 pub use leg::Leg;
 pub use media::extra_streams::{count_extra_streams, extra_streams_of};
 pub use media::webrtc::Handshake;
-pub use media::{has_unreadable_body, is_relayable};
+pub use media::{has_unreadable_body, is_relayable, offers_other_family};
 pub use setup::{InterruptedCall, Setup, SetupTarget};
 pub use signalling::messages::epoch_of_cseq;
 pub(crate) use signalling::messages::{ALLOW, last_cseq, unsupported_option_tags};

@@ -18,7 +18,7 @@ use crate::routing::trunks::Hop;
 
 /// A node without registrations.
 pub(crate) fn here() -> ThisNode {
-    ThisNode { node: NodeId(9), udp: vec!["127.0.0.9:5060".parse().unwrap()] }
+    ThisNode { node: NodeId(9), udp: vec!["127.0.0.9:5060".parse().unwrap()], rtp: [127, 0, 0, 9].into() }
 }
 
 /// A fake node 1, for building a `DecisionContext`.
@@ -38,7 +38,11 @@ pub(crate) struct Node {
 impl Default for Node {
     fn default() -> Node {
         Node {
-            here: ThisNode { node: NodeId(1), udp: vec!["127.0.0.1:5060".parse().unwrap()] },
+            here: ThisNode {
+                node: NodeId(1),
+                udp: vec!["127.0.0.1:5060".parse().unwrap()],
+                rtp: [127, 0, 0, 1].into(),
+            },
             lease: Lease { epoch: Some(NodeEpoch(1)), is_valid: true },
             dialogs: BTreeSet::new(),
             calls: 0,

@@ -107,6 +107,8 @@ pub struct ThisNode {
     pub node: NodeId,
     /// Its SIP addresses for UDP.
     pub udp: Vec<SocketAddr>,
+    /// The RTP address in its SDP.
+    pub rtp: std::net::IpAddr,
 }
 
 /// A routing failure.

@@ -33,13 +33,18 @@ pub(crate) struct Sockets {
 }
 
 impl Sockets {
-    pub(crate) fn new(node: Arc<LocalNode>, transport: SipTransport, service: ServiceAddresses) -> Sockets {
+    pub(crate) fn new(
+        node: Arc<LocalNode>,
+        transport: SipTransport,
+        service: ServiceAddresses,
+        rtp: std::net::IpAddr,
+    ) -> Sockets {
         let locals = transport.locals(Transport::Udp).to_vec();
         let ports: BTreeSet<u16> = locals.iter().map(SocketAddr::port).collect();
         let served =
             service.own.iter().flat_map(|address| ports.iter().map(|port| SocketAddr::new(*address, *port)));
-        let here = ThisNode { node: node.id, udp: served.chain(locals.iter().copied()).collect() };
-        let here_unserved = ThisNode { node: node.id, udp: locals };
+        let here = ThisNode { node: node.id, udp: served.chain(locals.iter().copied()).collect(), rtp };
+        let here_unserved = ThisNode { node: node.id, udp: locals, rtp };
         Sockets {
             hep: crate::hep::Capture::new(node.cluster.clone()),
             node,

@@ -101,7 +101,11 @@ impl Sim {
         decide: impl FnOnce(&mut Deciders<'_>, &NodeContext<'_>) -> T,
     ) -> T {
         let (now, lease) = (self.now(id), self.lease(id));
-        let here = ThisNode { node: id, udp: vec![flow(id, ([192, 0, 2, 1], 5060).into()).local] };
+        let here = ThisNode {
+            node: id,
+            udp: vec![flow(id, ([192, 0, 2, 1], 5060).into()).local],
+            rtp: [198, 51, 100, 1].into(),
+        };
         let node = self.nodes.get(&id).expect("unknown node id");
         let process = self.work.processes.get_mut(&id).expect("the node is not running");
         let (calls, dialogs, random) = (&process.calls, &process.dialogs, &process.random);

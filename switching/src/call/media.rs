@@ -40,6 +40,31 @@ pub fn is_relayable(invite: &Message) -> bool {
     }
 }
 
+/// Whether a request offers audio at an address of the other IP version than `own`, the node's RTP address. No answer
+/// can serve that offer (RFC 6157 section 4.1). WebRTC is exempt, because ICE chooses its addresses.
+pub fn offers_other_family(request: &Message, own: IpAddr) -> bool {
+    let other = if own.is_ipv4() { "c=IN IP6" } else { "c=IN IP4" };
+    let text = messages::sdp_text(request).filter(|text| text.contains(other));
+    text.and_then(|text| Sdp::parse(&text).ok()).is_some_and(|sdp| has_other_family(&sdp, own))
+}
+
+impl LegMedia {
+    /// Whether an offer moves the party's audio to the other IP version. A party that is there already, as in an
+    /// emergency call, must be able to refresh its session.
+    pub(super) fn leaves_family(&self, offer: &SdpText) -> bool {
+        let own = self.local_address.ip();
+        let is_other = |sdp: &SdpText| sdp.parsed().is_some_and(|sdp| has_other_family(sdp, own));
+        is_other(offer) && !self.remote.as_ref().is_some_and(is_other)
+    }
+}
+
+fn has_other_family(sdp: &Sdp, own: IpAddr) -> bool {
+    let destination = sdp.audio().filter(|audio| !audio.is_webrtc()).and_then(|audio| sdp.destination(audio));
+    let address = destination.and_then(|(address, _)| address.parse::<IpAddr>().ok());
+    address
+        .is_some_and(|address| !address.is_unspecified() && address.to_canonical().is_ipv4() != own.is_ipv4())
+}
+
 /// Whether an INVITE has a body that Tandem must understand but cannot (RFC 3261 section 8.2.3). A multipart body
 /// without SDP, such as a location, and a body that is marked as optional leave the offer to the response.
 pub fn has_unreadable_body(invite: &Message) -> bool {

@@ -65,8 +65,10 @@ pub struct JoinRequest {
     pub replaces_leg: Option<LegId>,
 }
 
-fn unsupported_media_cause(invite: &Message) -> Option<Cause> {
-    (!call::is_relayable(invite)).then_some(Cause::MediaNotAcceptable)
+/// An emergency call connects even if the node cannot exchange audio with the caller.
+fn unsupported_media_cause(ctx: &NodeContext<'_>, invite: &Message, is_emergency: bool) -> Option<Cause> {
+    let is_unreachable = !is_emergency && call::offers_other_family(invite, ctx.here.rtp);
+    (is_unreachable || !call::is_relayable(invite)).then_some(Cause::MediaNotAcceptable)
 }
 
 /// Hot desking: a call from a phone belongs to the user who is logged in at it.
@@ -250,6 +252,9 @@ impl RequestHandler {
         user: User,
         request: Request,
     ) {
+        if call::offers_other_family(&request.message, ctx.here.rtp) {
+            return self.answer(request, Answer::of(488));
+        }
         let join_request = JoinRequest { call: call.id, user, request, replaces_leg };
         match call.owner == ctx.node() {
             true => self.emit(Output::Join(Box::new(join_request))),
@@ -302,7 +307,7 @@ impl RequestHandler {
                 .err()
                 .filter(|cause| !is_excused(cause))
         });
-        let routed = match refused.or_else(|| unsupported_media_cause(&request.message)) {
+        let routed = match refused.or_else(|| unsupported_media_cause(ctx, &request.message, false)) {
             Some(cause) => Err((Party { number: called, name: String::new() }, cause)),
             None if callback.is_some() => {
                 Ok(Route::to_flow(Party { number: called, name: String::new() }, callback))
@@ -345,7 +350,7 @@ impl RequestHandler {
             true => None,
             false => self.limit_cause(ctx, user.tenant, Some((user.party.number.as_str(), own))),
         };
-        if let Some(cause) = refused.or_else(|| unsupported_media_cause(invite)) {
+        if let Some(cause) = refused.or_else(|| unsupported_media_cause(ctx, invite, is_emergency)) {
             return Err(to(cause));
         }
         if !is_emergency && !routing::is_tenant_host(ctx.view, user.tenant, dialled.host) {

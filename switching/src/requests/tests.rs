@@ -84,14 +84,20 @@ impl Harness {
     }
 
     fn calls(&mut self, number: &str) -> Vec<Output> {
-        let branch = next_branch();
+        self.calls_with(number, "")
+    }
+
+    fn calls_with(&mut self, number: &str, sdp: &str) -> Vec<Output> {
+        let (branch, length) = (next_branch(), sdp.len());
+        let kind = if sdp.is_empty() { "" } else { "Content-Type: application/sdp\r\n" };
         self.receive_authenticated(|authorization| {
             let authorization =
                 if authorization.is_empty() { String::new() } else { format!("{authorization}\r\n") };
             let text = format!(
                 "INVITE sip:{number}@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bK{branch}\r\n\
                  From: <sip:101@acme.example>;tag=a\r\nTo: <sip:{number}@acme.example>\r\nCall-ID: c1\r\n\
-                 Contact: <sip:101@192.0.2.1>\r\nCSeq: 1 INVITE\r\n{authorization}Content-Length: 0\r\n\r\n"
+                 Contact: <sip:101@192.0.2.1>\r\nCSeq: 1 INVITE\r\n{authorization}{kind}\
+                 Content-Length: {length}\r\n\r\n{sdp}"
             );
             Message::parse(text.into()).unwrap()
         })
@@ -267,4 +273,24 @@ fn a_phone_that_registered_with_sha256_is_never_offered_md5_alone() {
     };
     assert_eq!(offers_sha256_after_retries(true), [true, true, true]);
     assert_eq!(offers_sha256_after_retries(false), [true, false, false]);
+}
+
+#[test]
+fn an_offer_of_the_other_address_family_gets_488_unless_it_is_an_emergency_call() {
+    for (rtp, offered, number, is_refused) in [
+        ("127.0.0.1", "IP6 2001:db8::1", "102", true),
+        ("::1", "IP4 192.0.2.1", "102", true),
+        ("127.0.0.1", "IP4 192.0.2.1", "102", false),
+        ("::1", "IP6 2001:db8::1", "102", false),
+        ("::1", "IP4 0.0.0.0", "102", false),
+        ("127.0.0.1", "IP6 2001:db8::1", "999", false),
+    ] {
+        let mut harness = Harness::with_a_carrier();
+        harness.node.here.rtp = rtp.parse().unwrap();
+        let sdp = format!(
+            "v=0\r\no=- 1 1 IN {offered}\r\ns=-\r\nc=IN {offered}\r\nt=0 0\r\nm=audio 4000 RTP/AVP 8\r\n"
+        );
+        let outputs = harness.calls_with(number, &sdp);
+        assert_eq!(status(&outputs) == Some(488), is_refused, "{offered} to {number} at {rtp}: {outputs:?}");
+    }
 }

@@ -123,6 +123,10 @@ impl Call {
         if *message.method() == Method::Update && sdp_body.is_none() {
             return self.on_update_without_sdp(id, key, &message);
         }
+        if self.find_leg(id).zip(sdp_body.as_ref()).is_some_and(|(leg, offer)| leg.media.leaves_family(offer))
+        {
+            return self.respond_without_body(id, key, &message, 488, None);
+        }
         let early_offer = sdp_body.as_deref().filter(|_| *message.method() == Method::Update);
         if early_offer.is_some_and(|offer| self.answer_early_update(id, &key, &message, offer)) {
             return;

@@ -193,8 +193,11 @@ impl Phone {
     /// Builds SDP of a kind: `sendrecv`, `sendonly`, `recvonly`, `inactive`, `nowhere` (RFC 2543 hold), `pcmu`, `g722`,
     /// `g729`, `video` or `fax`. `events` and `events96` add telephone-event as 101 or 96, and `moved` has another
     /// port. `two_lines` offers a G.729 line before the usual one, and `second_line` rejects that line.
-    /// `wideband` has G.722 before G.711, and `opus` has only Opus.
+    /// `wideband` has G.722 before G.711, and `opus` has only Opus. `ipv6` has an IPv6 address.
     fn sdp(&self, kind: &str) -> String {
+        if kind == "ipv6" {
+            return self.sdp("sendrecv").replace("IP4 192.0.2.", "IP6 2001:db8::");
+        }
         if kind == "fax" {
             return format!(
                 "v=0\r\no=phone 7 1 IN IP4 192.0.2.{0}\r\ns=-\r\nc=IN IP4 192.0.2.{0}\r\nt=0 0\r\n\
