@@ -15,6 +15,7 @@ pub(crate) mod mailer;
 mod metrics_access;
 mod notify;
 pub(crate) mod pid;
+mod rtp_check;
 pub(crate) mod signals;
 mod suppliers;
 mod switch;
@@ -145,11 +146,16 @@ fn start_services(services: &Services, config: &Config, cluster: &Cluster, prome
     {
         services.spawn(job.name, job.start);
     }
+    let (sip_host, rtp) = (config.sip_advertise.clone(), config.rtp_advertise);
     let (node, config) = (cluster.clone(), config.clone());
     services.spawn("first-token", move || first_token::commit(config.clone(), node.clone()));
     if cluster.role() == Role::Full {
         let node = cluster.clone();
         services.spawn("fax-check", move || fax_check::serve(node.clone()));
+    }
+    if cluster.role() == Role::Full && !rtp.is_loopback() {
+        let node = cluster.clone();
+        services.spawn("rtp-check", move || rtp_check::serve(node.clone(), sip_host.clone(), rtp));
     }
     services.spawn("metrics", move || upkeep(prometheus.clone()));
 }

@@ -206,7 +206,7 @@ impl Resolve for SsrfFilter {
 
 /// Whether an address is globally routable (RFC 6890). NAT64 and 6to4 addresses are judged by their embedded IPv4
 /// address.
-fn is_public(address: IpAddr) -> bool {
+pub fn is_public(address: IpAddr) -> bool {
     match address {
         IpAddr::V4(address) => is_public_v4(address),
         IpAddr::V6(address) => {
