@@ -58,10 +58,11 @@ impl Node {
             return Err("the cluster does not know it by a name: see the node's log".into());
         }
         let last = self.metrics().last_log_index.unwrap_or(0);
-        let pong = self.ping(node).await.ok_or("it is unreachable")?;
+        let name = self.shared.view.load().node_name(node);
+        let pong = self.ping(node).await.ok_or_else(|| format!("{name} is unreachable"))?;
         if pong.applied.saturating_add(PROMOTION_LAG_MAX) < last {
             return Err(format!(
-                "it has not caught up: it has applied {} of {last} log entries",
+                "{name} has not caught up: it has applied {} of {last} log entries",
                 pong.applied
             ));
         }
@@ -157,7 +158,8 @@ impl Node {
         }
         let disk = self.check_can_vote(to).await.map_err(MemberResponse::Refused)?.storage;
         if disk != StorageState::Ok {
-            return refused(format!("its disk is {}: it would step down at once", disk.as_str()));
+            let name = self.shared.view.load().node_name(to);
+            return refused(format!("the disk of {name} is {}: it would step down at once", disk.as_str()));
         }
         self.remember_quorum();
         if let Err(error) = self.raft().trigger().transfer_leader(to.0).await {
