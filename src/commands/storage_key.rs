@@ -14,19 +14,34 @@ use crate::output::progress;
 /// The `statfs` types of tmpfs and overlayfs, whose files are lost with a reboot or a container.
 const VOLATILE: [i128; 2] = [0x0102_1994, 0x794c_7630];
 
-/// Like [`create`], and tells the operator about a new key.
+/// Like [`create`], and tells the operator about a new key, or that it will lie in the data directory.
 pub(super) fn create_and_announce(config: &Config) -> anyhow::Result<()> {
     if let Some(file) = create(config)? {
         progress(&format!(
             "created the storage key {}: keep a copy, the node cannot start without it",
             file.display()
         ));
+    } else if lands_in_data(&config.storage_key, &config.data) && !config.data.join("identity.json").exists()
+    {
+        progress(&format!(
+            "warning: the storage key will lie in the data directory {}, so a copy of that reveals the secrets; \
+             move the key to a persistent folder outside it, and set node.storage_key",
+            config.data.display()
+        ));
     }
     Ok(())
 }
 
+fn lands_in_data(key: &KeyLocation, data: &Path) -> bool {
+    match key {
+        KeyLocation::Required(file) => file.starts_with(data),
+        KeyLocation::Preferred(file) => file.starts_with(data) || !file.exists(),
+        KeyLocation::Unspecified => true,
+    }
+}
+
 /// Returns the file if it was created. Call this before the command gives up root. If the default place does not suit,
-/// the node later keeps a key in its data directory, and `tandem doctor` says so.
+/// the node later keeps a key in its data directory.
 pub(crate) fn create(config: &Config) -> anyhow::Result<Option<&Path>> {
     let file = match &config.storage_key {
         KeyLocation::Required(file) => file,
@@ -78,4 +93,18 @@ fn mount(path: &Path) -> Option<(u32, u32, u64)> {
 /// The metadata of a directory, or of its nearest existing ancestor.
 fn nearest(path: &Path) -> Option<std::fs::Metadata> {
     path.ancestors().find_map(|folder| folder.metadata().ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_lands_in_the_data_directory_unless_it_has_a_place_outside() {
+        let lands = |key| lands_in_data(&key, Path::new("/nonexistent/data"));
+        assert!(lands(KeyLocation::Preferred("/nonexistent/storage.key".into())));
+        assert!(lands(KeyLocation::Required("/nonexistent/data/storage.key".into())));
+        assert!(!lands(KeyLocation::Required("/nonexistent/storage.key".into())));
+        assert!(!lands(KeyLocation::Preferred(std::env::current_exe().unwrap())));
+    }
 }
