@@ -583,6 +583,14 @@ const STORAGE: &[Metric] = &[
         "tandem_files",
         "Replicated files on this node, such as prompts, voicemail, call recordings and rate decks.",
     ),
+    gauge("tandem_damaged_files", "Files and archive segments that this node has found damaged, and not repaired yet."),
+    counter(
+        "tandem_damage_found_total",
+        "Files and archive segments that this node has found damaged or lost. `kind` is `file` or `archive`.",
+    )
+    .by(&["kind"]),
+    counter("tandem_damage_repaired_total", "Damaged files and archive segments that this node has repaired.")
+        .by(&["kind"]),
     counter(
         "tandem_files_single_copy_total",
         "Files that were confirmed with one copy, because a witness kept the quorum and no second full node was in \

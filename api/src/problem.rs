@@ -286,6 +286,9 @@ impl From<ArchiveError> for Problem {
                 Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of a previous response")
             }
             rebuilding @ ArchiveError::Rebuilding { .. } => Problem::unavailable(rebuilding.to_string()),
+            ArchiveError::Damaged { .. } => Problem::unavailable(
+                "these records are damaged on this node, and not repaired yet; use another node",
+            ),
             ArchiveError::Storage(why) => {
                 tracing::error!(%why, "cannot read the archive");
                 Problem::internal()

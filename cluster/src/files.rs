@@ -1,7 +1,8 @@
 //! File replication. Each full node holds every file that the state references, and a [`witness`] holds no audio. A
-//! write is confirmed once a second full node has the file, at another site if there is one. Missing files are fetched
-//! from peers. A file that has moved to an object store is on no node, and is read from there ([`remote`]).
+//! write is confirmed once a second full node has the file, at another site if there is one. Missing and damaged
+//! files are fetched from peers. A file that has moved to an object store is read from there ([`remote`]).
 
+mod damage;
 mod remote;
 mod upkeep;
 mod witness;
@@ -55,8 +56,6 @@ pub enum StoreFileError {
     NoReplica,
 }
 
-/// The chunk size: small enough not to delay call traffic on the same connection.
-const PART: usize = 128 * 1024;
 /// The timeout for one chunk.
 const PART_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long another node may take to fetch a file.
@@ -71,9 +70,7 @@ impl Node {
     ) -> Result<Bytes, String> {
         match request {
             FileRequest::Part { hash, offset } => {
-                let node = Arc::clone(self);
-                let part = move || node.files.part(hash, offset, PART);
-                let part = blocking(part).await.map_err(|error| error.to_string())?;
+                let part = self.read_part(hash, offset).await.map_err(|error| error.to_string())?;
                 Ok(encode(&part).into())
             }
             FileRequest::Replicate { hash } => Ok(encode(&self.fetch_file(hash, vec![from]).await).into()),
@@ -143,11 +140,15 @@ impl Node {
     }
 
     async fn file_of_peers(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
-        if self.is_witness() {
-            return Ok(self.read_from_peers(hash).await);
+        if !self.is_witness() && self.fetch_file(hash, self.replica_nodes()).await {
+            return self.read_file(hash).await;
         }
-        self.fetch_file(hash, self.replica_nodes()).await;
-        self.read_file(hash).await
+        Ok(if self.reads_through(hash) { self.read_from_peers(hash).await } else { None })
+    }
+
+    /// Whether a read takes a peer's copy without storing it. A disk that has damaged a file may refuse the repair.
+    fn reads_through(&self, hash: FileHash) -> bool {
+        self.is_witness() || self.files.damage.contains(hash)
     }
 
     async fn read_file(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
@@ -184,14 +185,19 @@ impl Node {
         hash: FileHash,
         offset: u64,
     ) -> io::Result<Option<(u64, Vec<u8>)>> {
-        if !self.files.has(hash) && !self.is_replaced(hash) {
-            if self.is_witness() {
-                return Ok(self.part_from_peers(hash, offset).await);
-            }
-            self.fetch_file(hash, self.replica_nodes()).await;
+        let found = self.read_part(hash, offset).await?;
+        if found.is_some() || self.is_replaced(hash) {
+            return Ok(found);
         }
+        if !self.is_witness() && self.fetch_file(hash, self.replica_nodes()).await {
+            return self.read_part(hash, offset).await;
+        }
+        Ok(if self.reads_through(hash) { self.part_from_peers(hash, offset).await } else { None })
+    }
+
+    async fn read_part(self: &Arc<Self>, hash: FileHash, offset: u64) -> io::Result<Option<(u64, Vec<u8>)>> {
         let node = Arc::clone(self);
-        blocking(move || node.files.part(hash, offset, PART)).await
+        blocking(move || node.files.part(hash, offset)).await
     }
 
     /// The other nodes in order of preference: other sites first, then this site, witnesses, and nodes without a lease.

@@ -18,6 +18,7 @@ mod node;
 mod proposals;
 mod raft;
 mod recovery;
+mod repair;
 mod reports;
 mod rpc;
 mod security;
@@ -47,6 +48,7 @@ pub use recovery::force_quorum::{
 };
 pub use recovery::relocate::{MoveError, move_data};
 pub use recovery::salvage::{Salvaged, cdr_from_text, cdr_to_text, salvage};
+pub use repair::{DAMAGE_CHECK, HAS_DAMAGE};
 pub use reports::doctor::{AUDIO_CHECK, Finding, Level, OVERLOAD_CHECK};
 pub use reports::status::{
     HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState,

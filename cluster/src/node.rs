@@ -316,11 +316,22 @@ pub(crate) async fn sync_addresses(node: Arc<Node>) {
 
 /// Fetches archive records from peers.
 pub(crate) struct PeerFetch {
-    pub(crate) peers: Arc<Peers>,
-    pub(crate) shared: Arc<Shared>,
+    peers: Arc<Peers>,
+    shared: Arc<Shared>,
     /// The members known at startup, for a node that has no Raft membership yet.
-    pub(crate) known: Vec<NodeId>,
-    pub(crate) stop: watch::Receiver<bool>,
+    known: Vec<NodeId>,
+    stop: watch::Receiver<bool>,
+}
+
+impl PeerFetch {
+    pub(crate) fn of(node: &Node) -> PeerFetch {
+        PeerFetch {
+            peers: Arc::clone(&node.peers),
+            shared: Arc::clone(&node.shared),
+            known: node.identity.members.iter().map(|(id, _)| *id).collect(),
+            stop: node.stop.subscribe(),
+        }
+    }
 }
 
 impl Fetch for PeerFetch {

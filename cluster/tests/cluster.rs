@@ -428,29 +428,24 @@ async fn more_files_than_a_node_fetches_at_once_reach_every_node() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_voter_cannot_be_removed_while_too_few_others_have_an_intact_archive() {
     let mut world = World::three().await;
-    world.propose(0, tenant("acme")).await.outcome.unwrap();
-    for id in 1..=500 {
-        world.propose(0, create_call(world.node(0), id)).await.outcome.unwrap();
-        world.propose(0, end_call(id)).await.outcome.unwrap();
-    }
-    world.settle().await;
+    world.make_calls(60).await;
     let leader = world.leader().await;
     let (damaged, leaving) = ((leader + 1) % 3, (leader + 2) % 3);
-    let _ = world.node(damaged).archive().events(None, None, 1).unwrap();
-    let file = world.old_events(damaged);
-    let whole = std::fs::read(&file).unwrap();
-    // Not at the file's start, which was verified when the node was promoted and is not read again.
-    let mut corrupt = whole.clone();
-    corrupt[whole.len() / 2] ^= 1;
-    std::fs::write(&file, corrupt).unwrap();
-
     let gone = world.node(leaving).node_id();
     world.kill(leaving).await;
+    // Both lose the same record, so neither can repair it. It is younger than the verification at their promotion.
+    let [file, _] = [damaged, leader].map(|at| world.flip_record(at, "events", 100));
+
     let refused = world.node(leader).remove(gone).await.unwrap_err().to_string();
-    assert!(refused.contains("whole on 1 of the 2 voters that would stay, and 2 are needed"), "{refused}");
+    assert!(refused.contains("whole on 0 of the 2 voters that would stay, and 2 are needed"), "{refused}");
     assert!(refused.contains(&format!("n{}: ", damaged + 1)), "{refused}");
     assert!(refused.contains(&*file.to_string_lossy()), "{refused}");
-    std::fs::write(&file, whole).unwrap();
+    world.flip_record(leader, "events", 100);
+    world
+        .until("the other node has repaired itself", |world| {
+            world.node(damaged).archive().events(None, None, 200).is_ok()
+        })
+        .await;
     world.node(leader).remove(gone).await.unwrap();
     world.stop().await;
 }

@@ -187,12 +187,14 @@ fn print_done(format: Format, node: &str, what: &str) -> anyhow::Result<()> {
 
 pub(super) async fn hash(client: Client, format: Format) -> anyhow::Result<()> {
     let report: HashView = client.get("/v1/cluster/hash", &[]).await?;
+    let has_damage = |error: &String| error.starts_with(tandem_cluster::HAS_DAMAGE);
+    let damaged = report.nodes.iter().find(|node| node.error.as_ref().is_some_and(has_damage));
     show(format, &report, |report| {
         let rows = report.nodes.iter().map(|node| {
             let shown = node.hash.clone().or_else(|| node.error.clone()).unwrap_or_default();
             [node.name.clone(), shown]
         });
-        let missing = report.nodes.iter().any(|node| node.hash.is_none());
+        let missing = damaged.is_none() && report.nodes.iter().any(|node| node.hash.is_none());
         let verdict = match (report.equal, missing) {
             (true, _) => "equal",
             (false, true) => "not all nodes responded",
@@ -200,6 +202,9 @@ pub(super) async fn hash(client: Client, format: Format) -> anyhow::Result<()> {
         };
         table(["NODE", "HASH"], rows) + &format!("{verdict} at log position {}\n", report.position)
     })?;
+    if let Some(node) = damaged {
+        return Err(refused(format!("{} has damaged data", node.name), "see `tandem runbook disk-rot`"));
+    }
     let missing: Vec<&str> =
         report.nodes.iter().filter(|node| node.hash.is_none()).map(|node| node.name.as_str()).collect();
     match (report.equal, missing.is_empty()) {

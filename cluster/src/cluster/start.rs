@@ -180,6 +180,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "member-announcement", member::announce);
     tasks::restarted(&node, "membership", member::maintain_membership);
     tasks::restarted(&node, "file-replication", files::run);
+    tasks::restarted(&node, "damage-repair", crate::repair::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);
     tasks::restarted(&node, "storage-encryption", crate::raft::compaction::encrypt_when_possible);
@@ -304,12 +305,7 @@ fn client_identity(identity: &Identity, start: ProcessStart, record: &NodeRecord
 
 async fn start_raft(node: &Arc<Node>, stores: Stores) -> Result<Raft, StartError> {
     let raft_error = |e: &dyn std::fmt::Display| StartError::Raft(e.to_string());
-    let fetch: Arc<dyn Fetch> = Arc::new(PeerFetch {
-        peers: Arc::clone(&node.peers),
-        shared: Arc::clone(&node.shared),
-        known: node.identity.members.iter().map(|(id, _)| *id).collect(),
-        stop: node.stop.subscribe(),
-    });
+    let fetch: Arc<dyn Fetch> = Arc::new(PeerFetch::of(node));
     let (shared, health) = (Arc::clone(&node.shared), Arc::clone(&node.health));
     stores.snapshots.check_covers(stores.log.begins_after())?;
     let machine = Machine::open(stores.archive, stores.snapshots, shared, fetch, health).map_err(|e| {

@@ -8,6 +8,7 @@ use tandem_state::FileHash;
 
 use crate::Cluster;
 use crate::node::Node;
+use crate::storage::files::PART;
 
 /// The reader of moved files.
 pub trait RemoteFiles: Send + Sync {
@@ -47,6 +48,6 @@ impl Node {
     pub(super) async fn moved_part(&self, hash: FileHash, offset: u64) -> Option<(u64, Vec<u8>)> {
         let bytes = self.read_moved(hash).await?;
         let rest = bytes.get(usize::try_from(offset).ok()?..).unwrap_or_default();
-        Some((u64::try_from(bytes.len()).ok()?, rest.get(..super::PART).unwrap_or(rest).to_vec()))
+        Some((u64::try_from(bytes.len()).ok()?, rest.get(..PART).unwrap_or(rest).to_vec()))
     }
 }

@@ -83,9 +83,9 @@ pub(crate) async fn maintain_cache(node: Arc<Node>) {
 
 /// Learns the names in the events from `seq` to at least `count`, and stores the cache. Returns the next event.
 fn scan(node: &Node, mut seq: u64, count: u64) -> Result<u64, ArchiveError> {
-    let (reader, mut cursor) = (node.archive.shared.reader(Stream::Events)?, Cursor::at(seq));
+    let mut cursor = Cursor::at(seq);
     while seq < count && !*node.stop.borrow() {
-        let found = reader.scan(&mut cursor)?;
+        let found = node.archive.shared.scan(Stream::Events, &mut cursor)?;
         let Some(last) = found.last() else { break };
         seq = last.number + 1;
         let records = found.into_iter().map(|passed| StoredRecord(passed.payload).decode());

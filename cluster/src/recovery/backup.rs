@@ -90,8 +90,8 @@ pub enum BackupError {
     /// The archive could not be read.
     #[error("cannot read the archive: {0}")]
     Archive(String),
-    /// A prompt or message has not been replicated to this node yet.
-    #[error("this node does not have the file {0} yet: try again shortly, or on another node")]
+    /// This node has no intact copy of a file, and got none from a peer.
+    #[error("file {0} is damaged or missing, and no reachable node has an intact copy")]
     File(FileHash),
 }
 
@@ -133,7 +133,11 @@ const PART_BYTES: usize = 512 * 1024;
 
 impl Node {
     /// See `Cluster::backup`.
-    pub(crate) fn backup(&self, passphrase: &str, to: impl Write) -> Result<BackupHead, BackupError> {
+    pub(crate) fn backup(
+        self: &Arc<Self>,
+        passphrase: &str,
+        to: impl Write,
+    ) -> Result<BackupHead, BackupError> {
         let pinned = self.archive.pin(&self.shared.view);
         let (_pin, state) = pinned.map_err(|e| BackupError::Archive(e.to_string()))?;
         let count = |stream| state.streams.get(&stream).map_or(0, |head| head.count);
@@ -158,7 +162,7 @@ impl Node {
         Ok(head)
     }
 
-    fn put_file(&self, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
+    fn put_file(self: &Arc<Self>, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
         let bytes = self.files.read(hash)?.or_else(|| self.read_elsewhere(hash));
         let bytes = bytes.ok_or(BackupError::File(hash))?;
         let mut chunks = bytes.chunks(PART_BYTES);
@@ -169,12 +173,9 @@ impl Node {
         Ok(put(to, &BackupPart::File(hash, last.to_vec(), true))?)
     }
 
-    /// A witness stores no audio, and a file can move to an object store during the backup.
-    fn read_elsewhere(&self, hash: FileHash) -> Option<Vec<u8>> {
-        let runtime = tokio::runtime::Handle::try_current().ok()?;
-        let of_peer = self.is_witness().then(|| runtime.block_on(self.read_from_peers(hash))).flatten();
-        let moved = || runtime.block_on(self.read_moved(hash)).map(Arc::unwrap_or_clone);
-        of_peer.or_else(|| self.is_moved(hash).then(moved).flatten())
+    /// The local copy may be damaged, a witness stores no audio, and a file can move to an object store meanwhile.
+    fn read_elsewhere(self: &Arc<Self>, hash: FileHash) -> Option<Vec<u8>> {
+        tokio::runtime::Handle::try_current().ok()?.block_on(self.file(hash)).ok()?
     }
 
     fn put_records(&self, to: &mut impl Write, stream: Stream, count: u64) -> Result<(), BackupError> {

@@ -186,7 +186,7 @@ impl Reconciler {
 impl StreamTally {
     fn read_chunk(&mut self, archive: &Archive) -> Result<(), ArchiveError> {
         let mut cursor = self.cursor;
-        let records = archive.shared.reader(self.stream)?.scan(&mut cursor)?;
+        let records = archive.shared.scan(self.stream, &mut cursor)?;
         if cursor.number() != self.cursor.number() + records.len() as u64 {
             return Err(ArchiveError::Storage("CDRs have expired since this state".into()));
         }

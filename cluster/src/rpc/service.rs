@@ -325,8 +325,12 @@ impl Node {
             .collect()
     }
 
-    /// The hash of the state retained at `position`.
+    /// The hash of the state retained at `position`. It stands for the files and the archive too, so a node that knows
+    /// of damage has none.
     pub(crate) async fn hash_at(&self, position: u64) -> Result<[u8; 32], String> {
+        if let Some(damage) = crate::repair::describe(self) {
+            return Err(format!("{}: {damage}", crate::HAS_DAMAGE));
+        }
         if !self.wait_applied(position, HASH_WAIT).await {
             return Err(format!("has not applied position {position} in time"));
         }
@@ -336,7 +340,7 @@ impl Node {
 
     async fn records(&self, (stream, seq): (Stream, u64)) -> Result<Bytes, String> {
         let archive = self.archive.clone();
-        let read = move || archive.shared.stored_from(stream, seq, RECORDS_BYTES);
+        let read = move || archive.shared.stored_from_local(stream, seq, RECORDS_BYTES);
         let found = tokio::task::spawn_blocking(read).await.map_err(text)?.map_err(text)?;
         encode(&found.into_iter().map(|stored| stored.0).collect::<Vec<_>>())
     }

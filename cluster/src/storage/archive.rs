@@ -2,7 +2,8 @@
 //!
 //! `apply` passes records to [`store::ArchiveStore`]. They collect in a [`queue`], and the [`writer`] thread writes
 //! them to one segment store per stream and then to the [`index`]. Reads use the index and verify each record's
-//! checksum. A lost, corrupt or bloated index is rebuilt from the segments while the node runs ([`rebuild`]).
+//! checksum ([`read`]), and a damaged segment is replaced with the records of a peer ([`repair`]).
+//! A lost, corrupt or bloated index is rebuilt from the segments while the node runs ([`rebuild`]).
 //! Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`]. Searches and reports use the
 //! [`catalog`]. Reads omit expired and erased data ([`edits`]), until a [`cleanup`] removes it from the disk.
 
@@ -16,8 +17,10 @@ mod index_slot;
 mod periods;
 mod quality;
 mod queue;
+mod read;
 mod rebuild;
 pub(crate) mod record;
+mod repair;
 mod runs;
 mod search;
 pub(crate) mod sled_index;
@@ -36,6 +39,7 @@ use crate::storage::segment::SegmentError;
 pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
 pub use endpoints::EndpointFilter;
 pub use quality::{QualityDimension, QualityGroup, QualityReport, QualityTotals};
+pub(crate) use read::SegmentId;
 pub use search::CdrFilter;
 pub use traffic::{Dimension, Group, Totals, Traffic};
 pub(crate) use verify::STILL_VERIFYING;
@@ -101,7 +105,19 @@ pub enum ArchiveError {
         /// The progress of the rebuild.
         percent: u8,
     },
-    /// A file can't be read or is damaged.
+    /// A segment is damaged, and no peer has supplied its records yet.
+    #[error(
+        "{path} is damaged, and no reachable node has supplied its records (deploy/runbooks/disk-rot.md)"
+    )]
+    Damaged {
+        /// The stream.
+        stream: Stream,
+        /// The segment's first record.
+        first: u64,
+        /// The segment's file.
+        path: String,
+    },
+    /// A file can't be read.
     #[error("the archive cannot be read: {0}")]
     Storage(String),
 }

@@ -1,10 +1,13 @@
 //! Content-addressed files that are too large for the Raft log: prompts, messages and recordings. A file's name is its
-//! SHA-256, so it is immutable and readers can verify it.
+//! SHA-256, so it is immutable and every read verifies it.
+//!
+//! A damaged file counts as absent until a write replaces it. It stays on the disk, because it may be the last copy.
+
+mod checksums;
 
 use std::collections::BTreeSet;
-use std::fs::File;
+use std::fmt::Display;
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -13,14 +16,20 @@ use tandem_state::FileHash;
 use tokio::sync::Semaphore;
 
 use crate::files::RemoteFiles;
+use crate::storage::damage::{DamageList, is_damage};
 use crate::storage::disk::{Disk, replace_file};
+pub(crate) use checksums::PART;
+use checksums::{Checksums, PartReader, mismatch};
 
 /// The files of this node.
 #[derive(Debug)]
 pub(crate) struct Files {
     disk: Arc<dyn Disk>,
     directory: PathBuf,
+    /// Includes the damaged files.
     present: Mutex<BTreeSet<FileHash>>,
+    pub(crate) damage: DamageList<FileHash>,
+    parts: PartReader,
     /// Serializes writes, because two writers of the same content would share a temporary file.
     writing: Mutex<()>,
     /// One permit for each file that is being fetched from a peer, and is in memory until it is verified.
@@ -48,18 +57,20 @@ impl Files {
             disk: Arc::clone(disk),
             directory,
             present: Mutex::new(present),
+            damage: DamageList::new("file"),
+            parts: PartReader::default(),
             writing: Mutex::default(),
             fetches: Semaphore::new(FETCHES_MAX),
             remote: OnceLock::new(),
         })
     }
 
-    /// Whether this node has the file.
+    /// Whether this node has the file, and knows of no damage to it.
     pub(crate) fn has(&self, hash: FileHash) -> bool {
-        self.present().contains(&hash)
+        !self.damage.contains(hash) && self.present().contains(&hash)
     }
 
-    /// The hashes of all files on this node.
+    /// The hashes of all files on this node, including the damaged ones.
     pub(crate) fn all(&self) -> Vec<FileHash> {
         self.present().iter().copied().collect()
     }
@@ -77,49 +88,54 @@ impl Files {
             }
             replace_file(&*self.disk, &self.path(hash), bytes)?;
             self.present().insert(hash);
+            self.damage.note_repaired(hash);
         }
         Ok(hash)
     }
 
-    /// Reads a file. A corrupt file is deleted and reported as absent, because other nodes have a copy.
+    /// Reads a file. `None` if it is absent or damaged.
     pub(crate) fn read(&self, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
         if !self.has(hash) {
             return Ok(None);
         }
-        let Some(bytes) = self.unless_removed(hash, self.disk.read(&self.path(hash)))? else {
-            return Ok(None);
-        };
-        if hash_of(&bytes) == hash {
-            return Ok(Some(bytes));
-        }
-        tracing::error!(%hash, "a file is corrupt; it will be fetched from another node");
-        self.remove(hash)?;
-        Ok(None)
+        let verified = |bytes: Vec<u8>| if hash_of(&bytes) == hash { Ok(bytes) } else { Err(mismatch()) };
+        self.if_intact(hash, self.disk.read(&self.path(hash)).and_then(verified))
     }
 
-    /// Returns the file's length and up to `max_bytes` bytes from `offset`. The caller must verify the assembled file.
-    pub(crate) fn part(
-        &self,
-        hash: FileHash,
-        offset: u64,
-        max_bytes: usize,
-    ) -> io::Result<Option<(u64, Vec<u8>)>> {
+    /// Returns the file's length and up to [`PART`] bytes from `offset`. `None` if the file is absent or damaged.
+    pub(crate) fn part(&self, hash: FileHash, offset: u64) -> io::Result<Option<(u64, Vec<u8>)>> {
         if !self.has(hash) {
             return Ok(None);
         }
-        let Some(file) = self.unless_removed(hash, File::open(self.path(hash)))? else { return Ok(None) };
-        let length = file.metadata()?.len();
-        let left = usize::try_from(length.saturating_sub(offset)).unwrap_or(usize::MAX);
-        let mut bytes = vec![0; left.min(max_bytes)];
-        file.read_exact_at(&mut bytes, offset)?;
-        Ok(Some((length, bytes)))
+        self.if_intact(hash, self.parts.read(&self.path(hash), hash, offset))
     }
 
-    /// A file can be removed between the check for it and its opening.
-    fn unless_removed<T>(&self, hash: FileHash, opened: io::Result<T>) -> io::Result<Option<T>> {
-        match opened {
-            Err(_) if !self.has(hash) => Ok(None),
-            opened => opened.map(Some),
+    /// Verifies a file, also one that is listed as damaged: an operator may have put it back. Returns its length, or
+    /// `None` if it is absent or damaged.
+    pub(crate) fn verify(&self, hash: FileHash) -> io::Result<Option<u64>> {
+        let verified = self.if_intact(hash, Checksums::verify(&self.path(hash), hash))?;
+        if verified.is_some() {
+            self.damage.note_repaired(hash);
+        }
+        Ok(verified.map(|checksums| checksums.length))
+    }
+
+    /// Lists a file as damaged.
+    pub(crate) fn report_damage(&self, hash: FileHash, why: &dyn Display) {
+        self.damage.report(hash, &format_args!("{}: {why}", self.path(hash).display()));
+        self.present().insert(hash);
+    }
+
+    fn if_intact<T>(&self, hash: FileHash, read: io::Result<T>) -> io::Result<Option<T>> {
+        // A file can be removed between the check for it and its opening.
+        let is_removed = !self.present().contains(&hash);
+        match read {
+            Err(_) if is_removed => Ok(None),
+            Err(error) if is_damage(&error) => {
+                self.report_damage(hash, &error);
+                Ok(None)
+            }
+            read => read.map(Some),
         }
     }
 
@@ -135,10 +151,14 @@ impl Files {
             return Ok(());
         }
         self.present().remove(&hash);
-        self.disk.remove(&self.path(hash))
+        let was_damaged = self.damage.forget(hash);
+        match self.disk.remove(&self.path(hash)) {
+            Err(error) if was_damaged && error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => removed,
+        }
     }
 
-    fn path(&self, hash: FileHash) -> PathBuf {
+    pub(crate) fn path(&self, hash: FileHash) -> PathBuf {
         self.directory.join(hash.to_string())
     }
 
@@ -199,7 +219,7 @@ mod tests {
     use crate::storage::disk::system;
 
     #[test]
-    fn files_survive_a_restart_and_corrupt_files_are_dropped() {
+    fn files_survive_a_restart_and_a_damaged_file_counts_as_absent() {
         let directory = tempfile::tempdir().unwrap();
         let open = || Files::open(&system(), directory.path().to_owned()).unwrap();
         let hash = open().write(b"hello").unwrap();
@@ -208,9 +228,30 @@ mod tests {
         assert_eq!(files.all(), [hash]);
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "no temporary file is left");
         assert_eq!(files.read(hash).unwrap().as_deref(), Some(&b"hello"[..]));
-        assert_eq!(files.part(hash, 3, 9).unwrap(), Some((5, b"lo".to_vec())));
+        assert_eq!(files.part(hash, 3).unwrap(), Some((5, b"lo".to_vec())));
         std::fs::write(directory.path().join(hash.to_string()), b"hallo").unwrap();
         assert_eq!(files.read(hash).unwrap(), None);
-        assert!(!files.has(hash));
+        assert!(!files.has(hash) && files.path(hash).exists(), "it may be the last copy");
+        files.write(b"hello").unwrap();
+        assert!(files.read(hash).unwrap().is_some() && files.damage.all().is_empty());
+    }
+
+    #[test]
+    fn no_part_of_a_damaged_file_is_returned_even_if_the_damage_comes_during_a_download() {
+        let directory = tempfile::tempdir().unwrap();
+        let open = || Files::open(&system(), directory.path().to_owned()).unwrap();
+        let whole = vec![7; 2 * PART + 5];
+        let mut flipped = whole.clone();
+        flipped[PART + 1] ^= 1;
+        for damaged in [&flipped[..], &whole[..1_000]] {
+            let (hash, files) = (open().write(&whole).unwrap(), open());
+            assert_eq!(files.part(hash, 2 * PART as u64).unwrap(), Some((whole.len() as u64, vec![7; 5])));
+            std::fs::write(files.path(hash), damaged).unwrap();
+            assert_eq!(files.part(hash, PART as u64).unwrap(), None);
+            assert_eq!(open().part(hash, 0).unwrap(), None);
+            assert_eq!(files.damage.all(), [hash]);
+            std::fs::write(files.path(hash), &whole).unwrap();
+            assert!(files.verify(hash).unwrap().is_some() && files.has(hash));
+        }
     }
 }

@@ -3,7 +3,8 @@
 //! A store is a directory of files, each named by the number of its first record. Records are numbered without gaps,
 //! and only an erasure changes one (`rewrite`). Each carries a checksum and a *durable mark*: every record below the
 //! mark had been synced when this one was written. If a record is damaged, a later intact one therefore shows whether
-//! it had been acknowledged (corruption: the node stops) or was interrupted by a crash (a torn tail: it is truncated).
+//! it had been acknowledged (corruption) or was interrupted by a crash (a torn tail: it is truncated).
+//! Corruption stops the node if it is in the Raft log. The archive replaces the file (`repair`).
 //!
 //! After a failed sync, a file is trusted only up to its last successful sync. The later records are rewritten to a new
 //! file, named after the first of them. A file therefore ends where the next one begins, whatever bytes follow. At
@@ -15,12 +16,14 @@
 
 mod frame;
 mod reader;
+mod repair;
 mod rewrite;
 mod scan;
 mod store;
 
 pub(crate) use reader::Reader;
 pub(crate) use reader::{Cursor, ScannedRecord};
+pub(crate) use repair::Replacement;
 pub(crate) use scan::first_record;
 pub(crate) use store::{Location, Segments};
 
@@ -76,6 +79,20 @@ pub enum SegmentError {
 impl SegmentError {
     pub(crate) fn io(path: &Path, source: std::io::Error) -> SegmentError {
         SegmentError::Io { path: path.to_owned(), source }
+    }
+
+    /// Whether stored records are lost.
+    pub(crate) fn is_damage(&self) -> bool {
+        match self {
+            SegmentError::Corrupt { .. } | SegmentError::Missing { .. } => true,
+            SegmentError::Io { source, .. } => crate::storage::damage::is_damage(source),
+            SegmentError::Newer { .. } | SegmentError::Stopped(_) => false,
+        }
+    }
+
+    /// The error without its remedy, which is for a store that cannot be repaired.
+    pub(crate) fn cause(&self) -> String {
+        self.to_string().trim_end_matches(REBUILD).trim_end_matches("; ").to_owned()
     }
 
     pub(crate) fn newer(path: &Path, what: impl ToString) -> SegmentError {

@@ -82,7 +82,7 @@ impl World {
         }
     }
 
-    async fn until(&self, what: &str, met: impl Fn(&World) -> bool) {
+    pub(crate) async fn until(&self, what: &str, met: impl Fn(&World) -> bool) {
         let deadline = Instant::now() + WAIT;
         while !met(self) {
             assert!(Instant::now() < deadline, "timed out waiting until: {what}");
@@ -245,13 +245,33 @@ impl World {
         path.display().to_string()
     }
 
-    /// A node's oldest event segment. Asserts that there is a newer one.
-    pub(crate) fn old_events(&self, at: usize) -> std::path::PathBuf {
-        let files = std::fs::read_dir(self.dirs[at].path().join("data/archive/events")).unwrap();
-        let mut paths: Vec<_> = files.map(|file| file.unwrap().path()).collect();
-        paths.sort();
-        assert!(paths.len() > 1, "more than one file");
-        paths.swap_remove(0)
+    /// Completes this many calls of a new tenant `acme`, and waits until every node has written their records.
+    pub(crate) async fn make_calls(&self, count: u128) {
+        self.propose(0, tenant("acme")).await.outcome.unwrap();
+        for id in 1..=count {
+            self.propose(0, create_call(self.node(0), id)).await.outcome.unwrap();
+            self.propose(0, end_call(id)).await.outcome.unwrap();
+        }
+        self.settle().await;
+        for node in self.nodes.iter().flatten() {
+            node.archive().events(None, None, 1).unwrap();
+        }
+    }
+
+    /// Flips a bit of a record in the stream's first segment, and returns that file. A second call undoes it.
+    pub(crate) fn flip_record(&self, at: usize, stream: &str, seq: u64) -> PathBuf {
+        use std::os::unix::fs::FileExt;
+        let path = self.data(at).join(format!("archive/{stream}/{:020}.seg", 0));
+        let (bytes, mut start) = (std::fs::read(&path).unwrap(), 16);
+        loop {
+            let length = u32::from_le_bytes(bytes[start + 4..start + 8].try_into().unwrap()) as usize;
+            if length > 0 && bytes[start + 12..start + 20] == seq.to_le_bytes() {
+                let file = std::fs::File::options().write(true).open(&path).unwrap();
+                file.write_all_at(&[bytes[start + 28] ^ 1], start as u64 + 28).unwrap();
+                return path;
+            }
+            start += 28 + length;
+        }
     }
 
     /// Waits until all nodes have applied the highest position of any node.

@@ -7,7 +7,7 @@ pub(super) mod expiry;
 mod person;
 mod reindex;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 
 use std::sync::{Arc, PoisonError, RwLockReadGuard, RwLockWriteGuard, TryLockError};
 use std::time::{Duration, Instant};
@@ -133,8 +133,8 @@ impl Pass<'_> {
         let (archive, floor) = (self.archive, self.floor.head);
         let reader = archive.shared.reader(self.stream)?;
         archive.check_floor(self.stream, floor.count)?;
-        reader.remove_copy()?;
         let no_backup = archive.exclude_backups()?;
+        reader.remove_copy()?;
         archive.shared.change_store(self.stream, move |store| store.raise_floor(floor))?;
         drop(no_backup);
         self.rewrite_closed_files()?;
@@ -153,10 +153,11 @@ impl Pass<'_> {
             let is_affected = file.start < first || !self.erasures.is_empty();
             if is_affected && file.end != u64::MAX && file.end > self.done.max(first) {
                 let no_backup = archive.exclude_backups()?;
-                archive.paced(|| {
+                let rewritten = archive.paced(|| {
                     let _no_backup = no_backup;
                     reader.rewrite(&file, &mut |number, payload| self.edit(number, payload))
-                })?;
+                });
+                rewritten.inspect_err(|_| archive.shared.check_file(self.stream, &file))?;
                 self.done = file.end;
             }
         }

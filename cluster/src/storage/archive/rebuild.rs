@@ -19,6 +19,8 @@ use crate::storage::segment::{Cursor, ScannedRecord, Segments};
 pub(crate) struct Rebuild {
     directory: PathBuf,
     state: RebuildState,
+    /// The record that the last step could not read, and the cause.
+    damage: Option<(Stream, u64, String)>,
 }
 
 enum RebuildState {
@@ -47,7 +49,7 @@ impl Rebuild {
         stores: &[Segments],
     ) -> Result<Rebuild, ArchiveError> {
         let state = RebuildState::begin(index, stores)?;
-        Ok(Rebuild { directory: directory.to_owned(), state })
+        Ok(Rebuild { directory: directory.to_owned(), state, damage: None })
     }
 
     /// Discards the index at once, and starts an empty one after a delay in which readers release the old one.
@@ -55,7 +57,13 @@ impl Rebuild {
         if let Err(error) = SledIndex::discard(directory) {
             tracing::warn!(%error, "cannot move the unusable archive index out of the way");
         }
-        Rebuild { directory: directory.to_owned(), state: RebuildState::Wait(Instant::now() + RETRY_DELAY) }
+        let state = RebuildState::Wait(Instant::now() + RETRY_DELAY);
+        Rebuild { directory: directory.to_owned(), state, damage: None }
+    }
+
+    /// The damage that has made a step fail, if any.
+    pub(crate) fn take_damage(&mut self) -> Option<(Stream, u64, String)> {
+        self.damage.take()
     }
 
     /// Indexes one chunk of each stream.
@@ -83,7 +91,10 @@ impl Rebuild {
             RebuildState::Index { index, cursors, already } => {
                 let mut progressed = false;
                 for ((stream, store), cursor) in STREAMS.into_iter().zip(stores).zip(cursors.iter_mut()) {
-                    let records = store.reader().scan(cursor)?;
+                    let scanned = store.reader().scan_written(cursor, store.next());
+                    let damage = scanned.as_ref().err().filter(|error| error.is_damage());
+                    self.damage = damage.map(|error| (stream, cursor.number(), error.cause()));
+                    let records = scanned?;
                     progressed |= !records.is_empty();
                     index.put(&index_entries(stream, records)?)?;
                 }

@@ -1,6 +1,7 @@
 //! The archive's write side: `apply` queues records, and the [`writer`](super::writer) writes and indexes them.
 
 use std::path::Path;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -17,8 +18,9 @@ use super::record::{PerStream, STREAMS, StoredRecord, directory, ordinal};
 use super::sled_index::SledIndex;
 use super::verify::VerifiedHeads;
 use super::writer::Writer;
-use super::{Archive, ArchiveError, index_slot};
+use super::{Archive, ArchiveError, SegmentId, index_slot};
 use crate::membership::names::{self, Names};
+use crate::storage::damage::DamageList;
 use crate::storage::disk::Disk;
 use crate::storage::health::Health;
 use crate::storage::segment::{Cursor, Reader, SegmentError, Segments};
@@ -28,6 +30,9 @@ use crate::storage::thread;
 pub(crate) struct ArchiveShared {
     index: RwLock<IndexState>,
     readers: PerStream<Reader>,
+    /// The number of records that the writer has passed to the kernel.
+    pub(super) written: PerStream<AtomicU64>,
+    pub(crate) damage: DamageList<SegmentId>,
     pub(super) verified: VerifiedHeads,
     pub(super) queue: Queue,
     progress: Mutex<Progress>,
@@ -38,7 +43,7 @@ pub(crate) struct ArchiveShared {
     pub(super) privacy: ArcSwap<PrivacyTables>,
     /// Held during a [`cleanup`](super::cleanup).
     pub(super) cleanup: Mutex<()>,
-    /// Backups read-lock it, and a cleanup write-locks it to change a file.
+    /// Backups and repairs read-lock it, and a cleanup write-locks it to change a file.
     pub(super) backups: RwLock<()>,
 }
 
@@ -82,10 +87,12 @@ impl ArchiveStore {
         segment_bytes: u64,
     ) -> Result<ArchiveStore, ArchiveError> {
         let mut heads = PerStream::<StreamHead>::default();
-        let mut stores = Vec::new();
+        let (mut stores, damage) = (Vec::new(), DamageList::new("archive"));
         for (stream, head) in STREAMS.into_iter().zip(&mut heads) {
             let directory = path.join(directory(stream));
-            let mut store = Segments::open(disk, &directory, segment_bytes, false, &mut |_, _, _| Ok(()))?;
+            let mut store = open_store(disk, &directory, segment_bytes, &|first, why| {
+                damage.report((stream, first), &why)
+            })?;
             store.load_floor()?;
             if store.oldest() > store.floor().count {
                 return Err(missing_records(&directory, store.floor().count, store.oldest()));
@@ -99,6 +106,8 @@ impl ArchiveStore {
         let shared = Arc::new(ArchiveShared {
             index: RwLock::new(index),
             readers,
+            written: heads.map(|head| AtomicU64::new(head.count)),
+            damage,
             verified: VerifiedHeads::default(),
             queue: Queue::default(),
             progress: Mutex::default(),
@@ -293,44 +302,6 @@ impl ArchiveShared {
         self.readers.get(ordinal(stream)).ok_or_else(closed)
     }
 
-    /// The stored record with this sequence number.
-    pub(crate) fn stored(&self, stream: Stream, seq: u64) -> Result<StoredRecord, ArchiveError> {
-        match self.index()?.location(stream, seq)? {
-            Some(location) => Ok(StoredRecord(self.reader(stream)?.read(location)?)),
-            None => Err(ArchiveError::Storage(format!("{stream:?} {seq} is not in the index"))),
-        }
-    }
-
-    /// Records from `seq` on, up to about `bytes_max` bytes; fewer when there are no more. For an expired record,
-    /// the result is the floor alone. Needs no index.
-    pub(crate) fn stored_from(
-        &self,
-        stream: Stream,
-        seq: u64,
-        bytes_max: usize,
-    ) -> Result<Vec<StoredRecord>, ArchiveError> {
-        self.wait_indexed();
-        let floor = self.floor(stream);
-        if seq < floor.count {
-            return Ok(vec![StoredRecord::of_floor(floor)]);
-        }
-        let mut cursor = match self.index().and_then(|index| index.location(stream, seq)) {
-            Ok(Some(location)) => Cursor::from(seq, location),
-            Ok(None) | Err(_) => Cursor::at(seq),
-        };
-        let mut found = Vec::new();
-        let mut bytes = 0;
-        while bytes < bytes_max {
-            let scanned = self.reader(stream)?.scan(&mut cursor)?;
-            if scanned.first().is_none_or(|first| first.number != seq + found.len() as u64) {
-                break;
-            }
-            bytes += scanned.iter().map(|record| record.payload.len()).sum::<usize>();
-            found.extend(scanned.into_iter().map(|record| StoredRecord(record.payload)));
-        }
-        Ok(found)
-    }
-
     /// Waits, for at most 2 s, until the records queued before this call are indexed.
     pub(crate) fn wait_indexed(&self) {
         self.queue.expedite();
@@ -351,14 +322,37 @@ fn reader_array(stores: &[Segments]) -> Result<PerStream<Reader>, ArchiveError> 
     readers.try_into().map_err(|_| ArchiveError::Storage("a stream is missing".into()))
 }
 
+/// Opens a stream's store. If its last file is damaged, passes that file's first record and the cause to `report`.
+fn open_store(
+    disk: &Arc<dyn Disk>,
+    directory: &Path,
+    segment_bytes: u64,
+    report: &dyn Fn(u64, String),
+) -> Result<Segments, SegmentError> {
+    let open = || Segments::open(disk, directory, segment_bytes, false, &mut |_, _, _| Ok(()));
+    match open() {
+        Err(error @ SegmentError::Corrupt { .. }) => {
+            let Some(first) = Segments::close_damaged(&**disk, directory)? else { return Err(error) };
+            report(first, error.cause());
+            open()
+        }
+        opened => opened,
+    }
+}
+
 /// Derives a stream's head from its last record.
 fn last_head(store: &Segments) -> Result<StreamHead, ArchiveError> {
     if store.next() == store.floor().count {
         return Ok(store.floor());
     }
     let last = store.next().saturating_sub(1).max(store.oldest());
-    let scanned = store.reader().scan(&mut Cursor::at(last))?.pop();
-    let chain = scanned.and_then(|record| StoredRecord(record.payload).chain());
+    let reader = store.reader();
+    let payload = match reader.scan(&mut Cursor::at(last)) {
+        Ok(mut scanned) => scanned.pop().map(|record| record.payload),
+        // The damage may be in an earlier record of the file.
+        Err(error) => Some(reader.intact_records(&reader.file_of(last)?)?.remove(&last).ok_or(error)?),
+    };
+    let chain = payload.and_then(|payload| StoredRecord(payload).chain());
     Ok(StreamHead { count: store.next(), chain: chain.unwrap_or_default() })
 }
 

@@ -96,7 +96,7 @@ impl ArchiveShared {
 
     fn read_on(&self, (mut cursor, mut proof): (Cursor, Proof)) -> Result<(Cursor, Proof), ArchiveError> {
         loop {
-            let scanned = self.reader(proof.stream)?.scan(&mut cursor)?;
+            let scanned = self.scan(proof.stream, &mut cursor)?;
             if scanned.is_empty() {
                 return Ok((cursor, proof));
             }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
@@ -92,7 +93,11 @@ impl Writer {
     /// Does one step of an index rebuild. Returns the delay before the next step.
     fn rebuild_step(&mut self) -> Duration {
         let Some(rebuild) = &mut self.rebuild else { return Duration::ZERO };
-        match rebuild.step(&self.stores) {
+        let step = rebuild.step(&self.stores);
+        if let Some((stream, seq, why)) = rebuild.take_damage() {
+            self.shared.report_damage(stream, seq, &why);
+        }
+        match step {
             RebuildStep::InProgress(percent, pause) => {
                 self.shared.set_index(IndexState::Rebuilding(percent));
                 pause
@@ -115,9 +120,14 @@ impl Writer {
         if let Err(error) = put {
             tracing::error!(%error, "the archive's index failed; rebuilding it in the background");
             metrics::counter!("tandem_archive_index_lost_total").increment(1);
-            self.shared.set_index(IndexState::Rebuilding(0));
-            self.rebuild = Some(Rebuild::from_scratch(&self.index_path));
+            self.rebuild_index();
         }
+    }
+
+    /// Discards the index, and builds a new one in the background.
+    pub(super) fn rebuild_index(&mut self) {
+        self.shared.set_index(IndexState::Rebuilding(0));
+        self.rebuild = Some(Rebuild::from_scratch(&self.index_path));
     }
 
     fn write(&mut self, appends: Vec<Vec<PendingRecord>>, sync: bool) -> Result<(), ArchiveError> {
@@ -136,11 +146,12 @@ impl Writer {
             let location = store.append(&pending.stored.0)?;
             records.push(IndexEntry { stream: pending.stream, seq, location, key: pending.key });
         }
-        for store in &mut self.stores {
+        for (store, written) in self.stores.iter_mut().zip(&self.shared.written) {
             let sync = sync || store.unsynced() > UNSYNCED_MAX;
             health.persist(StoreKind::Archive, || {
                 if sync { store.sync().and_then(|()| store.mark()) } else { store.write() }
             })?;
+            written.store(store.next(), Ordering::Release);
         }
         metrics::counter!("tandem_archive_records_total").increment(records.len() as u64);
         self.index(&records);

@@ -72,20 +72,23 @@ pub(crate) fn read(bytes: &[u8]) -> Result<Frame<'_>, &'static str> {
     Ok(Frame { number, durable, payload, size: HEADER + size })
 }
 
+/// The intact frames that begin anywhere in `bytes`, also behind damage.
+pub(crate) fn intact(mut bytes: &[u8]) -> impl Iterator<Item = Frame<'_>> {
+    std::iter::from_fn(move || {
+        while bytes.len() >= HEADER {
+            let found = read(bytes).ok();
+            bytes = bytes.get(found.map_or(1, |frame| frame.size)..).unwrap_or_default();
+            if found.is_some() {
+                return found;
+            }
+        }
+        None
+    })
+}
+
 /// The greatest durable mark of any intact frame that begins anywhere in `bytes`.
 pub(crate) fn greatest_mark(bytes: &[u8]) -> Option<u64> {
-    let mut greatest = None;
-    let mut at = 0;
-    while let Some(rest) = bytes.get(at..).filter(|rest| rest.len() >= HEADER) {
-        match read(rest) {
-            Ok(frame) => {
-                greatest = greatest.max(Some(frame.durable));
-                at += frame.size;
-            }
-            Err(_) => at += 1,
-        }
-    }
-    greatest
+    intact(bytes).map(|frame| frame.durable).max()
 }
 
 fn take_u32(bytes: &[u8]) -> Option<(u32, &[u8])> {

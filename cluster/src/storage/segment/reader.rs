@@ -103,6 +103,21 @@ impl Reader {
         }
     }
 
+    /// Like [`Reader::scan`], for a store that has written the records below `written`. Without that number, damage in
+    /// the last file looks like a write in progress.
+    pub(crate) fn scan_written(
+        &self,
+        cursor: &mut Cursor,
+        written: u64,
+    ) -> Result<Vec<ScannedRecord>, SegmentError> {
+        let records = self.scan(cursor)?;
+        if records.is_empty() && cursor.number < written {
+            let what = format!("the record {}", cursor.number);
+            return Err(SegmentError::Missing { path: self.directory.clone(), what });
+        }
+        Ok(records)
+    }
+
     fn scan_files(&self, cursor: &mut Cursor) -> Result<Vec<ScannedRecord>, SegmentError> {
         let firsts = scan::list(&*self.disk, &self.directory)?;
         let mut records = Vec::new();
@@ -186,6 +201,15 @@ impl Reader {
 
     /// The payload of the record at `location`, which must already be written.
     pub(crate) fn read(&self, location: Location) -> Result<Vec<u8>, SegmentError> {
+        self.read_if(location, |_| true)
+    }
+
+    /// Like [`Reader::read`], and fails unless the record has this number.
+    pub(crate) fn read_number(&self, location: Location, number: u64) -> Result<Vec<u8>, SegmentError> {
+        self.read_if(location, |found| found == number)
+    }
+
+    fn read_if(&self, location: Location, is_wanted: impl Fn(u64) -> bool) -> Result<Vec<u8>, SegmentError> {
         let path = scan::file_path(&self.directory, location.segment);
         let io = |e| SegmentError::io(&path, e);
         let size = usize::try_from(location.size)
@@ -195,7 +219,9 @@ impl Reader {
         let mut bytes = vec![0; size];
         self.file(location.segment, &path)?.read_exact_at(&mut bytes, location.offset).map_err(io)?;
         match frame::read(&bytes) {
-            Ok(found) if found.size == size && found.payload.is_some() => Ok(bytes.split_off(frame::HEADER)),
+            Ok(found) if found.size == size && found.payload.is_some() && is_wanted(found.number) => {
+                Ok(bytes.split_off(frame::HEADER))
+            }
             Ok(_) => {
                 Err(SegmentError::corrupt(&path, location.offset, "a different record is at this offset"))
             }

@@ -63,12 +63,19 @@ impl Reader {
         // More than a mark after the last record is left from a failed sync, and repeats records of the next file.
         if has_changed || bytes.len() > at + frame::HEADER {
             bytes.truncate(at);
-            let replaced = self.replace(&path, &bytes);
-            self.files.lock().unwrap_or_else(PoisonError::into_inner).remove(&file.start);
-            if let Err(error) = replaced {
-                self.remove_copy()?;
-                return Err(SegmentError::io(&path, error).into());
-            }
+            self.replace_file(file.start, &bytes)?;
+        }
+        Ok(())
+    }
+
+    /// Replaces the closed file that starts with the record `first`.
+    pub(super) fn replace_file(&self, first: u64, bytes: &[u8]) -> Result<(), SegmentError> {
+        let path = scan::file_path(&self.directory, first);
+        let replaced = self.replace(&path, bytes);
+        self.files.lock().unwrap_or_else(PoisonError::into_inner).remove(&first);
+        if let Err(error) = replaced {
+            self.remove_copy()?;
+            return Err(SegmentError::io(&path, error));
         }
         Ok(())
     }

@@ -297,7 +297,11 @@ fn open_file(disk: &dyn Disk, directory: &Path, first: u64) -> Result<Box<dyn Di
 }
 
 /// Creates a file atomically, so that it never appears under its name without a complete header.
-fn create_file(disk: &dyn Disk, directory: &Path, first: u64) -> Result<Box<dyn DiskFile>, SegmentError> {
+pub(super) fn create_file(
+    disk: &dyn Disk,
+    directory: &Path,
+    first: u64,
+) -> Result<Box<dyn DiskFile>, SegmentError> {
     let path = scan::file_path(directory, first);
     let temporary = path.with_extension("new");
     let make = || {

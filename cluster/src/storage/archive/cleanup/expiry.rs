@@ -31,7 +31,7 @@ impl Archive {
         let (mut cursor, mut proof, mut costs) =
             (Cursor::at(from), Proof::at(stream, floor), BTreeMap::new());
         let mut add_chunk = || {
-            let scanned = self.shared.reader(stream)?.scan(&mut cursor)?;
+            let scanned = self.shared.scan(stream, &mut cursor)?;
             let has_more = !scanned.is_empty();
             for found in scanned {
                 let stored = StoredRecord(found.payload);

@@ -57,7 +57,7 @@ impl Archive {
         self.shared.wait_indexed();
         let mut cursor = Cursor::at(0);
         let mut visit_chunk = || {
-            let scanned = self.shared.reader(Stream::Cdrs)?.scan(&mut cursor)?;
+            let scanned = self.shared.scan(Stream::Cdrs, &mut cursor)?;
             let has_more = !scanned.is_empty();
             for stored in scanned.into_iter().map(|found| StoredRecord(found.payload)) {
                 let mut record = stored.decode()?;
@@ -84,7 +84,7 @@ impl Archive {
         let mut cursor = Cursor::at(numbers.start.max(self.shared.first_visible(stream)));
         while cursor.number() < numbers.end {
             self.shared.check_open()?;
-            let (scanned, mut own) = (self.shared.reader(stream)?.scan(&mut cursor)?, Vec::new());
+            let (scanned, mut own) = (self.shared.scan(stream, &mut cursor)?, Vec::new());
             if scanned.is_empty() {
                 break;
             }

@@ -32,7 +32,7 @@ impl NewIndex {
     fn add_chunks(&mut self, shared: &ArchiveShared) -> Result<usize, ArchiveError> {
         let mut count = 0;
         for (stream, cursor) in STREAMS.into_iter().zip(&mut self.cursors) {
-            let records = shared.reader(stream)?.scan(cursor)?;
+            let records = shared.scan_local(stream, cursor)?;
             count += records.len();
             self.index.put(&index_entries(stream, records)?)?;
         }

@@ -11,17 +11,17 @@ use crate::storage::archive::store::ArchiveStore;
 use crate::storage::archive::{CdrFilter, CdrQuery, EventsRead};
 use crate::storage::disk::faults::Faults;
 
-const DANA: &str = "+442079460321";
-const OTHER: &str = "+442079460999";
+pub(in crate::storage::archive) const DANA: &str = "+442079460321";
+pub(in crate::storage::archive) const OTHER: &str = "+442079460999";
 /// The CDRs of a new replica. They fill several files.
-const CDRS: u64 = 30;
+pub(in crate::storage::archive) const CDRS: u64 = 30;
 
 /// One node's archive, and a state that matches it.
-struct Replica {
+pub(in crate::storage::archive) struct Replica {
     dir: tempfile::TempDir,
     faults: Faults,
     store: ArchiveStore,
-    state: State,
+    pub(in crate::storage::archive) state: State,
 }
 
 fn open(dir: &Path, faults: &Faults) -> ArchiveStore {
@@ -29,7 +29,7 @@ fn open(dir: &Path, faults: &Faults) -> ArchiveStore {
 }
 
 /// A CDR that costs one unit. It is built from bytes, so that fields with a default need no mention.
-fn cdr(seq: u64, tenant: u32, number: &str) -> ArchivePayload {
+pub(in crate::storage::archive) fn cdr(seq: u64, tenant: u32, number: &str) -> ArchivePayload {
     let mut to = tandem_encoding::Writer::default();
     macro_rules! put {
         ($($n:literal: $value:expr),*) => { $(tandem_encoding::Record::put_field(&$value, $n, &mut to);)* };
@@ -50,7 +50,7 @@ impl Replica {
     }
 
     /// Every third CDR is Dana's. Each has an event.
-    fn filled() -> Replica {
+    pub(in crate::storage::archive) fn filled() -> Replica {
         let mut replica = Replica::empty();
         for seq in 0..CDRS {
             replica.add(cdr(seq, 1, if seq % 3 == 0 { DANA } else { OTHER }), Stream::Cdrs);
@@ -62,7 +62,7 @@ impl Replica {
         replica
     }
 
-    fn add(&mut self, payload: ArchivePayload, stream: Stream) {
+    pub(in crate::storage::archive) fn add(&mut self, payload: ArchivePayload, stream: Stream) {
         self.state.position += 1;
         let head = self.state.streams.entry(stream).or_default();
         let record =
@@ -71,12 +71,12 @@ impl Replica {
         self.store.append(&[record]).unwrap();
     }
 
-    fn archive(&self) -> Archive {
+    pub(in crate::storage::archive) fn archive(&self) -> Archive {
         self.store.follow(&self.state);
         self.store.reader()
     }
 
-    fn start_erasure(&mut self) {
+    pub(in crate::storage::archive) fn start_erasure(&mut self) {
         let person = Person { tenant: TenantId(1), numbers: vec![DANA.into()], ..Person::default() };
         let (at, files, reports, completed) = Default::default();
         let (tenant, position) = (person.tenant, self.state.position);
@@ -84,7 +84,7 @@ impl Replica {
         self.state.privacy.erasures.insert(1, Arc::new(erasure));
     }
 
-    fn complete_erasure(&mut self) {
+    pub(in crate::storage::archive) fn complete_erasure(&mut self) {
         for (stream, digest) in self.archive().remove_erased(&self.state).unwrap() {
             self.state.privacy.streams.entry(stream).or_default().digest = digest;
         }
@@ -92,7 +92,7 @@ impl Replica {
     }
 
     /// Expires the first `count` CDRs and events in the state.
-    fn expire(&mut self, count: u64) {
+    pub(in crate::storage::archive) fn expire(&mut self, count: u64) {
         self.state.time = ClusterTime(1_001 + count);
         for (name, stream) in [("cdrs", Stream::Cdrs), ("events", Stream::Events)] {
             let rule = Retention { name: name.into(), keep: "1s".parse().unwrap(), allow_short: true };
@@ -106,19 +106,19 @@ impl Replica {
         }
     }
 
-    fn restart(&mut self) {
+    pub(in crate::storage::archive) fn restart(&mut self) {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         runtime.block_on(self.store.sync_handle().close());
         self.store = open(self.dir.path(), &self.faults);
     }
 
-    fn callers(&self, number: Option<&str>) -> Vec<String> {
+    pub(in crate::storage::archive) fn callers(&self, number: Option<&str>) -> Vec<String> {
         let filter = CdrFilter { number: number.map(str::to_owned), ..CdrFilter::default() };
         let found = self.archive().search_cdrs(&CdrQuery { limit: 100, ..CdrQuery::default() }, &filter);
         found.unwrap().items.into_iter().map(|cdr| cdr.from.number).collect()
     }
 
-    fn files_with(&self, text: &str) -> Vec<PathBuf> {
+    pub(in crate::storage::archive) fn files_with(&self, text: &str) -> Vec<PathBuf> {
         let (mut open, mut found) = (vec![self.dir.path().to_owned()], Vec::new());
         while let Some(path) = open.pop() {
             if path.is_dir() {
@@ -130,13 +130,13 @@ impl Replica {
         found
     }
 
-    fn assert_verifies(&self) {
+    pub(in crate::storage::archive) fn assert_verifies(&self) {
         let heads = STREAMS.map(|stream| self.state.streams.get(&stream).copied().unwrap_or_default());
         assert_eq!(self.archive().shared.verify(), Ok(heads));
     }
 
     /// A new node that has fetched this one's records.
-    fn joined(&self) -> Replica {
+    pub(in crate::storage::archive) fn joined(&self) -> Replica {
         let mut new = Replica { state: self.state.clone(), ..Replica::empty() };
         for (stream, head) in &self.state.streams {
             while new.store.head(*stream).count < head.count {

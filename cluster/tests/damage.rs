@@ -1,0 +1,130 @@
+//! Damaged files and archive segments on real nodes: reads repair them from peers, and the rest is reported.
+
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test")]
+
+#[allow(dead_code, reason = "each test binary uses a part of it")]
+mod world;
+
+use std::fs;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use tandem_cluster::archive::ArchiveError;
+use tandem_cluster::{Cluster, DAMAGE_CHECK, HAS_DAMAGE};
+use tandem_state::config::{ConfigChange, Object};
+use tandem_state::{Command, FileHash};
+use world::World;
+
+/// Three parts of a download.
+fn content(octet: u8) -> Vec<u8> {
+    vec![octet; 300_000]
+}
+
+fn path(world: &World, at: usize, hash: FileHash) -> PathBuf {
+    world.data(at).join("files").join(hash.to_string())
+}
+
+/// Stores a prompt of the tenant `acme`, and waits until all nodes have it.
+async fn store(world: &World, octet: u8) -> FileHash {
+    let hash = world.node(0).store_file(content(octet)).await.unwrap();
+    let (name, created) = (format!("prompt-{octet}"), world.node(0).now());
+    let object = Object { name, hash, bytes: 300_000, created, text: String::new() };
+    let changes = vec![ConfigChange::put("acme", object)];
+    world.propose(0, Command::Configure { changes }).await.outcome.unwrap();
+    world.settle().await;
+    for at in 0..3 {
+        assert!(world.node(at).file(hash).await.unwrap().is_some());
+    }
+    hash
+}
+
+fn flip(world: &World, at: usize, hash: FileHash) {
+    let mut bytes = fs::read(path(world, at, hash)).unwrap();
+    bytes[200_000] ^= 1;
+    fs::write(path(world, at, hash), bytes).unwrap();
+}
+
+async fn download(node: &Cluster, hash: FileHash) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    loop {
+        let (length, part) = node.file_part(hash, bytes.len() as u64).await.unwrap()?;
+        bytes.extend(part);
+        if bytes.len() as u64 >= length {
+            return Some(bytes);
+        }
+    }
+}
+
+/// Waits until the node's warning names this many files.
+async fn until_warned_of(node: &Cluster, count: usize) {
+    let deadline = Instant::now() + Duration::from_secs(40);
+    loop {
+        let warning = node.doctor().await.into_iter().find(|finding| finding.check == DAMAGE_CHECK);
+        if warning.as_ref().map_or(0, |warning| warning.what.split(", ").count()) == count {
+            return;
+        }
+        assert!(Instant::now() < deadline, "{warning:?}");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn every_kind_of_read_returns_intact_data_and_repairs_the_local_copy() {
+    let world = World::three().await;
+    world.make_calls(20).await;
+    let (node, hash) = (world.node(1), store(&world, 1).await);
+    let is_repaired = || fs::read(path(&world, 1, hash)).unwrap() == content(1);
+
+    flip(&world, 1, hash);
+    assert!(download(node, hash).await == Some(content(1)) && is_repaired());
+    fs::write(path(&world, 1, hash), &content(1)[..1_000]).unwrap();
+    assert!(download(node, hash).await == Some(content(1)) && is_repaired());
+    fs::remove_file(path(&world, 1, hash)).unwrap();
+    assert!(node.file(hash).await.unwrap() == Some(content(1)) && is_repaired());
+
+    world.flip_record(1, "cdrs", 7);
+    assert_eq!(node.archive().cdrs_from(0, 100).unwrap(), world.node(0).archive().cdrs_from(0, 100).unwrap());
+
+    flip(&world, 1, hash);
+    world.flip_record(1, "events", 9);
+    let cluster = node.clone();
+    let backup = move || cluster.backup("open sesame, please", std::io::sink());
+    tokio::task::spawn_blocking(backup).await.unwrap().unwrap();
+    assert!(is_repaired());
+    world.assert_equal().await;
+    world.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn damage_is_reported_until_a_peer_with_an_intact_copy_returns_also_after_a_restart() {
+    let mut world = World::three().await;
+    world.make_calls(20).await;
+    let hash = store(&world, 1).await;
+    world.kill(2).await;
+    for at in [0, 1] {
+        flip(&world, at, hash);
+        world.flip_record(at, "cdrs", 7);
+    }
+    assert!(download(world.node(1), hash).await.is_none());
+    let read = world.node(1).archive().cdrs_from(0, 100);
+    assert!(matches!(read, Err(ArchiveError::Damaged { .. })), "{read:?}");
+    until_warned_of(world.node(1), 2).await;
+    let report = world.node(0).hash().await.unwrap();
+    assert!(!report.equal && report.nodes[1].error.as_ref().unwrap().starts_with(HAS_DAMAGE), "{report:#?}");
+
+    let list = world.data(1).join("damage.json");
+    let is_listed = |text: String| text.contains("cdrs") && text.contains(&hash.to_string());
+    world.until("the damage is noted on the disk", |_| fs::read_to_string(&list).is_ok_and(is_listed)).await;
+    world.kill(1).await;
+    world.restart(1).await;
+    until_warned_of(world.node(1), 2).await;
+
+    world.restart(2).await;
+    for at in [0, 1] {
+        until_warned_of(world.node(at), 0).await;
+        assert!(fs::read(path(&world, at, hash)).unwrap() == content(1));
+        assert_eq!(world.node(at).archive().cdrs_from(0, 100).unwrap().len(), 20);
+    }
+    world.assert_equal().await;
+    world.stop().await;
+}
