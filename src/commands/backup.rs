@@ -1,10 +1,11 @@
 //! `tandem backup` and `tandem restore`.
 
 use std::fs::File;
-use std::io::{BufReader, IsTerminal, Read, Write};
+use std::io::{self, BufReader, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
+use tandem_api::BACKUP_FAILED;
 use tandem_cluster::{BackupHead, RestoreError, Restored};
 
 use super::owner::switch_to_owner;
@@ -22,13 +23,14 @@ pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> 
     if file.exists() {
         return Err(refused(format!("{} is there already", file.display()), "choose another file name"));
     }
-    let mut to = options.open(&partial).map_err(|error| {
+    let to = options.open(&partial).map_err(|error| {
         refused(format!("{}: {error}", partial.display()), "if an earlier attempt left this file, delete it")
     })?;
+    let mut to = Download { file: to, tail: Vec::new() };
     let fetched =
         client.post_download("/v1/cluster/backup", &json!({ "passphrase": passphrase }), &mut to).await;
     let done = fetched.and_then(|bytes| {
-        to.sync_all()?;
+        to.file.sync_all()?;
         std::fs::rename(&partial, &file)?;
         Ok(bytes)
     });
@@ -39,6 +41,35 @@ pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> 
             let _ = std::fs::remove_file(&partial);
             Err(error)
         }
+    }
+}
+
+/// Passes a backup on, and fails with the node's reason if the stream ends with one.
+struct Download<W> {
+    file: W,
+    /// The last bytes, because the reason may arrive in pieces.
+    tail: Vec<u8>,
+}
+
+impl<W: Write> Write for Download<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        const TAIL_MAX: usize = 8 * 1024;
+        self.file.write_all(bytes)?;
+        self.tail.extend_from_slice(bytes);
+        self.tail.drain(..self.tail.len().saturating_sub(TAIL_MAX));
+        if self.tail.ends_with(b"\n")
+            && let Some((_, why)) = String::from_utf8_lossy(&self.tail).rsplit_once(BACKUP_FAILED)
+        {
+            return Err(io::Error::other(format!(
+                "the node could not finish the backup: {}",
+                why.trim_end()
+            )));
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush()
     }
 }
 
@@ -115,5 +146,20 @@ fn passphrase() -> anyhow::Result<String> {
     match line.trim_end_matches(['\r', '\n']) {
         "" => Err(refused("no passphrase", "set TANDEM_PASSPHRASE, or type it")),
         text => Ok(text.to_owned()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_reason_is_found_however_the_stream_is_cut_into_pieces() {
+        let stream = [&[0xff, b'\n'].repeat(9_000)[..], BACKUP_FAILED.as_bytes(), b"no disk\n"].concat();
+        for size in [7, 4_096, stream.len()] {
+            let mut to = Download { file: io::sink(), tail: Vec::new() };
+            let error = stream.chunks(size).try_for_each(|piece| to.write_all(piece)).unwrap_err();
+            assert_eq!(error.to_string(), "the node could not finish the backup: no disk");
+        }
     }
 }

@@ -4,6 +4,7 @@
 
 mod avalanche;
 mod backup;
+mod damage;
 mod disks;
 mod kill;
 mod linearizability;

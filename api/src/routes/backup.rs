@@ -35,10 +35,16 @@ const STALL_TIMEOUT: Duration = Duration::from_secs(300);
 /// The `Retry-After` while too many backups are running.
 const RETRY_S: u32 = 60;
 
+/// Starts the last line of a backup that has failed. The reason follows, up to a line feed.
+pub const BACKUP_FAILED: &str = "\ntandem backup failed: ";
+/// The time in which a client can read that line. Aborting the stream discards what is still buffered.
+const REASON_WAIT: Duration = Duration::from_secs(5);
+
 /// Download a backup
 ///
 /// Streams the replicated state at one Raft log position and the archive up to that position, encrypted with the
-/// passphrase. Restore the file with `tandem restore`.
+/// passphrase. Restore the file with `tandem restore`. If the backup fails on the way, the node sends the line
+/// `tandem backup failed: REASON`, and aborts the response.
 #[utoipa::path(post, path = "/v1/cluster/backup", tag = "cluster", request_body = BackupBody,
     responses((status = 200, description = "The encrypted backup", content_type = "application/octet-stream")))]
 pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Result<Response, Problem> {
@@ -55,7 +61,7 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
     let permit = Arc::clone(&api.backups).try_acquire_owned().map_err(busy)?;
     let missing = |file| {
         Problem::unavailable(format!(
-            "file {file} is not on this node yet, and no other node could supply it; try again"
+            "file {file} is damaged or not on this node yet, and no other node could supply it; try again"
         ))
     };
     api.cluster.fetch_missing_files().await.map_err(missing)?;
@@ -70,8 +76,7 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
             Ok(head) => tracing::info!(position = head.position, "backup completed"),
             Err(error) => {
                 tracing::warn!(%error, "backup failed");
-                // Abort the stream, so that the client does not take it for a complete backup.
-                let _ = errors.blocking_send(Err(io::Error::other(error)));
+                Handle::current().spawn(abort(errors, error.to_string()));
             }
         }
     });
@@ -79,6 +84,15 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
         Some((receiver.recv().await?, receiver))
     });
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], Body::from_stream(stream)).into_response())
+}
+
+/// Sends the reason, and aborts the stream, so that no client takes it for a complete backup.
+async fn abort(chunks: mpsc::Sender<io::Result<Bytes>>, why: String) {
+    let line = format!("{BACKUP_FAILED}{}\n", why.replace('\n', " "));
+    if chunks.send(Ok(Bytes::from(line))).await.is_ok() {
+        let _ = tokio::time::timeout(REASON_WAIT, chunks.closed()).await;
+        let _ = chunks.send(Err(io::Error::other(why))).await;
+    }
 }
 
 /// Sends each write to the response as one chunk, and blocks while the client is slow.
