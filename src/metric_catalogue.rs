@@ -591,6 +591,9 @@ const STORAGE: &[Metric] = &[
     .by(&["kind"]),
     counter("tandem_damage_repaired_total", "Damaged files and archive segments that this node has repaired.")
         .by(&["kind"]),
+    gauge("tandem_scrub_running", "1 while this node's weekly scrub has a pass in progress, and otherwise 0."),
+    gauge("tandem_scrub_age_seconds", "Seconds since the scrub last completed a pass. Absent until the first one ends."),
+    counter("tandem_scrub_bytes_total", "Bytes of files and archive records that the scrub has verified."),
     counter(
         "tandem_files_single_copy_total",
         "Files that were confirmed with one copy, because a witness kept the quorum and no second full node was in \

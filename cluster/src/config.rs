@@ -92,6 +92,8 @@ pub struct Timing {
     pub snapshot_part_bytes: usize,
     /// The size at which the segment store rolls over to a new file.
     pub segment_bytes: u64,
+    /// The scrub waits this long after a start, while the node catches up and phones register.
+    pub scrub_delay: Duration,
 }
 
 impl Default for Timing {
@@ -114,6 +116,7 @@ impl Default for Timing {
             log_keep: 5_000,
             snapshot_part_bytes: 1024 * 1024,
             segment_bytes: 32 * 1024 * 1024,
+            scrub_delay: Duration::from_secs(60),
         }
     }
 }
@@ -159,6 +162,7 @@ impl Timing {
             log_keep: 20,
             snapshot_part_bytes: 16 * 1024,
             segment_bytes: 64 * 1024,
+            scrub_delay: Duration::from_secs(3600),
             ..Timing::default()
         }
     }

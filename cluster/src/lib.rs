@@ -21,6 +21,7 @@ mod recovery;
 mod repair;
 mod reports;
 mod rpc;
+mod scrub;
 mod security;
 mod shared;
 #[cfg(feature = "faults")]

@@ -13,7 +13,7 @@ use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{Cluster, DAMAGE_CHECK, HAS_DAMAGE};
 use tandem_state::config::{ConfigChange, Object};
 use tandem_state::{Command, FileHash};
-use world::World;
+use world::{World, tenant};
 
 /// Three parts of a download.
 fn content(octet: u8) -> Vec<u8> {
@@ -126,5 +126,63 @@ async fn damage_is_reported_until_a_peer_with_an_intact_copy_returns_also_after_
         assert_eq!(world.node(at).archive().cdrs_from(0, 100).unwrap().len(), 20);
     }
     world.assert_equal().await;
+    world.stop().await;
+}
+
+/// Restarts n2 with this progress of its scrub, and waits for the end of the pass.
+async fn scrub(world: &mut World, progress: &str) {
+    let file = world.data(1).join("scrub.json");
+    world.kill(1).await;
+    fs::write(&file, progress).unwrap();
+    world.timing[1].scrub_delay = Duration::from_millis(500);
+    world.restart(1).await;
+    let is_over = |text: String| text.contains("\"is_running\": false");
+    world.until("the pass is over", |_| fs::read_to_string(&file).is_ok_and(is_over)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn the_scrub_continues_where_it_was_and_repairs_data_that_nobody_reads() {
+    let mut world = World::three().await;
+    world.make_calls(1).await;
+    let mut files = [(store(&world, 1).await, content(1)), (store(&world, 2).await, content(2))];
+    files.sort();
+    let is_intact =
+        |world: &World, nth: usize| fs::read(path(world, 1, files[nth].0)).unwrap() == files[nth].1;
+    files.iter().for_each(|(hash, _)| flip(&world, 1, *hash));
+
+    let began_s = world.node(0).now().0 / 1000;
+    let last = files[0].0;
+    let progress = format!(r#"{{"began_s": {began_s}, "is_running": true, "streams": 5, "file": "{last}"}}"#);
+    scrub(&mut world, &progress).await;
+    world.until("the second file is repaired", |world| is_intact(world, 1)).await;
+    assert!(!is_intact(&world, 0), "the pass was already past it");
+
+    scrub(&mut world, "{}").await;
+    world.until("the first file is repaired", |world| is_intact(world, 0)).await;
+    world.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn the_scrub_repairs_the_archive_and_reports_a_file_that_all_nodes_have_lost() {
+    let mut world = World::three().await;
+    world.make_calls(1).await;
+    let (name, created) = ("lost".to_owned(), world.node(0).now());
+    let object = Object { name, hash: FileHash([7; 32]), bytes: 1, created, text: String::new() };
+    let changes = vec![ConfigChange::put("acme", object)];
+    world.propose(1, Command::Configure { changes }).await.outcome.unwrap();
+    // A repair closes the segment, and a start reads only the last one.
+    world.node(1).archive().audit(None, 1).unwrap();
+    world.flip_record(1, "audit", 0);
+    world.node(1).archive().audit(None, 100).unwrap();
+    world.propose(1, tenant("globex")).await.outcome.unwrap();
+    let segment = world.flip_record(1, "audit", 0);
+    let damaged = fs::read(&segment).unwrap();
+
+    scrub(&mut world, "{}").await;
+    assert!(fs::read(&segment).unwrap() != damaged);
+    until_warned_of(world.node(1), 1).await;
+    let changes = vec![ConfigChange::remove::<Object>("acme", "lost")];
+    world.propose(1, Command::Configure { changes }).await.outcome.unwrap();
+    until_warned_of(world.node(1), 0).await;
     world.stop().await;
 }

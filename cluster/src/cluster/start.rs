@@ -181,6 +181,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "membership", member::maintain_membership);
     tasks::restarted(&node, "file-replication", files::run);
     tasks::restarted(&node, "damage-repair", crate::repair::run);
+    tasks::restarted(&node, "scrub", crate::scrub::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);
     tasks::restarted(&node, "storage-encryption", crate::raft::compaction::encrypt_when_possible);

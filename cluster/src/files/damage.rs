@@ -1,11 +1,14 @@
-//! Replaces damaged files with the copy of a peer.
+//! Finds damaged files, and replaces them with the copy of a peer.
 
+use std::collections::BTreeSet;
+use std::io;
 use std::sync::Arc;
 
 use tandem_state::FileHash;
 
 use super::{blocking, witness};
 use crate::node::Node;
+use crate::storage::disk::drop_from_cache;
 
 impl Node {
     /// The damaged files that this node needs. The upkeep deletes the others, like any file without a reference.
@@ -16,6 +19,41 @@ impl Node {
             damaged.retain(|hash| needed.contains(hash));
         }
         damaged
+    }
+
+    /// The files that this node has or should have.
+    pub(crate) async fn files_to_scrub(self: &Arc<Self>) -> io::Result<BTreeSet<FileHash>> {
+        let node = Arc::clone(self);
+        blocking(move || {
+            let mut files = witness::kept_files(&node.shared.view.load_full(), node.record.role);
+            files.extend(node.files.all());
+            Ok(files)
+        })
+        .await
+    }
+
+    /// Verifies a file, and returns its length. The upkeep fetches an absent one, unless all nodes have lost it.
+    pub(crate) async fn scrub_file(self: &Arc<Self>, hash: FileHash) -> io::Result<u64> {
+        if !self.files.has(hash) {
+            if self.is_lost(hash).await {
+                self.files.report_damage(hash, &"no node has it");
+            }
+            return Ok(0);
+        }
+        let node = Arc::clone(self);
+        blocking(move || {
+            drop_from_cache(&node.files.path(hash));
+            Ok(node.files.verify(hash)?.unwrap_or(0))
+        })
+        .await
+    }
+
+    async fn is_lost(&self, hash: FileHash) -> bool {
+        let are_all_up = self.others().into_iter().all(|id| !self.shared.view.load().is_down(id));
+        are_all_up
+            && !self.is_moved(hash)
+            && self.part_from_peers(hash, 0).await.is_none()
+            && self.shared.view.load_full().files().any(|file| file == hash)
     }
 
     pub(crate) async fn repair_file(self: &Arc<Self>, hash: FileHash) {

@@ -60,6 +60,14 @@ pub(crate) fn rename_durably(disk: &dyn Disk, temporary: &Path, path: &Path) -> 
     path.parent().map_or(Ok(()), |parent| disk.sync_directory(parent))
 }
 
+/// Makes the next read of a file reach the disk. The page cache would hide damage until the next boot.
+pub(crate) fn drop_from_cache(path: &Path) {
+    // The read that follows reports a file that cannot be opened.
+    if let Ok(file) = File::open(path) {
+        let _ = rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed);
+    }
+}
+
 /// The real file system.
 pub(crate) fn system() -> Arc<dyn Disk> {
     Arc::new(System)
