@@ -2,7 +2,7 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage reports"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub reports"  a part
 #
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
@@ -14,7 +14,7 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage reports}
+only=${BENCH_ONLY:-register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub reports}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
 
@@ -95,6 +95,10 @@ tandem_up() { # tandem_up [PHONES MORE]: sets $tandem and the nodes' pids $n1 $n
         [ "$more" = 0 ] || seq 10000 $((9999 + more)) | sed "s/.*/      - {number: \"&\", name: Bench &, password: $PHONES_PASSWORD}/"
         printf '      - {number: "90000", name: Probe, password: %s}\n' "$PHONES_PASSWORD"
     } >"$work/bench.yaml"
+    tandem_start
+}
+
+tandem_start() { # starts the cluster in its directory, and sets the same
     start tandem.log "$bin/tandem" demo --dir "$work/cluster" --file "$work/bench.yaml" --subnet 127.0.40
     tandem=$pid
     for _ in $(seq 600); do
@@ -486,6 +490,49 @@ bench_storage() {
     take "$(one cdrs)" storage/index '.index_bytes_per_1000 / 1000'
 }
 
+await_scrub() { # await_scrub 0|1: until no node scrubs, or all do
+    for _ in $(seq 1800); do
+        [ "$(scrubbing)" != $((3 * $1)) ] || return 0
+        sleep 1
+    done
+    say "the scrub did not start or end in 30 minutes"
+    return 1
+}
+scrubbing() { curl -s "http://127.0.40.[1-3]:8080/metrics" | grep -c '^tandem_scrub_running 1'; }
+
+# The calls of the part `calls`, while all three nodes scrub and while none does. The nodes share the files by hard links.
+bench_scrub() {
+    local common=(--local 127.0.0.41:5099 --domain "$domain" --first 1000 --count 500 --calls "$calls" --rate 50 --hold 1)
+    local one hash node during
+    tandem_up
+    stop "$tandem"
+    for _ in $(seq $((calls / 4))); do
+        head -c 8M /dev/urandom >"$work/file"
+        hash=$(sha256sum "$work/file" | cut -d' ' -f1)
+        for node in n1 n2 n3; do ln "$work/file" "$work/cluster/$node/data/files/$hash"; done
+        rm "$work/file"
+    done
+    sync -f "$work"
+    tandem_start
+    "$phones" calls "${common[@]}" --target 127.0.40.1:5060 >/dev/null
+    for round in $(seq "$rounds"); do
+        say "calls during a scrub and after it, round $round"
+        await_scrub 1 || break
+        during=$("$phones" calls "${common[@]}" --target 127.0.40.1:5060)
+        [ "$(scrubbing)" = 3 ] || { say "the scrub ended before the calls did, so the round does not count"; during=; }
+        await_scrub 0 || break
+        one=$("$phones" calls "${common[@]}" --target 127.0.40.1:5060)
+        rm "$work"/cluster/n?/data/scrub.json
+        [ -n "$during" ] || continue
+        sound Tandem "$during"
+        sound Tandem "$one"
+        take "$during" scrub/during .setup_ms.p99
+        take "$one" scrub/without .setup_ms.p99
+        take "$during" scrub/percent ".setup_ms.p99 / $(jq .setup_ms.p99 <<<"$one") * 100"
+    done
+    stop "$tandem"
+}
+
 bench_reports() {
     local size own peer query
     for size in $((commands / 10)) $commands; do
@@ -620,6 +667,11 @@ table() { # table PART
         row '1,000 CDRs with their events on disk, KB' storage/cdrs - ''
         row '... their index, KB' storage/index - ''
         ;;
+    scrub)
+        row 'Set-up p99 at 50 calls per second, without a scrub, ms' scrub/without - ''
+        row '... while all three nodes scrub, ms' scrub/during - ''
+        row '... in % of that without (goal: at most 110)' scrub/percent - ''
+        ;;
     reports)
         for size in $((commands / 10)) $commands; do
             beside() { row "$1" "reports/$size/$2" "reports/$size/$2/sqlite" 'SQLite with indexes'; }
@@ -657,7 +709,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage reports; do section $part; done >"$work/section"
+for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub reports; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }
