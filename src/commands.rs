@@ -195,6 +195,9 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::Time { set, remote } => {
             with_client(&remote, |client| cluster::time::time(client, set, remote.format()))
         }
+        ClusterCommand::RotateCa { remote } => {
+            with_client(&remote, |client| cluster::rotate_ca(client, remote.format()))
+        }
         ClusterCommand::Hash { remote } => {
             with_client(&remote, |client| cluster::hash(client, remote.format()))
         }

@@ -103,6 +103,7 @@ pub(crate) fn documented() -> RouteTable<Api> {
         .routes(routes!(backup::backup))
         .routes(routes!(cluster::create_join_token))
         .routes(routes!(cluster::rotate_key))
+        .routes(routes!(cluster::rotate_ca))
         .routes(routes!(members::remove))
         .routes(routes!(members::promote))
         .routes(routes!(members::transfer_leadership))

@@ -51,8 +51,8 @@ pub use audit::AuditView;
 pub use ban::{AuthFailureView, BanView};
 pub use call::{BusyView, CallView, LegView, MoveView, OriginatedCallView};
 pub use cluster::{
-    ClusterKeyView, DoctorView, DrainView, FaultToleranceView, FindingView, HashView, JoinTokenView,
-    MemberView, NodeHashView, PeerView, SalvageView, StatusView,
+    ClusterCaView, ClusterKeyView, DoctorView, DrainView, FaultToleranceView, FindingView, HashView,
+    JoinTokenView, MemberView, NodeHashView, PeerView, SalvageView, StatusView,
 };
 pub use event::{EventCallView, EventView, ResetView};
 pub use explain::{DecisionView, ExplanationView, SimulationView, StepView};

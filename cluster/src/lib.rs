@@ -59,6 +59,7 @@ pub use reports::status::{
 pub use rpc::faults::{LinkFault, heal_links, set_link_fault};
 pub use rpc::net::bind_with_retry;
 pub use rpc::peer::{PeerError, PeerFuture, PeerHandler};
+pub use security::ca_replacement::ReplaceCaError;
 pub use security::storage_key::{DataDirectory, KeyLocation, STORAGE_KEY_FILE, create_storage_key};
 pub use storage::archive::Archive;
 #[cfg(feature = "faults")]

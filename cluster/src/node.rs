@@ -34,6 +34,7 @@ use crate::rpc::client::Peers;
 use crate::rpc::handshake::ProcessStart;
 use crate::rpc::peer::PeerHandler;
 use crate::rpc::service::Pong;
+use crate::security::ca_replacement::Participant;
 use crate::security::encryption::Encryption;
 use crate::security::secrets::Secrets;
 use crate::shared::Shared;
@@ -76,6 +77,7 @@ pub(crate) struct Node {
     pub(crate) reconciliation: ReconciliationResult,
     pub(crate) warnings: Warnings,
     pub(crate) secrets: Arc<Secrets>,
+    pub(crate) ca_replacement: Participant,
     pub(crate) encryption: Arc<Encryption>,
     /// This process's identity and its log position at startup.
     pub(crate) start: ProcessStart,

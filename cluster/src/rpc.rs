@@ -64,6 +64,8 @@ pub(crate) enum Method {
     ProcessExited,
     /// Replicates a file, outside the Raft log.
     File,
+    /// One step of a replacement of the CA.
+    ReplaceCa,
 }
 
 impl Method {
@@ -90,11 +92,12 @@ impl Method {
             Method::ArchiveHeads => 19,
             Method::ProcessExited => 20,
             Method::File => 21,
+            Method::ReplaceCa => 22,
         }
     }
 
     pub(crate) fn of(byte: u8) -> Option<Method> {
-        const ALL: [Method; 21] = [
+        const ALL: [Method; 22] = [
             Method::Append,
             Method::Vote,
             Method::PreVote,
@@ -116,6 +119,7 @@ impl Method {
             Method::ArchiveHeads,
             Method::ProcessExited,
             Method::File,
+            Method::ReplaceCa,
         ];
         ALL.into_iter().find(|method| method.byte() == byte)
     }

@@ -1,5 +1,6 @@
 //! The cluster's secrets: cluster keys, the CA and its certificates, TLS between nodes, and encryption at rest.
 
+pub(crate) mod ca_replacement;
 pub(crate) mod encryption;
 pub(crate) mod keys;
 pub(crate) mod renewal;

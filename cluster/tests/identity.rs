@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
-use tandem_cluster::{Cluster, JoinError, Level, PeerError, RotateError, StartError};
+use tandem_cluster::{Cluster, JoinError, Level, PeerError, ReplaceCaError, RotateError, StartError};
 use tandem_state::{Principal, Role};
 use tokio::net::TcpSocket;
 use world::{World, tenant};
@@ -419,4 +419,51 @@ async fn a_witness_is_given_its_next_certificate_by_a_full_node() {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     panic!("the witness's certificate was not renewed");
+}
+
+fn authority(node: &Cluster) -> Vec<u8> {
+    node.own_certificate().0.pop().unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn the_ca_is_replaced_on_full_nodes_and_a_witness_and_the_old_one_is_refused() {
+    let mut world = World::three().await;
+    world.until_apply_version_is_newest().await;
+    let dir = tempfile::tempdir().unwrap();
+    let data = dir.path().join("witness");
+    let token = world.node(0).invite(Role::Witness, MINUTE).await.unwrap();
+    tandem_cluster::join(&data, &token, "").await.unwrap();
+    let witness = world.start_at(3, &data).await.unwrap();
+    assert!(witness.announced(Duration::from_secs(20)).await);
+    assert_eq!(witness.replace_ca().await, Err(ReplaceCaError::Witness));
+
+    let (old, secrets) = (authority(&witness), world.data(2).join("secrets.json"));
+    let old_secrets = std::fs::read(&secrets).unwrap();
+    let old_token = world.node(0).invite(Role::Full, MINUTE).await.unwrap();
+    world.kill(2).await;
+    let refused = world.node(1).replace_ca().await.unwrap_err();
+    assert!(matches!(&refused, ReplaceCaError::Member { node, .. } if node == "n3"), "{refused}");
+    assert_eq!(authority(world.node(1)), old);
+    world.restart(2).await;
+
+    let (one, other) = tokio::join!(world.node(0).replace_ca(), world.node(1).replace_ca());
+    assert!(one.is_ok() || other.is_ok(), "{one:?} {other:?}");
+    let new = authority(&witness);
+    assert!(new != old && (0..3).all(|at| authority(world.node(at)) == new));
+    assert!(!std::fs::read_to_string(data.join("secrets.json")).unwrap().contains("\"ca_key\""));
+    world.propose(2, tenant("acme")).await.outcome.unwrap();
+    assert!(tandem_cluster::join(&dir.path().join("late"), &old_token, "").await.is_err());
+    let (_dir, joined) = world.start_another_at(2, "n5").await;
+    assert!(joined.announced(Duration::from_secs(20)).await);
+
+    // The node is still a member, so only its certificate can be the reason.
+    world.kill(2).await;
+    std::fs::write(&secrets, old_secrets).unwrap();
+    let outdated = world.start_at(2, &world.data(2)).await.unwrap();
+    let error = outdated.call_peer(world.node(0).node_id(), "hello".into(), MINUTE).await.unwrap_err();
+    assert!(error.to_string().contains("or by one that was replaced"), "{error}");
+    for node in [outdated, joined, witness] {
+        node.shutdown().await;
+    }
+    world.stop().await;
 }

@@ -189,6 +189,12 @@ pub(crate) enum ClusterCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Replace the cluster's CA and all node certificates, while calls go on; refused while a member is unreachable
+    #[command(after_help = "Example:\n  tandem cluster rotate-ca")]
+    RotateCa {
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Compare all nodes' state hashes at one Raft log position; fails if they differ or a node is unreachable
     #[command(after_help = "Example:\n  tandem cluster hash")]
     Hash {

@@ -1,4 +1,5 @@
-//! `tandem cluster init`, `invite`, `join`, `status`, `promote`, `remove`, `transfer-leader`, `rotate-key`, `hash`.
+//! `tandem cluster init`, `invite`, `join`, `status`, `promote`, `remove`, `transfer-leader`, `rotate-key`,
+//! `rotate-ca` and `hash`.
 
 pub(super) mod dns;
 pub(super) mod time;
@@ -11,7 +12,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::json;
-use tandem_api::views::{AlertSeverity, ClusterKeyView, HashView, JoinTokenView, MemberView, StatusView};
+use tandem_api::views::{
+    AlertSeverity, ClusterCaView, ClusterKeyView, HashView, JoinTokenView, MemberView, StatusView,
+};
 
 use super::owner::switch_to_owner;
 use crate::cli::{Format, RoleArg};
@@ -179,6 +182,13 @@ pub(super) async fn remove(client: Client, node: String, format: Format) -> anyh
 pub(super) async fn rotate_key(client: Client, format: Format) -> anyhow::Result<()> {
     let made: ClusterKeyView = client.post_empty("/v1/cluster/key").await?;
     show(format, &made, |made| format!("every member has cluster key {}, and it is in use\n", made.key_id))
+}
+
+pub(super) async fn rotate_ca(client: Client, format: Format) -> anyhow::Result<()> {
+    let made: ClusterCaView = client.post_empty("/v1/cluster/ca").await?;
+    show(format, &made, |made| {
+        format!("every member has the CA {}, and refuses the old one\n", made.fingerprint)
+    })
 }
 
 fn print_done(format: Format, node: &str, what: &str) -> anyhow::Result<()> {

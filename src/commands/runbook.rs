@@ -25,6 +25,7 @@ runbooks! {
     "integration-failing",
     "maintenance",
     "node-lost",
+    "node-stolen",
     "overload",
     "phones-refused",
     "power-cut",

@@ -1,9 +1,9 @@
-//! Cluster status, state hashes, `doctor` checks, join tokens and key rotation.
+//! Cluster status, state hashes, `doctor` checks, join tokens, and the rotation of the cluster key and the CA.
 
 use std::time::Duration;
 
 use serde::Deserialize;
-use tandem_cluster::{Finding, Level, RotateError};
+use tandem_cluster::{Finding, Level, ReplaceCaError, RotateError};
 use tandem_state::{Role, is_node_name};
 use utoipa::ToSchema;
 
@@ -12,7 +12,7 @@ use crate::change::{JsonRequest, WriteRequest, write_audit_record};
 use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::session::Session;
-use crate::views::{ClusterKeyView, DoctorView, HashView, JoinTokenView, StatusView};
+use crate::views::{ClusterCaView, ClusterKeyView, DoctorView, HashView, JoinTokenView, StatusView};
 
 /// Default validity of a join token.
 const VALID_S: u64 = 3600;
@@ -147,4 +147,24 @@ fn rotation_problem(error: RotateError) -> Problem {
         RotateError::Proposed(error) => error.into(),
         RotateError::Refused(refusal) => refusal.into(),
     }
+}
+
+/// Replace the cluster's CA
+///
+/// Gives every member a new certificate authority (CA) and certificate. Calls go on. Afterwards the members refuse
+/// certificates of the old CA, and open join tokens are invalid. If a member is unreachable, the request fails and the
+/// old CA stays trusted. Send the request to a full node.
+#[utoipa::path(post, path = "/v1/cluster/ca", tag = "cluster", responses((status = 201, body = ClusterCaView)))]
+pub(crate) async fn rotate_ca(
+    api: Shared,
+    WriteRequest { session, .. }: WriteRequest,
+) -> Result<JsonResponse<ClusterCaView>, Problem> {
+    session.require_operator()?;
+    write_audit_record(&api, &session, None, "replace the cluster's CA".to_owned()).await?;
+    let fingerprint = api.cluster.replace_ca().await.map_err(|error| match error {
+        ReplaceCaError::Proposed(error) => Problem::from(error),
+        error @ ReplaceCaError::NotGenerated(_) => Problem::unavailable(error.to_string()),
+        error => Problem::conflict(error.to_string()),
+    })?;
+    Ok(JsonResponse::created(api.cluster.applied(), ClusterCaView { fingerprint }))
 }

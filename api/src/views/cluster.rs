@@ -18,6 +18,14 @@ pub struct DrainView {
     pub draining: bool,
 }
 
+/// The cluster's new certificate authority (CA).
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ClusterCaView {
+    /// Fingerprint. The SHA-256 of the CA's certificate, in hexadecimal.
+    /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
+    pub fingerprint: String,
+}
+
 /// The new cluster key after a rotation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ClusterKeyView {

@@ -37,6 +37,7 @@ use crate::rpc::client::{Connector, Peers};
 use crate::rpc::handshake::{Client, ProcessStart, random_number};
 use crate::rpc::net::{Listener, PREVIOUS_PROCESS_WAIT, bind_with_retry};
 use crate::rpc::server::serve;
+use crate::security::ca_replacement::{self, Participant};
 use crate::security::encryption::Encryption;
 use crate::security::secrets::{Secrets, SecretsError, was_removed};
 use crate::security::{keys, renewal};
@@ -149,6 +150,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         reconciliation: ReconciliationResult::default(),
         warnings: Default::default(),
         secrets: Arc::clone(&secrets),
+        ca_replacement: Participant::new(position),
         start,
         log: stores.log.clone(),
         encryption,
@@ -157,6 +159,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         stop,
         identity,
     });
+    ca_replacement::warn_if_incomplete(&node);
     let (archive, log) = (stores.archive.sync_handle(), stores.log.clone());
     let raft = start_raft(&node, stores).await?;
     let _ = node.raft.set(raft);
@@ -365,7 +368,7 @@ impl From<SecretsError> for StartError {
         match error {
             SecretsError::File(error) => error.into(),
             SecretsError::Certificate(error) => StartError::Damaged(format!("secrets.json: {error}")),
-            error @ (SecretsError::Exposed { .. } | SecretsError::NotOwn { .. }) => {
+            error @ (SecretsError::Exposed { .. } | SecretsError::NotOwn { .. } | SecretsError::OtherCa) => {
                 StartError::Secrets(error.to_string())
             }
         }

@@ -129,6 +129,11 @@ impl Invitations {
         Ok((invitation.role, invitation.non_voting))
     }
 
+    /// Forgets all invitations.
+    pub(crate) fn revoke_all(&self) {
+        self.stored().clear();
+    }
+
     fn stored(&self) -> MutexGuard<'_, BTreeMap<u64, Invitation>> {
         self.stored.lock().unwrap_or_else(PoisonError::into_inner)
     }

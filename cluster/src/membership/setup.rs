@@ -120,7 +120,7 @@ pub(crate) fn create_first_node_secrets(data: &Path, keys: Vec<Key>) -> Result<I
     let until_s = wall_s().saturating_add(CERTIFICATE_LIFETIME.as_secs());
     let certificate = authority.issue(cluster, node, &request.der, until_s)?;
     let certificate = request.with_certificate(certificate, until_s)?;
-    let secrets = NodeSecrets { keys, authority, certificate };
+    let secrets = NodeSecrets { keys, authority, certificate, other_cas: Vec::new() };
     secrets.store(data).map_err(|e| io_error(data, e))?;
     Ok(Identity {
         cluster,
@@ -151,7 +151,8 @@ pub async fn join(data: &Path, token: &str, name: &str) -> Result<Joined, JoinEr
     let request = CertificateRequest::generate(token.cluster, node).map_err(InitError::from)?;
     let grant = request_grant_from_any(&token, (node, name), &request).await?;
     let certificate = request.with_certificate(grant.certificate, grant.until_s).map_err(InitError::from)?;
-    let secrets = NodeSecrets { keys: grant.keys, authority: grant.authority, certificate };
+    let secrets =
+        NodeSecrets { keys: grant.keys, authority: grant.authority, certificate, other_cas: Vec::new() };
     secrets.store(data).map_err(|e| io_error(data, e))?;
     if grant.encrypts {
         crate::security::encryption::request(data).map_err(|e| io_error(data, e))?;

@@ -69,6 +69,8 @@ const COOL_DOWN: Duration = Duration::from_millis(100);
 const WATCH_RETRY: Duration = Duration::from_millis(5);
 /// A connection with outstanding requests is closed after this long without any frame.
 const SILENCE_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a connection of a retired CA waits for its outstanding responses. New messages wait meanwhile.
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(200);
 
 impl Peers {
     pub(crate) fn new(connector: Connector, stop: watch::Receiver<bool>) -> Peers {
@@ -262,10 +264,11 @@ type Outstanding = Arc<Mutex<HashMap<u64, oneshot::Sender<Result<Bytes, PeerErro
 impl LaneTask {
     async fn run(mut self) {
         while let Some(first) = self.queue.recv().await {
+            let retirements = self.connector.secrets.retirements();
             match self.connect().await {
                 Ok(link) => {
                     self.last_logged.clear();
-                    let why = self.exchange(link, first).await;
+                    let why = self.exchange(link, first, retirements).await;
                     tracing::debug!(node = %self.node, lane = ?self.lane, %why, "connection ended");
                 }
                 Err(why) => {
@@ -314,12 +317,17 @@ impl LaneTask {
     }
 
     /// Sends and receives until the connection closes, and returns the reason.
-    async fn exchange(&mut self, link: Box<dyn Link>, first: Outgoing) -> String {
+    async fn exchange(
+        &mut self,
+        link: Box<dyn Link>,
+        first: Outgoing,
+        retirements: watch::Receiver<()>,
+    ) -> String {
         let (mut reading, mut writing) = tokio::io::split(link);
         let open: Outstanding = Arc::default();
         let latest = Arc::new(Mutex::new(Instant::now()));
         let receive = receive(&mut reading, &open, &latest);
-        let send = send(&mut self.queue, &mut writing, first, &open);
+        let send = send(&mut self.queue, &mut writing, first, &open, retirements);
         let why = tokio::select! {
             ended = receive => ended,
             ended = send => ended,
@@ -383,16 +391,19 @@ fn refuse(outgoing: Outgoing, why: &str) {
     }
 }
 
+/// Ends when a CA is retired, so that the next message opens a connection with the new certificates.
 async fn send(
     queue: &mut mpsc::Receiver<Outgoing>,
     to: &mut (impl tokio::io::AsyncWrite + Unpin),
     first: Outgoing,
     open: &Outstanding,
+    mut retirements: watch::Receiver<()>,
 ) -> io::Result<()> {
     const BUFFER: usize = 64 * 1024;
     let mut id = 0;
     let mut buffer = BytesMut::new();
     let mut next = Some(first);
+    let mut retired = std::pin::pin!(retirements.changed());
     while let Some(outgoing) = next.take() {
         id += 1;
         frame(outgoing, id, open, &mut buffer);
@@ -404,7 +415,15 @@ async fn send(
         to.write_all(&buffer).await?;
         to.flush().await?;
         buffer.clear();
-        next = queue.recv().await;
+        next = tokio::select! {
+            biased;
+            _ = &mut retired => None,
+            next = queue.recv() => next,
+        };
+    }
+    let deadline = Instant::now() + DRAIN_TIMEOUT;
+    while Instant::now() < deadline && !open.lock().unwrap_or_else(PoisonError::into_inner).is_empty() {
+        tokio::time::sleep(Duration::from_millis(1)).await;
     }
     Ok(())
 }

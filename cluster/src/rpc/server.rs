@@ -20,8 +20,10 @@ use super::handshake::{Admission, HandshakeError, Hello, Purpose, receive};
 use super::unauthenticated::{HandshakeSlot, HandshakeSlots};
 use super::wire::{Frame, Kind, read};
 use super::{Link, Method};
+use crate::leadership::clock::wall_s;
 use crate::rpc::net::Listener;
 use crate::security::secrets::Secrets;
+use crate::security::tls::PeerCertificate;
 
 /// A pending response. An error is sent as text.
 pub(crate) type ResponseFuture = Pin<Box<dyn Future<Output = Result<Bytes, String>> + Send>>;
@@ -46,6 +48,9 @@ const CONNECTIONS_MAX: usize = 512;
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// While requests are outstanding, the server sends a keepalive frame at least this often.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_millis(700);
+
+/// The time in which a member closes its connections of a retired CA by itself, which loses no message.
+const RETIREMENT_GRACE: Duration = Duration::from_secs(1);
 
 /// Accepts connections until stopped.
 pub(crate) async fn serve<S: Service>(
@@ -97,12 +102,13 @@ struct Acceptor<S> {
 impl<S: Service> Acceptor<S> {
     /// Serves one connection until it closes.
     async fn receive(&self, stream: Box<dyn Link>, remote: SocketAddr, mut slot: HandshakeSlot) {
+        let retirements = self.secrets.retirements();
         let handshake = tokio::select! {
             handshake = handshake(stream, &*self.service, &self.secrets) => handshake,
             () = slot.evicted() => Err(timed_out("evicted by a newer connection before it authenticated")),
         };
         drop(slot);
-        let (link, hello) = match handshake {
+        let (link, hello, presented) = match handshake {
             Ok(handshake) => handshake,
             Err(error) => return self.refusals.log(remote, &error),
         };
@@ -111,9 +117,20 @@ impl<S: Service> Acceptor<S> {
         }
         self.handshakes.authenticated(hello.node, remote.ip());
         match Arc::clone(&self.connections).try_acquire_owned() {
-            Ok(_permit) => serve_member(link, hello.node, Arc::clone(&self.service), remote).await,
+            Ok(_permit) => tokio::select! {
+                () = serve_member(link, hello.node, Arc::clone(&self.service), remote) => {}
+                () = self.until_distrusted(&presented, retirements) => {
+                    tracing::debug!(node = %hello.node, %remote, "closed a connection of a retired CA");
+                }
+            },
             Err(_) => self.refusals.log(remote, &timed_out("too many member connections")),
         }
+    }
+
+    /// Resolves shortly after the CA of this certificate was retired.
+    async fn until_distrusted(&self, presented: &PeerCertificate, mut retirements: watch::Receiver<()>) {
+        while retirements.changed().await.is_ok() && self.secrets.tls().accepts(presented, wall_s()) {}
+        tokio::time::sleep(RETIREMENT_GRACE).await;
     }
 }
 
@@ -139,7 +156,7 @@ async fn handshake<S: Service>(
     stream: Box<dyn Link>,
     service: &S,
     secrets: &Secrets,
-) -> Result<(Box<dyn Link>, Hello), HandshakeError> {
+) -> Result<(Box<dyn Link>, Hello, PeerCertificate), HandshakeError> {
     let attempt = async {
         #[cfg(any(test, feature = "faults"))]
         let peer = super::faults::LinkPeer::default();
@@ -151,7 +168,7 @@ async fn handshake<S: Service>(
         let hello = receive(&mut link, &presented, service).await?;
         #[cfg(any(test, feature = "faults"))]
         peer.set(hello.node);
-        Ok((link, hello))
+        Ok((link, hello, presented))
     };
     let handshake = tokio::time::timeout(HANDSHAKE_TIMEOUT, attempt).await;
     handshake.unwrap_or_else(|_| Err(timed_out("the handshake timed out")))

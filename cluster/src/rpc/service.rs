@@ -220,6 +220,9 @@ impl Service for Node {
                     None => Err("no handler".to_owned()),
                 },
                 Method::File => self.on_file_request(from, decode(&payload)?).await,
+                Method::ReplaceCa => {
+                    encode(&self.ca_replacement.take_step(&self, from, decode(&payload)?).await)
+                }
                 Method::Message => Err("a one-way message was sent as a request".to_owned()),
             }
         })

@@ -23,7 +23,7 @@ const RETRY: Duration = Duration::from_secs(5);
 const RPC_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The response to a certificate request: the certificate and its expiry in Unix seconds.
-type Issued = Result<(Vec<u8>, u64), String>;
+pub(super) type Issued = Result<(Vec<u8>, u64), String>;
 
 /// Whether less than a third of the certificate's lifetime is left.
 fn is_due(now_s: u64, until_s: u64, lifetime: Duration) -> bool {
@@ -90,17 +90,22 @@ impl Node {
     async fn request_certificate(&self, request: &CertificateRequest) -> Issued {
         let mut last_error = "this node has no peers".to_owned();
         for other in self.others() {
-            let payload = Bytes::from(request.der.clone());
-            let answer = self.peers.call(other, Method::Certify, payload, RPC_TIMEOUT).await;
-            let issued = answer.map_err(|e| e.to_string());
-            let issued = issued
-                .and_then(|bytes| read_message::<Issued>(&bytes).unwrap_or_else(|e| Err(e.to_string())));
-            match issued {
+            match self.request_certificate_from(other, request).await {
                 Ok(issued) => return Ok(issued),
                 Err(why) => last_error = why,
             }
         }
         Err(last_error)
+    }
+
+    pub(super) async fn request_certificate_from(
+        &self,
+        issuer: NodeId,
+        request: &CertificateRequest,
+    ) -> Issued {
+        let answer =
+            self.peers.call(issuer, Method::Certify, Bytes::from(request.der.clone()), RPC_TIMEOUT).await;
+        read_message::<Issued>(&answer.map_err(|e| e.to_string())?).map_err(|e| e.to_string())?
     }
 }
 

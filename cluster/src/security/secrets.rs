@@ -9,6 +9,7 @@ use arc_swap::ArcSwap;
 use rustls::pki_types::CertificateDer;
 use serde::{Deserialize, Serialize};
 use tandem_state::{ClusterId, KeyId, NodeId};
+use tokio::sync::watch;
 
 use crate::membership::identity::{from_hex, to_hex};
 use crate::rpc::handshake::{Key, derived_key};
@@ -25,6 +26,8 @@ pub(crate) struct NodeSecrets {
     pub(crate) keys: Vec<Key>,
     pub(crate) authority: Authority,
     pub(crate) certificate: NodeCertificate,
+    /// The certificates of the other CAs that this node trusts. Empty, except while the CA is being replaced.
+    pub(crate) other_cas: Vec<Vec<u8>>,
 }
 
 /// The JSON form. Bytes are hexadecimal, as in the identity file.
@@ -39,6 +42,8 @@ struct SecretsFile {
     certificate: String,
     certificate_key: String,
     certificate_until_s: u64,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    other_ca_certificates: Vec<String>,
 }
 
 /// Whether the node in `data` has recorded its removal from the cluster.
@@ -61,6 +66,7 @@ impl NodeSecrets {
             certificate: to_hex(&self.certificate.certificate),
             certificate_key: to_hex(&self.certificate.key),
             certificate_until_s: self.certificate.until_s,
+            other_ca_certificates: self.other_cas.iter().map(|certificate| to_hex(certificate)).collect(),
         };
         let text = serde_json::to_vec_pretty(&written).map_err(|e| SegmentError::Stopped(e.to_string()))?;
         replace_file(&data.join(FILE), &text)
@@ -89,7 +95,23 @@ impl NodeSecrets {
                 key: from_hex(&written.certificate_key)?,
                 until_s: written.certificate_until_s,
             },
+            other_cas: written
+                .other_ca_certificates
+                .iter()
+                .map(|text| from_hex(text))
+                .collect::<Option<_>>()?,
         })
+    }
+
+    fn tls(&self) -> Result<TlsContext, CertificateError> {
+        TlsContext::trusting(&self.authority, &self.certificate, &self.other_cas)
+    }
+
+    /// Whether the node's certificate is from the CA that it presents.
+    fn is_consistent(&self) -> Result<bool, CertificateError> {
+        let own = PeerCertificate::new(CertificateDer::from(self.certificate.certificate.clone()));
+        let valid_at_s = self.certificate.until_s.saturating_sub(1);
+        Ok(TlsContext::new(&self.authority, &self.certificate)?.accepts(&own, valid_at_s))
     }
 }
 
@@ -100,6 +122,7 @@ pub(crate) struct Secrets {
     node: NodeId,
     current: Mutex<NodeSecrets>,
     tls: ArcSwap<TlsContext>,
+    retirements: watch::Sender<()>,
 }
 
 /// The active key. Until the first rotation, this is the key that `init` generated.
@@ -121,6 +144,8 @@ pub(crate) enum SecretsError {
     Exposed { path: PathBuf, mode: u32, source: std::io::Error },
     #[error("{}: the certificate does not belong to node {node} of cluster {cluster}", path.display())]
     NotOwn { path: PathBuf, cluster: ClusterId, node: NodeId },
+    #[error("the certificate is not from this node's CA: complete `tandem cluster rotate-ca`")]
+    OtherCa,
 }
 
 /// Removes group and other permissions. Refusing to start instead would leave the file exposed and the node down. After
@@ -152,8 +177,9 @@ impl Secrets {
         if !PeerCertificate::new(certificate).identifies(cluster, node) {
             return Err(SecretsError::NotOwn { path, cluster, node });
         }
-        let tls = ArcSwap::from_pointee(TlsContext::new(&held.authority, &held.certificate)?);
-        Ok(Secrets { data: data.to_owned(), cluster, node, current: Mutex::new(held), tls })
+        let tls = ArcSwap::from_pointee(held.tls()?);
+        let retirements = watch::Sender::new(());
+        Ok(Secrets { data: data.to_owned(), cluster, node, current: Mutex::new(held), tls, retirements })
     }
 
     pub(crate) fn tls(&self) -> Arc<TlsContext> {
@@ -188,11 +214,56 @@ impl Secrets {
 
     /// Stores the certificate and uses it for new connections.
     pub(crate) fn renew(&self, certificate: NodeCertificate) -> Result<(), SecretsError> {
+        self.change(|secrets| secrets.certificate = certificate)
+    }
+
+    /// Trusts exactly these CAs, besides this node's own.
+    pub(crate) fn trust(&self, mut certificates: Vec<Vec<u8>>) -> Result<(), SecretsError> {
+        self.change(|secrets| {
+            certificates.retain(|certificate| *certificate != secrets.authority.certificate);
+            secrets.other_cas = certificates;
+        })
+    }
+
+    /// Presents a certificate of another CA from now on. The former CA stays trusted.
+    pub(crate) fn switch(
+        &self,
+        authority: Authority,
+        certificate: NodeCertificate,
+    ) -> Result<(), SecretsError> {
+        self.change(|secrets| {
+            let former = std::mem::replace(&mut secrets.authority, authority);
+            secrets.other_cas.push(former.certificate);
+            secrets.other_cas.retain(|other| *other != secrets.authority.certificate);
+            secrets.certificate = certificate;
+        })
+    }
+
+    /// Stops trusting all other CAs, and tells the connections.
+    pub(crate) fn retire_other_cas(&self) -> Result<(), SecretsError> {
+        if !self.current().other_cas.is_empty() {
+            self.trust(Vec::new())?;
+            self.retirements.send_replace(());
+        }
+        Ok(())
+    }
+
+    /// Changes each time that a CA is retired. Subscribe before a handshake.
+    pub(crate) fn retirements(&self) -> watch::Receiver<()> {
+        self.retirements.subscribe()
+    }
+
+    /// Stores a change of the certificates, and uses it for new connections.
+    fn change(&self, change: impl FnOnce(&mut NodeSecrets)) -> Result<(), SecretsError> {
         let mut held = self.lock();
-        let renewed = NodeSecrets { certificate, ..held.clone() };
-        let tls = TlsContext::new(&renewed.authority, &renewed.certificate)?;
-        renewed.store(&self.data)?;
-        *held = renewed;
+        let mut changed = held.clone();
+        change(&mut changed);
+        if !changed.is_consistent()? {
+            return Err(SecretsError::OtherCa);
+        }
+        let tls = changed.tls()?;
+        changed.store(&self.data)?;
+        *held = changed;
         self.tls.store(Arc::new(tls));
         Ok(())
     }
@@ -259,6 +330,7 @@ mod tests {
             keys: vec![[1; 32]],
             authority,
             certificate: request.with_certificate(issued, 4_000_000_000).unwrap(),
+            other_cas: Vec::new(),
         }
     }
 
@@ -330,6 +402,33 @@ mod tests {
         assert_eq!(send_byte(&mut connection(&secrets).await).await, 42);
         let kept = open(dir.path()).current().certificate;
         assert!(kept.certificate == issued && kept.until_s == 4_100_000_000);
+    }
+
+    async fn connects(client: &Secrets, server: &Secrets) -> bool {
+        let (here, there) = duplex(64 * 1024);
+        let (client, server) = (client.tls(), server.tls());
+        let (client, server) =
+            tokio::join!(client.connect(here, ClusterId(7), NodeId(2)), server.accept(there));
+        client.is_ok() && server.is_ok()
+    }
+
+    #[tokio::test]
+    async fn the_old_ca_is_accepted_until_it_is_retired_also_across_a_restart() {
+        let dirs = [(), ()].map(|()| tempfile::tempdir().unwrap());
+        let (old, new) = (held(), held());
+        dirs.iter().for_each(|dir| old.store(dir.path()).unwrap());
+        let restarted = || [open(dirs[0].path()), open(dirs[1].path())];
+        for node in restarted() {
+            node.trust(vec![old.authority.certificate.clone(), new.authority.certificate.clone()]).unwrap();
+            assert!(matches!(node.renew(new.certificate.clone()), Err(SecretsError::OtherCa)));
+        }
+        restarted()[0].switch(new.authority, new.certificate).unwrap();
+        let [switched, behind] = restarted();
+        assert!(connects(&switched, &behind).await && connects(&behind, &switched).await);
+        switched.retire_other_cas().unwrap();
+        assert!(!connects(&switched, &behind).await && !connects(&behind, &switched).await);
+        let text = std::fs::read_to_string(dirs[0].path().join(FILE)).unwrap();
+        assert!(!text.contains("other_ca"), "earlier releases refuse the field");
     }
 
     #[test]

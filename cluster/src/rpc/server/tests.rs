@@ -65,7 +65,9 @@ fn secrets(dir: &Path) -> [Arc<Secrets>; 2] {
         let request = CertificateRequest::generate(CLUSTER, node).unwrap();
         let issued = authority.issue(CLUSTER, node, &request.der, 4_000_000_000).unwrap();
         let certificate = request.with_certificate(issued, 4_000_000_000).unwrap();
-        NodeSecrets { keys: vec![[1; 32]], authority: authority.clone(), certificate }.store(&data).unwrap();
+        NodeSecrets { keys: vec![[1; 32]], authority: authority.clone(), certificate, other_cas: Vec::new() }
+            .store(&data)
+            .unwrap();
         Arc::new(Secrets::open(&data, CLUSTER, node).unwrap())
     })
 }
@@ -140,4 +142,22 @@ async fn a_member_connects_at_once_despite_many_unauthenticated_connections() {
     connect_member(&member, address).await.unwrap();
     stop.send_replace(true);
     serving.await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_established_connection_is_closed_when_its_ca_is_retired() {
+    let dirs = [(), ()].map(|()| tempfile::tempdir().unwrap());
+    let ([here, member], [successor, _]) = (secrets(dirs[0].path()), secrets(dirs[1].path()));
+    let listener = Listener::bind("127.0.0.1:0".parse().unwrap()).await.unwrap();
+    let address = listener.address().unwrap();
+    let stop = watch::Sender::new(false);
+    tokio::spawn(serve(listener, Arc::new(Echo), Arc::clone(&here), stop.subscribe()));
+    let mut link = connect_member(&member, address).await.unwrap();
+
+    let new = successor.current();
+    here.switch(new.authority, new.certificate).unwrap();
+    assert_eq!(call(&mut link, "still trusted").await, "still trusted");
+    here.retire_other_cas().unwrap();
+    let closed = tokio::time::timeout(RETIREMENT_GRACE * 10, link.read_u8()).await;
+    assert!(matches!(closed, Ok(Err(_))), "{closed:?}");
 }

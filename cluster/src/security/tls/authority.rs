@@ -62,7 +62,7 @@ pub(crate) struct CertificateRequest {
 }
 
 impl Authority {
-    /// Creates the CA of a new cluster. It never expires, because trust rests on the pin and on membership.
+    /// Creates a CA for the cluster. It never expires, because trust rests on the pin and on membership.
     pub(crate) fn generate(cluster: ClusterId) -> Result<Authority, CertificateError> {
         let key = KeyPair::generate()?;
         let mut params = CertificateParams::default();

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use rustls::client::{Resumption, verify_server_name};
 use rustls::crypto::CryptoProvider;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer, UnixTime};
+use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{NoServerSessionStorage, ParsedCertificate, WebPkiClientVerifier};
 use rustls::{
     AlertDescription, CertificateError as Invalid, ClientConfig, Error, RootCertStore, ServerConfig, version,
@@ -22,6 +23,7 @@ use crate::rpc::Link;
 pub(crate) struct TlsContext {
     connector: TlsConnector,
     acceptor: TlsAcceptor,
+    verifier: Arc<dyn ClientCertVerifier>,
 }
 
 /// The client certificate that the TLS handshake verified. A joining node has none.
@@ -49,17 +51,31 @@ pub(super) fn provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }
 
-/// A root store with only this CA.
-pub(super) fn roots(authority: CertificateDer<'_>) -> Result<Arc<RootCertStore>, Error> {
+/// A root store with only these CAs.
+pub(super) fn roots<'a>(
+    authorities: impl IntoIterator<Item = CertificateDer<'a>>,
+) -> Result<Arc<RootCertStore>, Error> {
     let mut roots = RootCertStore::empty();
-    roots.add(authority)?;
+    for authority in authorities {
+        roots.add(authority)?;
+    }
     Ok(Arc::new(roots))
 }
 
 impl TlsContext {
     /// Builds a node's client and server configuration.
     pub(crate) fn new(authority: &Authority, own: &NodeCertificate) -> Result<TlsContext, CertificateError> {
-        let roots = roots(authority.der())?;
+        TlsContext::trusting(authority, own, &[])
+    }
+
+    /// Like [`TlsContext::new`], and accepts the certificates of other CAs too.
+    pub(crate) fn trusting(
+        authority: &Authority,
+        own: &NodeCertificate,
+        others: &[Vec<u8>],
+    ) -> Result<TlsContext, CertificateError> {
+        let others = others.iter().cloned().map(CertificateDer::from);
+        let roots = roots(others.chain([authority.der()]))?;
         let chain = || vec![CertificateDer::from(own.certificate.clone()), authority.der()];
         let key = || PrivateKeyDer::from(PrivatePkcs8KeyDer::from(own.key.clone()));
         let mut client = ClientConfig::builder_with_provider(provider())
@@ -74,11 +90,19 @@ impl TlsContext {
             .map_err(|e| Error::General(e.to_string()))?;
         let mut server = ServerConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&version::TLS13])?
-            .with_client_cert_verifier(verifier)
+            .with_client_cert_verifier(Arc::clone(&verifier))
             .with_single_cert(chain(), key())?;
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
-        Ok(TlsContext { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
+        Ok(TlsContext { connector: Arc::new(client).into(), acceptor: Arc::new(server).into(), verifier })
+    }
+
+    /// Whether a handshake at this Unix time would accept the certificate.
+    pub(crate) fn accepts(&self, peer: &PeerCertificate, at_s: u64) -> bool {
+        let at = UnixTime::since_unix_epoch(Duration::from_secs(at_s));
+        peer.0
+            .as_ref()
+            .is_some_and(|certificate| self.verifier.verify_client_cert(certificate, &[], at).is_ok())
     }
 
     /// Connects to a member, whose certificate must name it.
@@ -135,7 +159,7 @@ pub(crate) fn explain(error: &io::Error) -> String {
     let reason = match error {
         Error::InvalidCertificate(Invalid::Other(ours)) => return ours.0.to_string(),
         Error::InvalidCertificate(Invalid::UnknownIssuer | Invalid::BadSignature) => {
-            "its certificate was issued by the CA of another cluster"
+            "its certificate was issued by the CA of another cluster, or by one that was replaced"
         }
         Error::InvalidCertificate(Invalid::Expired | Invalid::ExpiredContext { .. }) => {
             "its certificate has expired, or this machine's clock is wrong"
@@ -144,7 +168,7 @@ pub(crate) fn explain(error: &io::Error) -> String {
             "its certificate belongs to another node"
         }
         Error::AlertReceived(AlertDescription::UnknownCA | AlertDescription::DecryptError) => {
-            "it rejects this node's certificate: it is a member of another cluster"
+            "it rejects this node's certificate: it is a member of another cluster, or the CA was replaced"
         }
         Error::AlertReceived(AlertDescription::CertificateExpired) => {
             "it rejects this node's certificate as expired: check the clocks of both machines"

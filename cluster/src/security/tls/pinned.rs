@@ -73,7 +73,7 @@ impl ServerCertVerifier for PinnedVerifier {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let roots = roots(self.authority(intermediates)?.clone())?;
+        let roots = roots([self.authority(intermediates)?.clone()])?;
         let verifier = WebPkiServerVerifier::builder_with_provider(roots, Arc::clone(&self.provider))
             .build()
             .map_err(|e| Error::General(e.to_string()))?;
