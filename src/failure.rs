@@ -8,6 +8,8 @@ use crate::output::escape_controls;
 const REFUSED: u8 = 1;
 /// The exit code for an invalid command line.
 const USAGE: u8 = 2;
+/// The exit code of a node that can never run again (`EX_CONFIG`). The systemd unit does not restart it.
+const FOR_GOOD: u8 = 78;
 
 /// An error message with a hint for the user.
 #[derive(Debug)]
@@ -20,6 +22,11 @@ pub(crate) struct Failure {
 /// An error for an operation that failed or was refused.
 pub(crate) fn refused(message: impl Into<String>, hint: impl Into<String>) -> anyhow::Error {
     Failure { message: message.into(), hint: hint.into(), code: REFUSED }.into()
+}
+
+/// An error for a node that no restart can help.
+pub(crate) fn for_good(message: impl Into<String>, hint: impl Into<String>) -> anyhow::Error {
+    Failure { message: message.into(), hint: hint.into(), code: FOR_GOOD }.into()
 }
 
 /// A usage error that clap cannot detect.
@@ -46,7 +53,7 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
     }
 }
 
-/// The exit code: 1 for a failure or refusal, 2 for a usage error.
+/// The exit code: 1 for a failure or refusal, 2 for a usage error, 78 for a removed node.
 pub(crate) fn exit_code(error: &anyhow::Error) -> u8 {
     error.chain().find_map(|cause| cause.downcast_ref::<Failure>()).map_or(REFUSED, |failure| failure.code)
 }

@@ -34,7 +34,7 @@ use tandem_state::Role;
 use tokio::net::TcpListener;
 
 use crate::config::Config;
-use crate::failure::refused;
+use crate::failure::{for_good, refused};
 use crate::node::limits::FileBudget;
 use crate::node::signals::Signals;
 
@@ -85,7 +85,10 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
         .await
         .with_context(|| format!("api.listen {}", config.api))?;
     let cluster = Cluster::start(node_config(config)).await;
-    let cluster = cluster.map_err(|error| refused(error.to_string(), start_hint(config, &error)))?;
+    let cluster = cluster.map_err(|error| match error {
+        StartError::Removed(_) => for_good(error.to_string(), start_hint(config, &error)),
+        _ => refused(error.to_string(), start_hint(config, &error)),
+    })?;
     logs::incidents::raise_alerts(cluster.clone());
     let pid_file = pid::PidFile::write(config);
     if let Some(warning) = config.role_warning(cluster.role()) {

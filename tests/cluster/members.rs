@@ -85,7 +85,13 @@ fn a_lost_node_is_removed_and_replaced() {
     let (code, out, error) = demo.cli(1, &["cluster", "remove", "n3"]);
     assert_eq!((code, out.as_str()), (0, "n3 is removed\n"), "{error}");
 
-    demo.restart(3);
+    let config = demo.dir.join("n3/tandem.toml").to_string_lossy().into_owned();
+    for (expected, why) in
+        [(1, "was removed from the cluster: join it"), (78, "belongs to a node that was removed")]
+    {
+        let (code, _, error) = demo.cli(1, &["node", "run", "--config", &config]);
+        assert_eq!((code, error.contains(why)), (expected, true), "{error}");
+    }
     prepare_new_node(&demo);
     demo.restart(4);
     eventually(LONG, "n4 is a voter and n3 is not", || (demo.voters(1) == ["n1", "n2", "n4"]).then_some(()));
