@@ -60,6 +60,8 @@ pub(crate) enum Method {
     /// Returns the stored cluster keys.
     Keys,
     ArchiveHeads,
+    /// Returns the names of present and former nodes.
+    Names,
     /// An exit notice: the requesting node's process has died.
     ProcessExited,
     /// Replicates a file, outside the Raft log.
@@ -90,6 +92,7 @@ impl Method {
             Method::StoreKey => 17,
             Method::Keys => 18,
             Method::ArchiveHeads => 19,
+            Method::Names => 23,
             Method::ProcessExited => 20,
             Method::File => 21,
             Method::ReplaceCa => 22,
@@ -97,7 +100,7 @@ impl Method {
     }
 
     pub(crate) fn of(byte: u8) -> Option<Method> {
-        const ALL: [Method; 22] = [
+        const ALL: [Method; 23] = [
             Method::Append,
             Method::Vote,
             Method::PreVote,
@@ -117,6 +120,7 @@ impl Method {
             Method::StoreKey,
             Method::Keys,
             Method::ArchiveHeads,
+            Method::Names,
             Method::ProcessExited,
             Method::File,
             Method::ReplaceCa,

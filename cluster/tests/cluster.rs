@@ -557,3 +557,22 @@ async fn a_change_right_after_the_first_start_waits_for_the_version_that_its_fie
     assert_eq!(view.config.extensions.values().map(|one| one.calls).collect::<Vec<_>>(), [Some(3)]);
     node.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_name_that_no_event_has_reaches_a_new_node_and_a_restored_cluster() {
+    let mut world = World::one().await;
+    world.until_apply_version_is_newest().await;
+    world.kill(0).await;
+    // This is all that is left of a removed node once its events have expired.
+    let former = tandem_state::NodeId(7);
+    let cache = format!(r#"{{"events": 0, "names": {{"{former}": "n0"}}}}"#);
+    std::fs::write(world.data(0).join("node-names.json"), cache).unwrap();
+    world.restart(0).await;
+    let (_dir, restored) = world.start_restored().await;
+    assert_eq!(restored.view().node_name(former), "n0");
+    restored.shutdown().await;
+    let (_dir, joined) = world.start_another("n2").await;
+    world.until("the new node knows the name", |_| joined.view().node_name(former) == "n0").await;
+    joined.shutdown().await;
+    world.stop().await;
+}

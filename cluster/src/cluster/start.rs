@@ -189,6 +189,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);
     tasks::restarted(&node, "storage-encryption", crate::raft::compaction::encrypt_when_possible);
     tasks::restarted(&node, "node-names", names::maintain_cache);
+    tasks::restarted(&node, "peer-names", names::learn_from_peers);
     tasks::restarted(&node, "lost-nodes", lost::probe_lost_voters);
     tasks::restarted(&node, "ledger-reconciliation", reconciliation::reconcile_continuously);
     tracing::info!(node = %node.id(), incarnation = incarnation.0, %address, "node started");

@@ -2,24 +2,31 @@
 //!
 //! Archive records refer to nodes by id, and the replicated state forgets a node when it is removed. The archive
 //! still has the node's `node.up` events, so each node derives the names for itself. They are not replicated, and do
-//! not affect the state hash. A file caches them, so that each event is scanned once.
+//! not affect the state hash. A file caches them, so that each event is scanned once. Events can expire, so a node
+//! also asks its peers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
-use tandem_state::{EventKind, NodeId};
+use tandem_state::{EventKind, NodeId, State};
 
 use crate::node::Node;
+use crate::rpc::Method;
 use crate::storage::archive::ArchiveError;
 use crate::storage::archive::record::StoredRecord;
 use crate::storage::segment::{Cursor, SegmentError, replace_file};
+use crate::version::read_message;
 
 pub(crate) type Names = OrdMap<NodeId, String>;
+
+/// From this state machine version on, nodes give each other the names, and backups have them.
+pub(crate) const SHARED_SINCE: u16 = 5;
 
 const FILE: &str = "node-names.json";
 /// The interval of scans. It limits how much a start has to scan.
@@ -62,6 +69,35 @@ pub(crate) fn named_in(record: &ArchiveRecord) -> Option<(NodeId, String)> {
     let ArchivePayload::Event(event) = &record.payload else { return None };
     let EventKind::NodeUp(node) = &event.kind else { return None };
     Some((node.id, node.name.clone()))
+}
+
+/// The names in a view, as messages and backups have them.
+pub(crate) fn listed(view: &State) -> Vec<(NodeId, String)> {
+    view.nodes.names.iter().map(|(id, name)| (*id, name.clone())).collect()
+}
+
+/// Asks each member once for the names that it knows. The next scan stores them.
+pub(crate) async fn learn_from_peers(node: Arc<Node>) {
+    const POLL_INTERVAL: Duration = Duration::from_secs(1);
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    let mut answered = BTreeSet::new();
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        if node.shared.view.load().apply_version < SHARED_SINCE {
+            continue;
+        }
+        let unasked: Vec<NodeId> = node.others().into_iter().filter(|id| !answered.contains(id)).collect();
+        if unasked.is_empty() {
+            return;
+        }
+        for id in unasked {
+            let answer = node.peers.call(id, Method::Names, Bytes::new(), TIMEOUT).await.ok();
+            if let Some(names) = answer.and_then(|bytes| read_message::<Vec<(NodeId, String)>>(&bytes).ok()) {
+                node.shared.learn_names(names.into_iter().collect());
+                answered.insert(id);
+            }
+        }
+    }
 }
 
 /// Scans the events that the cache does not cover.

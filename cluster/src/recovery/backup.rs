@@ -76,6 +76,9 @@ enum BackupPart {
     /// A chunk of a file that the state refers to. The flag marks the last chunk.
     #[n(6)]
     File(#[n(1)] FileHash, #[n(2)] Vec<u8>, #[n(3)] bool),
+    /// The names of present and former nodes.
+    #[n(7, since = 5)]
+    Names(#[n(1)] Vec<(NodeId, String)>),
     /// Marks the backup as complete. Holds the SHA-256 of the state.
     #[n(5)]
     End(#[n(1)] [u8; 32]),
@@ -156,6 +159,9 @@ impl Node {
         }
         for hash in state.local_files().collect::<BTreeSet<FileHash>>() {
             self.put_file(&mut encryptor, hash)?;
+        }
+        if state.apply_version >= names::SHARED_SINCE {
+            put(&mut encryptor, &BackupPart::Names(names::listed(&state)))?;
         }
         put(&mut encryptor, &BackupPart::End(checksum))?;
         encryptor.finish()?;
@@ -279,7 +285,7 @@ async fn restore_into(
     let archive = ArchiveStore::open(&disk, &health, &data.join("archive"), segment_bytes);
     let mut archive = archive.map_err(|e| damaged(&e))?;
     let files = Files::open(&disk, data.join("files")).map_err(|e| damaged(&e))?;
-    let (mut encoded, mut file) = (Vec::new(), Vec::new());
+    let (mut encoded, mut file, mut node_names) = (Vec::new(), Vec::new(), names::Names::new());
     let checksum = loop {
         match parts.next()? {
             BackupPart::State(chunk) => encoded.extend(chunk),
@@ -299,6 +305,7 @@ async fn restore_into(
                     return Err(damaged("a file does not match its hash"));
                 }
             }
+            BackupPart::Names(listed) => node_names.extend(listed),
             BackupPart::End(checksum) => break checksum,
             BackupPart::Head(_) | BackupPart::Keys(_) => return Err(damaged("a part is out of order")),
         }
@@ -318,7 +325,7 @@ async fn restore_into(
     if state.position != head.position || !STREAMS.iter().all(is_complete) {
         return Err(damaged("the state and the archive are at different positions"));
     }
-    store_names(data, &state, &archive)?;
+    store_names(data, node_names, &state, &archive)?;
     let object_stores = state.detach_object_stores();
     // This holds for a backup of an older format too: the only node raises the version when it starts.
     if newest() >= 5 {
@@ -347,8 +354,13 @@ fn decode_state(snapshot: &[u8]) -> Result<State, RestoreError> {
 }
 
 /// Keeps the names of the old cluster's nodes, so that the new node has them from its first request.
-fn store_names(data: &Path, state: &State, archive: &ArchiveStore) -> io::Result<()> {
-    let mut known = archive.fetched_names();
+fn store_names(
+    data: &Path,
+    mut known: names::Names,
+    state: &State,
+    archive: &ArchiveStore,
+) -> io::Result<()> {
+    known.extend(archive.fetched_names());
     known.extend(state.nodes.records.values().map(|node| (node.id, node.name.clone())));
     names::Cache::new(archive.head(Stream::Events).count, &known).store(data).map_err(io::Error::other)
 }

@@ -206,6 +206,7 @@ impl Service for Node {
                 Method::Hash => encode(&self.hash_at(decode(&payload)?).await),
                 Method::Records => self.records(decode(&payload)?).await,
                 Method::ArchiveHeads => encode(&self.local_archive_heads(decode(&payload)?).await),
+                Method::Names => encode(&crate::membership::names::listed(&self.shared.view.load())),
                 Method::Member => {
                     encode(&self.handle_member_request(decode::<MemberRequest>(&payload)?).await)
                 }

@@ -134,6 +134,17 @@ impl World {
         (dir, Cluster::start(config).await.unwrap())
     }
 
+    /// Restores a backup of the first node, and starts the new cluster.
+    pub(crate) async fn start_restored(&self) -> (TempDir, Cluster) {
+        let (dir, mut backup) = (tempfile::tempdir().unwrap(), Vec::new());
+        let data = dir.path().join("data");
+        self.node(0).backup("open sesame, please", &mut backup).unwrap();
+        tandem_cluster::restore(&(&data).into(), &backup[..], "open sesame, please").await.unwrap();
+        let restored = self.start_at(8, &data).await.unwrap();
+        assert!(restored.announced(WAIT).await);
+        (dir, restored)
+    }
+
     /// Crashes a node: it stops without releasing its lease.
     pub(crate) fn crash(&mut self, at: usize) {
         self.nodes[at].take().expect("the node runs");
