@@ -1,5 +1,6 @@
 //! Active calls: legs, attempts, CDRs, failover, monitoring and scheduled calls.
 
+pub(crate) mod after_restore;
 pub(crate) mod attempt;
 pub(crate) mod call;
 pub(crate) mod cause_response;
@@ -26,6 +27,7 @@ use crate::config::Pbx;
 use crate::ids::{CallId, LegId, TenantId};
 use crate::tables::{SharedRows, State, TextKey};
 
+pub use after_restore::hold_scheduled_calls;
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
 pub use call::{
     BridgeRole, Call, CallChange, CallDirection, CallEvent, CallPhase, Initiator, NewCall, ORIGINATE_FLOW,

@@ -27,6 +27,7 @@ use tandem_state::{
 };
 
 use crate::config::Timing;
+use crate::leadership::clock::wall_ms;
 use crate::membership::identity::Identity;
 use crate::membership::names;
 use crate::membership::setup::{InitError, Initialised};
@@ -331,8 +332,9 @@ async fn restore_into(
     if newest() >= 5 {
         state.integrations.recovered_at.get_or_insert(head.position);
     }
-    let position = head.position + 1;
+    let (position, backed_up) = (head.position + 1, state.clone());
     let applied = state.apply_unchecked(position, &remove_all_nodes(&state, identity.node));
+    tandem_state::calls::hold_scheduled_calls(&mut state, &backed_up, ClusterTime(wall_ms()));
     archive.append(&applied.archive).map_err(|e| damaged(&e))?;
     archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
     archive.sync_handle().close().await;

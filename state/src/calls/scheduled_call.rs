@@ -46,7 +46,7 @@ pub struct ScheduledCall {
     #[n(6)]
     #[serde(skip)]
     pub tries: u32,
-    /// When a node was last instructed to place the call.
+    /// When a node was last instructed to place the call. A time in the future holds the call back after a restore.
     #[n(7)]
     #[serde(skip)]
     pub dispatched_at: Option<ClusterTime>,

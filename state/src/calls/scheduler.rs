@@ -68,6 +68,9 @@ impl State {
     /// Runs on each tick: dispatches the due calls, drops expired callbacks, and serves the queues that have callbacks.
     pub(crate) fn run_scheduler(&mut self, step: &mut ApplyStep<'_>) {
         let now = step.now;
+        if self.apply_version >= 5 {
+            super::after_restore::release_scheduled_calls(self, now);
+        }
         let open = self.config.appointments.iter().filter(|(_, one)| one.is_due(now));
         let open = open.map(|((tenant, _), one)| (*tenant, Arc::clone(one)));
         let (waiting, due): (Vec<Due>, Vec<Due>) = open.partition(|(_, one)| one.callback.is_some());
