@@ -576,3 +576,15 @@ async fn a_name_that_no_event_has_reaches_a_new_node_and_a_restored_cluster() {
     joined.shutdown().await;
     world.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_restore_marks_the_cdrs_of_the_calls_that_it_ends() {
+    let world = World::one().await;
+    world.make_calls(2).await;
+    world.propose(0, create_call(world.node(0), 3)).await.outcome.unwrap();
+    let (_dir, restored) = world.start_restored().await;
+    assert_eq!(restored.view().billing.restored_cdrs, Some((2, 1)));
+    assert_eq!(restored.archive().cdrs_from(2, 9).unwrap()[0].cause, tandem_state::Cause::NodeLost);
+    restored.shutdown().await;
+    world.stop().await;
+}

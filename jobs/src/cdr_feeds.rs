@@ -87,7 +87,20 @@ impl Feeds {
             let view = self.cluster.view();
             let position = view.billing.feed_positions.get(&key.name).copied();
             let Some((feed, from)) = key.find(&view).zip(position) else { return Ok(()) };
-            let cdrs = self.read(&view, from).await?;
+            // A database keeps the first row with an ID.
+            let left_out = view.billing.restored_cdrs.filter(|_| database.is_none()).unwrap_or_default();
+            let (start, limit) = next_batch(from, left_out);
+            if start > from {
+                tracing::info!(
+                    feed = key.name,
+                    cdrs = start - from,
+                    "left out the calls that the restore has ended"
+                );
+                crate::commit(&self.cluster, Command::AdvanceFeed { feed: key.name.clone(), next: start })
+                    .await?;
+                continue;
+            }
+            let cdrs = self.read(&view, from, limit).await?;
             if cdrs.is_empty() {
                 return Ok(());
             }
@@ -101,9 +114,9 @@ impl Feeds {
         }
     }
 
-    async fn read(&self, view: &State, from: u64) -> Result<Vec<CdrView>, String> {
+    async fn read(&self, view: &State, from: u64, limit: usize) -> Result<Vec<CdrView>, String> {
         let archive = self.cluster.archive();
-        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, BATCH_MAX)).await;
+        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, limit)).await;
         let cdrs =
             read.map_err(|error| error.to_string())?.map_err(|error: ArchiveError| error.to_string())?;
         Ok(cdrs.iter().map(|cdr| CdrView::for_operator(view, cdr)).collect())
@@ -122,6 +135,15 @@ impl Feeds {
             self.outside.report(counterpart(key), error);
         }
     }
+}
+
+/// The first CDR of the batch at the position `from`, and its greatest size. No batch has one of the `count` CDRs from
+/// `first` on: the old cluster has posted those calls with their real end and cost.
+fn next_batch(from: u64, (first, count): (u64, u64)) -> (u64, usize) {
+    if from < first {
+        return (from, BATCH_MAX.min(usize::try_from(first - from).unwrap_or(usize::MAX)));
+    }
+    (from.max(first.saturating_add(count)), BATCH_MAX)
 }
 
 fn counterpart(key: &FeedKey) -> Counterpart {
@@ -261,6 +283,13 @@ fn standard_signature(secret: &str, id: &str, time: &str, body: &str) -> String 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_batch_has_a_call_that_a_restore_has_ended() {
+        let batches = [7, 10, 12, 13, 14].map(|from| next_batch(from, (10, 3)));
+        assert_eq!(batches, [(7, 3), (13, BATCH_MAX), (13, BATCH_MAX), (13, BATCH_MAX), (14, BATCH_MAX)]);
+        assert_eq!(next_batch(0, (0, 0)), (0, BATCH_MAX));
+    }
 
     #[test]
     fn a_standard_signature_takes_a_plain_or_an_encoded_secret() {

@@ -54,6 +54,8 @@ pub struct BillingTables {
     pub reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
     /// The sequence number of the next CDR to deliver, by CDR feed.
     pub feed_positions: OrdMap<String, u64>,
+    /// The first CDR that the latest restore wrote for the calls that were active in its backup, and their number.
+    pub restored_cdrs: Option<(u64, u64)>,
     /// The recurring fees of the running month, other than those of the tenants' own plans.
     pub meters: OrdMap<MeterKey, Meter>,
     /// The unpaid invoices, by tenant and invoice number.

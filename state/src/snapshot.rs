@@ -59,6 +59,8 @@ struct SnapshotHead {
     clock: crate::nodes::clock::ClockSteps,
     #[n(12, since = 5)]
     recovered_at: Option<u64>,
+    #[n(20, since = 5)]
+    restored_cdrs: Option<(u64, u64)>,
 }
 
 /// Generates the encoder and decoder of the primary (not derived) tables, each with its number.
@@ -189,6 +191,7 @@ impl State {
             time: self.time,
             last_tenant: self.tenants.last_id,
             cluster_key: self.nodes.cluster_key,
+            restored_cdrs: self.billing.restored_cdrs,
             last_queue_position: self.queues.last_position,
             last_commerce_id: self.commerce.last_id,
             clock: self.nodes.clock,
@@ -255,6 +258,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         time,
         last_tenant,
         cluster_key,
+        restored_cdrs,
         last_queue_position,
         last_commerce_id,
         clock,
@@ -264,6 +268,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         return Err(SnapshotError::UnknownApplyVersion(apply_version));
     }
     let mut state = State { apply_version, position, time, ..State::default() };
+    state.billing.restored_cdrs = restored_cdrs;
     state.tenants.last_id = last_tenant;
     state.nodes.cluster_key = cluster_key;
     state.queues.last_position = last_queue_position;

@@ -335,6 +335,7 @@ async fn restore_into(
     let (position, backed_up) = (head.position + 1, state.clone());
     let applied = state.apply_unchecked(position, &remove_all_nodes(&state, identity.node));
     tandem_state::calls::hold_scheduled_calls(&mut state, &backed_up, ClusterTime(wall_ms()));
+    note_restored_cdrs(&mut state, &backed_up);
     archive.append(&applied.archive).map_err(|e| damaged(&e))?;
     archive.sync_handle().sync().await.map_err(|e| damaged(&e))?;
     archive.sync_handle().close().await;
@@ -344,6 +345,15 @@ async fn restore_into(
         .store(&single_node_meta(identity.node, position), &state)
         .map_err(|e| damaged(&e))?;
     Ok((identity, object_stores))
+}
+
+/// Marks the CDRs of the calls that the restore has ended, which webhook feeds leave out.
+fn note_restored_cdrs(state: &mut State, backed_up: &State) {
+    let count = |state: &State| state.streams.get(&Stream::Cdrs).map_or(0, |head| head.count);
+    // This holds for a backup of an older format too: the only node raises the version when it starts.
+    if count(state) > count(backed_up) && newest() >= 5 {
+        state.billing.restored_cdrs = Some((count(backed_up), count(state) - count(backed_up)));
+    }
 }
 
 fn decode_state(snapshot: &[u8]) -> Result<State, RestoreError> {
