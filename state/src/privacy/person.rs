@@ -15,6 +15,9 @@ const PSTN_DIGITS_MIN: usize = 7;
 /// The digits of a national number in the North American plan, which people write without any prefix.
 const NANP_DIGITS: usize = 10;
 
+/// The feature codes that a number follows, besides that of a speed dial.
+const CODES: [&str; 10] = ["**", "*0", "*3", "*42", "*43", "*44", "*47", "*48", "*80", "*99"];
+
 /// Everything by which a record is recognised as the person's. It is fixed when the erasure starts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Person {
@@ -35,6 +38,9 @@ pub struct Person {
     /// The threads of the person's conversations.
     #[n(6)]
     pub threads: Vec<u64>,
+    /// Whether a feature code with the number, such as `*99101`, names the person too.
+    #[n(9, since = 5)]
+    pub includes_feature_codes: bool,
 }
 
 impl Person {
@@ -43,12 +49,20 @@ impl Person {
         self.numbers.first().map_or("", String::as_str)
     }
 
-    /// Whether the text is the person's number, or contains the PSTN number, as a dialled feature code may.
+    /// Whether the text is the person's number, is a feature code with that number, or contains the PSTN number.
     pub fn is_in(&self, text: &str) -> bool {
         let is_number = |word: &str| self.numbers.iter().any(|number| number == word);
         let mut words = text.split(|c: char| !c.is_ascii_digit() && c != '+');
-        is_number(text) || words.any(|word| word.len() >= PSTN_DIGITS_MIN && is_number(word))
+        is_number(text)
+            || words.any(|word| word.len() >= PSTN_DIGITS_MIN && is_number(word))
+            || (self.includes_feature_codes && number_in_code(text).is_some_and(is_number))
     }
+}
+
+/// The number that a feature code takes: `101` in `*99101`, and in `*71*101`, which sets speed dial 1.
+fn number_in_code(dialled: &str) -> Option<&str> {
+    let of_speed_dial = || Some(dialled.strip_prefix("*7")?.split_once('*')?.1);
+    CODES.iter().find_map(|code| dialled.strip_prefix(*code)).or_else(of_speed_dial)
 }
 
 impl State {
@@ -72,6 +86,7 @@ impl State {
                 .collect()
         };
         let mut person = Person { tenant, tenant_name: config.name.clone(), numbers, ..Person::default() };
+        person.includes_feature_codes = self.apply_version >= 5;
         person.emails = self.users_of(&person).map(|user| user.email.clone()).collect();
         person.contacts = self.contacts_of(&person).map(|contact| contact.id.clone()).collect();
         person.threads =

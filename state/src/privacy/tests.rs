@@ -64,6 +64,22 @@ fn every_usual_spelling_names_the_same_person() {
 }
 
 #[test]
+fn from_version_5_a_feature_code_with_the_number_names_the_person() {
+    let mut state = british();
+    assert!(!state.person(ACME, "101").unwrap().is_in("*99101"));
+    state.apply_version = 5;
+    let extension = state.person(ACME, "101").unwrap();
+    let own = ["*99101", "**101", "*80101", "*3101", "*0101", "*42101", "*48101", "*712*101"];
+    assert!(own.iter().all(|code| extension.is_in(code)));
+    assert!(!["*991010", "*992101", "*60101", "*7101*102", "*97"].iter().any(|code| extension.is_in(code)));
+    assert!(state.person(ACME, DANA).unwrap().is_in("*4202079460321"));
+    let mut records = commit(&mut state, call_to(5, "*99102"));
+    commit(&mut state, erase("102"));
+    assert!(records.iter_mut().all(|record| state.privacy.erasures[&1].blank(record)));
+    assert!(!format!("{records:?}").contains("*99102"));
+}
+
+#[test]
 fn earlier_records_of_the_tenant_are_blanked_and_become_shorter() {
     let mut state = british();
     let mut earlier = commit(&mut state, call_to(5, DANA));
