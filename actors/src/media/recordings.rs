@@ -135,6 +135,7 @@ impl Recordings {
             all.remove(&recording);
         }
         drop(all);
+        let taken = recording::with_participants(&self.node.cluster.view(), taken);
         let piece = Piece { tenant, taken, epoch, number, audio: audio.narrow, wideband: audio.wide };
         let name = name_of(&piece);
         if !piece.audio.is_empty() {
@@ -259,6 +260,10 @@ impl Recordings {
             return;
         }
         let Some((taken, file)) = recording::assemble(sorted) else { return self.delete(name) };
+        // The first piece lacks the later participants of a conference.
+        if view.is_erased_audio(tenant, &taken) {
+            return self.delete(name);
+        }
         if propose_recording(&self.node, tenant, taken, file).await {
             self.delete(name);
             let message = encode(&CallPeerMessage::RecordingCommitted(name.to_owned()));

@@ -123,5 +123,6 @@ fn recording(cdr: &Cdr, file: FileHash) -> Recording {
         sound: file,
         parties: vec![cdr.from.clone(), cdr.to.clone()],
         queue: "support".to_owned(),
+        participants: Vec::new(),
     }
 }

@@ -47,6 +47,7 @@ impl Person {
 
     fn is_recorded_in(&self, recording: &Recording) -> bool {
         recording.parties.iter().any(|party| self.is_party(party))
+            || recording.participants.iter().any(|number| self.is_in(number))
     }
 
     fn is_scheduled_in(&self, call: &ScheduledCall) -> bool {

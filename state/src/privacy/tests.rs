@@ -136,6 +136,18 @@ fn an_extension_stays_without_its_person_and_the_rows_of_others_stay() {
 }
 
 #[test]
+fn a_conference_recording_goes_with_any_of_its_participants() {
+    let mut state = State { apply_version: 5, ..british() };
+    let (parties, participants) = (vec![party("101")], vec!["101".to_owned(), DANA.to_owned()]);
+    let recording = Recording { id: "r".into(), parties, participants, ..Default::default() };
+    commit(&mut state, configure(vec![ConfigChange::put("acme", recording)]));
+    commit(&mut state, erase("102"));
+    assert_eq!(state.all_of::<Recording>(ACME).count(), 1);
+    commit(&mut state, erase(DANA));
+    assert_eq!(state.all_of::<Recording>(ACME).count(), 0);
+}
+
+#[test]
 fn a_person_in_a_call_is_not_erased() {
     let mut state = british();
     commit(&mut state, create_call(1));

@@ -45,6 +45,10 @@ pub struct Recording {
     /// Queue. The queue that connected the parties, or empty if there was none. Example: `"support"`.
     #[n(8)]
     pub queue: String,
+    /// The numbers of all who were in the conference that this file records, so that an erasure finds it.
+    #[n(9, since = 5)]
+    #[serde(skip)]
+    pub participants: Vec<String>,
 }
 
 impl Recording {

@@ -30,11 +30,38 @@ const _: () = assert!((OCTETS_MAX as u64) < FILE_MAX);
 /// The principal that stores recordings. It is the same on all nodes, so that an idempotency key applies across them.
 const PRINCIPAL: &str = "voicemail";
 
+/// The metadata of a chunk that has just been recorded. For a conference, it lists who is in the room.
+pub fn with_participants(state: &State, mut metadata: StoredAudio) -> StoredAudio {
+    if state.apply_version >= 5
+        && let StoredAudio::Call(recording) = &mut metadata
+        && let Some(call) = state.calls.active.get(&recording.call)
+        && let Some(own) = &call.participant
+    {
+        let present = state.participants_of(call.tenant, &own.room);
+        recording.participants =
+            present.map(|(other, _)| state.party_in_flow(other).number.clone()).collect();
+    }
+    metadata
+}
+
+/// The metadata of the first chunk, with the participants of all.
+fn merged_metadata(chunks: &Chunks) -> Option<StoredAudio> {
+    let mut metadata = chunks.values().next()?.metadata.clone();
+    if let StoredAudio::Call(recording) = &mut metadata {
+        let listed = chunks.values().flat_map(|chunk| match &chunk.metadata {
+            StoredAudio::Call(own) => own.participants.as_slice(),
+            StoredAudio::Message(_) => &[],
+        });
+        recording.participants = BTreeSet::from_iter(listed).into_iter().cloned().collect();
+    }
+    Some(metadata)
+}
+
 /// Joins the chunks into the final metadata and a WAV file. Returns `None` if the recording is too short. A wideband
 /// message of more than half an hour would not fit, and is stored in narrowband.
 pub fn assemble(chunks: Chunks) -> Option<(StoredAudio, Vec<u8>)> {
     let owners: BTreeSet<CallEpoch> = chunks.keys().map(|(epoch, _)| *epoch).collect();
-    let metadata = chunks.values().next()?.metadata.clone();
+    let metadata = merged_metadata(&chunks)?;
     let track = Track::join(&chunks.into_values().map(|chunk| chunk.audio).collect::<Vec<Track>>());
     let channels = metadata.channels();
     let seconds = u32::try_from(track.narrow.len()).unwrap_or(u32::MAX) / (RATE * u32::from(channels));
@@ -102,6 +129,34 @@ mod tests {
         let message =
             VoicemailMessage { id: "1".into(), extension: "101".into(), ..VoicemailMessage::default() };
         Chunk { metadata: StoredAudio::Message(message), audio: Track::narrowband(vec![octet; length]) }
+    }
+
+    #[test]
+    fn a_conference_recording_lists_a_participant_who_was_there_for_one_chunk() {
+        use tandem_state::{CallId, ClusterTime, LegId, NodeId, ParticipantRecord};
+        let mut view = State { apply_version: 5, ..crate::fixture::state() };
+        let row = |id| (TenantId(1), "board".to_owned(), ClusterTime(0), CallId(id));
+        let record = |view: &State| {
+            let metadata = StoredAudio::Call(Recording { call: CallId(101), ..Recording::default() });
+            Chunk { metadata: with_participants(view, metadata), audio: Track::narrowband(vec![1; 16_000]) }
+        };
+        let mut chunks = Vec::new();
+        for id in [101, 102] {
+            crate::fixture::add_call(&mut view, CallId(id), LegId(id), NodeId(1), CallEpoch(1));
+            let mut call = view.calls.active.get(&CallId(id)).unwrap().clone();
+            let (room, since) = ("board".to_owned(), ClusterTime(0));
+            call.participant =
+                Some(ParticipantRecord { room, since, is_moderator: false, muted: false, holds_lock: false });
+            call.from.number = id.to_string();
+            view.calls.active.insert(CallId(id), call);
+            view.conferences.participants.insert(row(id), ());
+            chunks.push(record(&view));
+        }
+        view.conferences.participants.remove(&row(102));
+        chunks.push(record(&view));
+        let chunks = (0..).zip(chunks).map(|(number, chunk)| ((CallEpoch(1), number), chunk)).collect();
+        let Some((StoredAudio::Call(recording), _)) = assemble(chunks) else { panic!("no recording") };
+        assert_eq!(recording.participants, ["101", "102"]);
     }
 
     #[test]
