@@ -4,6 +4,7 @@
 //! before a crash and are overwritten, so each CDR appears exactly once.
 
 pub(crate) mod cleanup;
+mod owners;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Seek, SeekFrom, Write};
@@ -102,9 +103,12 @@ fn write_all(archive: &Archive, view: &State, feed: &CdrFeed, folder: &Path, fir
         // A CDR that ended just before midnight can follow CDRs of the next day. It goes into the current file.
         let file = file_of(first, feed.format).max(progress.file.clone());
         let same_day = cdrs.iter().take_while(|cdr| file_of(cdr, feed.format) <= file).count();
-        let cdrs = cdrs.get(..same_day).unwrap_or_default().to_vec();
+        let cdrs = cdrs.get(..same_day).unwrap_or_default();
         let from = if file == progress.file { progress.bytes } else { 0 };
-        let text = text(view, feed.format, cdrs, from == 0)?;
+        let text = text(view, feed.format, cdrs.to_vec(), from == 0)?;
+        if let Some(day) = file.strip_suffix(".tsv").filter(|_| feed.format == CdrFormat::Classic) {
+            owners::note(folder, day, cdrs, &text).map_err(|error| with_path(folder, error))?;
+        }
         append(&folder.join(&file), from, text.as_bytes())
             .map_err(|error| with_path(Path::new(&file), error))?;
         let (next, bytes) = (progress.next + same_day as u64, from + text.len() as u64);

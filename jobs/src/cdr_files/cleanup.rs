@@ -14,6 +14,7 @@ use tandem_state::config::CdrFeed;
 use tandem_state::privacy::Erasure;
 use tandem_state::{Cdr, ClusterTime, State, TenantId, country};
 
+use super::owners::{self, Owners};
 use super::{FOLDERS, FeedProgress, WHOLE_FILE, read_progress, settled_progress, with_path, write_progress};
 
 /// The name of a file's edited copy.
@@ -78,12 +79,14 @@ pub(crate) fn delete_before(data: &Path, until: ClusterTime) -> io::Result<()> {
     let _no_feed = FOLDERS.write().unwrap_or_else(PoisonError::into_inner);
     for file in day_files(data)?.iter().filter(|file| file.day < day_of(until)) {
         file.release()?;
+        owners::delete(&file.folder, &file.day).map_err(|error| with_path(&file.folder, error))?;
         fs::remove_file(file.path()).map_err(|error| with_path(&file.path(), error))?;
     }
     Ok(())
 }
 
 /// Call this before the archive is cleaned: the classic layout names no tenant, so its rows are found by their CDRs.
+/// [`Owners`] has those whose CDRs have expired.
 pub(crate) fn erase(data: &Path, archive: &Archive, view: &State) -> io::Result<()> {
     let erasures: Vec<&Erasure> = view.privacy.open_erasures().map(|(_, one)| &**one).collect();
     let _no_feed = FOLDERS.write().unwrap_or_else(PoisonError::into_inner);
@@ -98,12 +101,22 @@ pub(crate) fn erase(data: &Path, archive: &Archive, view: &State) -> io::Result<
         };
         archive.erased_cdrs(&erasures, &mut note).map_err(io::Error::other)?;
     }
-    let edit = |file: &DayFile, line: &str| match file.extension.as_str() {
-        "json" => blank_json(line, &erasures),
-        "csv" => blank_csv(line, &erasures),
-        _ => rows.get(&classic_key(&file.day, line)).map(|new| with_parties_of(new, line)),
-    };
-    files.iter().try_for_each(|file| file.edit(&edit).map_err(|error| with_path(&file.path(), error)))
+    let people = erasures.iter().flat_map(|erasure| &erasure.person);
+    let tenants: Vec<&str> = people.map(|person| person.tenant_name.as_str()).collect();
+    for file in &files {
+        let owners = Owners::read(&file.folder, &file.day, &tenants)
+            .map_err(|error| with_path(&file.folder, error))?;
+        let edit = |file: &DayFile, line: &str| match file.extension.as_str() {
+            "json" => blank_json(line, &erasures),
+            "csv" => blank_csv(line, &erasures),
+            _ => {
+                let archived = rows.get(&classic_key(&file.day, line)).map(|new| with_parties_of(new, line));
+                archived.or_else(|| blank_classic(line, &owners, &erasures))
+            }
+        };
+        file.edit(&edit).map_err(|error| with_path(&file.path(), error))?;
+    }
+    Ok(())
 }
 
 impl DayFile {
@@ -226,6 +239,11 @@ fn blank_csv(line: &str, erasures: &[&Erasure]) -> Option<String> {
     has_changed.then(|| fields.join(","))
 }
 
+fn blank_classic(row: &str, owners: &Owners, erasures: &[&Erasure]) -> Option<String> {
+    let mut cdrs = may_have_person(row, erasures).then(|| owners.cdrs_of(row))?.into_iter();
+    cdrs.find_map(|mut cdr| blank(&mut cdr, erasures).then(|| with_parties_of(&classic_row(&cdr), row)))
+}
+
 fn classic_row(cdr: &CdrView) -> String {
     classic::layout(std::slice::from_ref(cdr), &BTreeMap::new()).lines().nth(1).unwrap_or_default().to_owned()
 }
@@ -304,6 +322,20 @@ mod tests {
             (2, 0)
         );
         fs::remove_dir_all(data).unwrap();
+    }
+
+    #[test]
+    fn a_classic_row_is_blanked_without_its_cdr_if_it_is_the_tenants_and_earlier() {
+        let folder = std::env::temp_dir().join(format!("tandem-classic-erasure-{}", std::process::id()));
+        let cdrs = [cdr("acme", "10"), cdr("globex", "11"), cdr("acme", "13")];
+        let rows = text(&State::default(), CdrFormat::Classic, cdrs.to_vec(), true).unwrap();
+        owners::note(&folder, "2014-09-21", &cdrs, &rows).unwrap();
+        assert!(!fs::read_to_string(folder.join("tenants/2014-09-21")).unwrap().contains(DANA));
+        let owners = Owners::read(&folder, "2014-09-21", &["acme"]).unwrap();
+        let edited: Vec<_> = rows.lines().map(|row| blank_classic(row, &owners, &[&erasure()])).collect();
+        let blanked = CdrView { from: String::new(), from_name: String::new(), ..cdr("acme", "10") };
+        assert_eq!(edited, [None, Some(classic_row(&blanked)), None, None]);
+        fs::remove_dir_all(folder).unwrap();
     }
 
     #[test]
