@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use tandem_state::alerts::{Alert, AlertKind};
 use tokio::runtime::Handle;
 
 use crate::node::{Node, PeerFetch};
@@ -63,7 +64,7 @@ async fn repair_segment(node: &Arc<Node>, segment: SegmentId) {
         Err(error) => error.to_string(),
     };
     if node.archive.shared.damage.note_failed(segment) {
-        tracing::error!(why, "cannot repair a damaged archive segment; see deploy/runbooks/disk-rot.md");
+        tracing::error!(alert = "data_damaged", why, "cannot repair a damaged archive segment");
     }
 }
 
@@ -92,6 +93,10 @@ fn publish(node: &Node) {
     metrics::gauge!("tandem_damaged_files").set(paths.len() as f64);
     let todo = "start the nodes that are down, so that the repair finds a copy: deploy/runbooks/disk-rot.md";
     node.warnings.set(DAMAGE_CHECK, summary(&paths).as_slice(), todo);
+    let name = &node.record.name;
+    let alert =
+        |files| Alert::critical(AlertKind::DataDamaged, name, format!("Node {name} {HAS_DAMAGE}: {files}."));
+    node.shared.alerts.set(DAMAGE_CHECK, summary(&paths).map(alert));
 }
 
 /// The damage that a repair has left. It is stored, so that a restart does not end the warning.

@@ -5,6 +5,9 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use tandem_state::alerts::AlertKind;
+
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
 use crate::support::{eventually, tone};
 
@@ -52,10 +55,12 @@ fn damage_is_repaired_or_else_reported_until_it_is() {
     assert_eq!(demo.get(1, PROMPT).expect("the node answers").0, 503);
     let (code, out, error) = demo.cli(2, &["cluster", "hash"]);
     assert!(code == 1 && out.contains("NOT EQUAL") && error.contains("n1 has damaged data"), "{out}{error}");
+    await_raised(&demo, 2, AlertKind::DataDamaged);
 
     fs::write(&files[2], &whole).expect("the file is writable");
     eventually(LONG, "all nodes have repaired the file", || {
         (demo.cli(2, &["cluster", "hash"]).0 == 0).then_some(())
     });
+    await_cleared(&demo, 2, AlertKind::DataDamaged);
     assert_eq!(back_up(&demo, "backup").0, 0);
 }
