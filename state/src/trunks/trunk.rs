@@ -398,8 +398,10 @@ impl Resource for Trunk {
         self.complete_teams();
         let location = self.emergency_location.or_else(|| former?.emergency_location);
         self.emergency_location = location.filter(|location| *location != EmergencyLocation::None);
-        self.emergency_preferred =
-            self.emergency_preferred.or_else(|| former?.emergency_preferred).filter(|is| *is);
+        self.emergency_preferred = self
+            .emergency_preferred
+            .or_else(|| former.filter(|_| self.teams.is_none())?.emergency_preferred)
+            .filter(|is| *is);
         Ok(())
     }
 

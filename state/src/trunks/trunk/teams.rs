@@ -95,6 +95,7 @@ impl Trunk {
             ("rate_deck", !self.rate_deck.is_empty()),
             ("codecs", !self.codecs.is_empty()),
             ("headers", !self.headers.is_empty()),
+            ("emergency_preferred", self.emergency_preferred == Some(true)),
         ];
         settings.into_iter().find_map(|(field, is_set)| is_set.then_some(field))
     }
@@ -180,6 +181,10 @@ mod tests {
             (r#""preset":"teams","teams":{"fqdn":"a.example:5061","tenant":"acme"}"#, "teams"),
             (r#""preset":"teams","teams":{"fqdn":"a.example"}"#, "teams"),
             (r#""preset":"teams","teams":{"fqdn":"a.example","tenant":"acme"},"prefixes":["+"]"#, "prefixes"),
+            (
+                r#""preset":"teams","teams":{"fqdn":"a.example","tenant":"acme"},"emergency_preferred":true"#,
+                "emergency_preferred",
+            ),
             (r#""preset":"teams","teams":{"fqdn":"a.example","tenant":"acme"},"proxy":"b.example""#, "srtp"),
         ] {
             assert_eq!(completed(fields).check().map_err(|unfit| unfit.field), Err(field), "{fields}");
