@@ -35,7 +35,7 @@ pub struct Alert {
     pub since: Option<ClusterTime>,
 }
 
-/// What identifies an [`Alert`].
+/// The identity of an [`Alert`].
 pub type AlertKey = (AlertKind, Option<TenantId>, String);
 
 impl Alert {

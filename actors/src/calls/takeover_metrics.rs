@@ -56,7 +56,7 @@ pub(super) async fn measure(calls: Arc<Calls>, id: CallId, session: Session, tak
     }
 }
 
-/// What is known of a call's audio.
+/// The state of a call's audio after its takeover.
 #[derive(Debug, Default)]
 struct Audio {
     /// The ends whose parties are expected to send.

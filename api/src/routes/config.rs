@@ -200,7 +200,7 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
 
 const EMERGENCY_WARNINGS_MAX: usize = 100;
 
-/// What is wrong with the emergency calls of the file's tenants, also of those that it does not change.
+/// The warnings about the emergency calls of the file's tenants, also of those that it does not change.
 fn emergency_warnings<'a>(file: &'a ApplyFile, after: &'a State) -> impl Iterator<Item = String> + 'a {
     let tenants = file.tenant_names().filter_map(|name| after.tenant_by_name(&name));
     tenants.flat_map(|(tenant, _)| setup::warnings(after, tenant))

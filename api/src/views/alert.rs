@@ -25,7 +25,7 @@ pub struct AlertView {
     /// Since. When the condition began. `null` if Tandem does not record it.
     #[schema(format = DateTime)]
     pub since: Option<String>,
-    /// Runbook. What to do: `tandem runbook NAME` prints it. Example: `"node-lost"`.
+    /// Runbook. The argument of `tandem runbook`. Example: `"node-lost"`.
     #[serde(default)]
     pub runbook: String,
 }

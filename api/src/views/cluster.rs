@@ -66,7 +66,7 @@ pub struct StatusAlertView {
     pub severity: super::AlertSeverity,
     /// Message. The condition and its effect, in words. Example: `"Node n2 is down."`.
     pub message: String,
-    /// Runbook. What to do: `tandem runbook NAME` prints it. Example: `"disk-full"`.
+    /// Runbook. The argument of `tandem runbook`. Example: `"disk-full"`.
     pub runbook: String,
 }
 

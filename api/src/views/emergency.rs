@@ -20,7 +20,7 @@ pub struct EmergencyView {
     pub presented_number: Option<String>,
     /// Default location. The tenant's `default_location`. Example: `"london"`.
     pub default_location: Option<String>,
-    /// Warnings. What is wrong with the settings. Example: `["tenant acme has no location for emergency calls"]`.
+    /// Warnings. The faults of the settings. Example: `["tenant acme has no location for emergency calls"]`.
     pub warnings: Vec<String>,
     /// Calls. The emergency calls of the last hour, the latest first.
     pub calls: Vec<EmergencyCallView>,

@@ -49,7 +49,7 @@ fn of_node(view: &State, node: &NodeStatus) -> [Option<Alert>; 4] {
         Alert::warning(
             AlertKind::AudioAtRisk,
             name,
-            format!("Calls on node {name} may sound choppy: {cause}."),
+            format!("Calls on node {name} may have choppy audio: {cause}."),
         )
     });
     let overload = node.overload.as_ref().map(|refused| {

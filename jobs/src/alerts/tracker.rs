@@ -20,7 +20,7 @@ struct Tracked {
     is_steady: bool,
 }
 
-/// What a recipient has yet to learn.
+/// The changes that a recipient has not been sent yet.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Changes {
     /// New alerts, and those that have become critical. The critical ones come first.

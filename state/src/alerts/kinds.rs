@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// Whom an alert calls on.
+/// The response that an alert asks for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Urgency {
     /// Wakes an operator.
@@ -75,7 +75,7 @@ kinds! {
     NodeDisk "node_disk" "TandemDiskTrouble" Page 0 "disk-full"
         "A node's disk is full, slow or failing",
     AudioAtRisk "audio_at_risk" "TandemAudioAtRisk" Page 0 "audio-at-risk"
-        "Calls on a node may sound choppy",
+        "Calls on a node may have choppy audio",
     NodeOverloaded "node_overloaded" "TandemRefusesWork" Page 0 "overload"
         "A node is overloaded, and refuses calls",
     TrunkDown "trunk_down" "TandemTrunkDown" Page 0 "trunk-failing"

@@ -1,4 +1,4 @@
-//! Which dialled numbers are emergency numbers.
+//! The emergency numbers of a tenant.
 
 use super::SINCE;
 use crate::config::{DialRules, Number};

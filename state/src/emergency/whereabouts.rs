@@ -11,7 +11,7 @@ use crate::numbers::caller_id;
 use crate::registrations::Binding;
 use crate::tables::State;
 
-/// What is known of the phone that calls.
+/// The phone that makes an emergency call.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct CallingPhone<'a> {
     /// The phone's own extension, and not that of a hot-desk guest.
@@ -48,7 +48,7 @@ pub enum LocatedBy {
     Default,
 }
 
-/// What an emergency call presents.
+/// The number and address that an emergency call presents.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Whereabouts<'a> {
     pub location: Option<(&'a Location, LocatedBy)>,

@@ -23,7 +23,7 @@ use crate::requests::authentication::credentials;
 /// The prefix of a target that rings an extension's own phones, whatever its settings are.
 const CALLED_BACK: &str = "called-back:";
 
-/// What the trunk leg of an emergency call carries.
+/// The data that the trunk leg of an emergency call carries.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct EmergencyLine {
     pub(crate) call: Arc<EmergencyCall>,

@@ -54,7 +54,7 @@ fn leases_and_registrations(state: &mut State, by_ms: i64) {
     state.config.watches.shift_times(by_ms);
 }
 
-/// What began in the time that is set back must not last until that time comes again.
+/// A state that began in the time that is set back must not last until that time comes again.
 fn lockouts_and_sessions(state: &mut State, by_ms: i64) {
     let (now, config) = (state.time, &mut state.config);
     let is_ahead = |failures: [PinFailures; 2]| failures.iter().any(|one| one.since > now);
