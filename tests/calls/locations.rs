@@ -110,6 +110,18 @@ fn an_emergency_call_has_its_location_is_reported_and_can_be_called_back() {
     leeds.await_bye(&answered);
     assert_eq!(office.mails.mails().len(), 1);
 
+    let forwarded = json!([{"number": "101", "forward": {"always": "+447700900124"}}]);
+    office.demo.apply(&json!({"tenants": [{"name": "acme", "extensions": forwarded}]}));
+    eventually(SOON, "node 3 has the forward", || {
+        office.demo.get(3, "/v1/tenants/acme/extensions/101").ok()?.1.contains("+447700900124").then_some(())
+    });
+    let mut back = office.psap.call_as("+44999", &format!("sip:{LEEDS}@{}", office.demo.sip(3)));
+    let mut ringing = leeds.ring_incoming();
+    assert!(!office.other.receives("INVITE", SOON / 10), "a colleague's forward must not take the callback");
+    leeds.answer(&mut ringing, 200, "OK");
+    office.psap.expect(&mut back, 200);
+    office.psap.hang_up(&mut back);
+
     let explained =
         office.demo.cli(1, &["explain", "call", "--tenant", "acme", "--from", "102", "--to", "999"]).1;
     assert!(explained.contains(LEEDS) && explained.contains("4 Park Row"), "{explained}");

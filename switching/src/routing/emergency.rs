@@ -21,7 +21,7 @@ use crate::features::linked_calls;
 use crate::requests::authentication::credentials;
 
 /// The prefix of a target that rings an extension's own phones, whatever its settings are.
-const CALLED_BACK: &str = "called-back:";
+pub(super) const CALLED_BACK: &str = "called-back:";
 
 /// The data that the trunk leg of an emergency call carries.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -145,7 +145,7 @@ pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<Flow
             let flow = view.callflow(tenant, name)?;
             let first = flow.steps.get(&flow.start).filter(|step| step.kind() == "dial");
             to.extend(first.into_iter().flat_map(|step| step.references()).filter_map(|named| match named {
-                ResourceRef::Extension(number) => Some(number.to_owned()),
+                ResourceRef::Extension(number) => view.extension(tenant, number).map(|_| number.to_owned()),
                 _ => None,
             }));
         }

@@ -94,6 +94,10 @@ impl Resolver<'_> {
         let mut seen = self.request.ringing.clone();
         let mut destinations: Vec<Destination> =
             self.request.to.iter().map(|number| self.resolve(number)).collect();
+        // A forward can lead to a mobile's voicemail, which would answer before the caller can.
+        if self.request.to.iter().any(|number| number.starts_with(super::emergency::CALLED_BACK)) {
+            destinations.retain(|destination| destination.resolved.forwarded_by.is_none());
+        }
         destinations.retain(|destination| {
             let number = &destination.resolved.to.number;
             let is_new = !seen.contains(number);
