@@ -18,6 +18,8 @@ use crate::runner::{Failure, Job};
 const ORPHANED_MS: u64 = 20_000;
 /// The most tasks of one tenant that run at once, so that a flood delays no other tenant's e-mail.
 const PER_TENANT: usize = 4;
+const FAILED: &str =
+    "\nThe call has NOT reached the emergency service. Check on the caller, and call from a mobile phone.\n";
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Task {
@@ -141,8 +143,7 @@ fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
         .and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok()?.in_tz(zone).ok());
     let address = call.address.as_ref().map(|address| address.lines().join(", ")).unwrap_or_default();
     let (extension, dialled) = (format!("{} {}", call.from.number, call.from.name), &call.dialled);
-    let failed =
-        if call.failure.is_some() { "\nThe call has NOT reached the emergency service.\n" } else { "" };
+    let failed = if call.failure.is_some() { FAILED } else { "" };
     let text = format!(
         "Extension {} has dialled the emergency number {dialled}.\n{failed}\nTime: {}\nLocation: {}\nAddress: {}\n\
          Callback number: {}\n",

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use tandem_state::alerts::{Alert, AlertKey};
+use tandem_state::alerts::{Alert, AlertKey, AlertKind};
 use tokio::time::Instant;
 
 /// How long a condition must last, or be gone, before anybody is notified. An incident is notified at once.
@@ -51,8 +51,7 @@ impl Tracker {
         is_wanted: impl Fn(&Alert) -> bool,
     ) -> Changes {
         let steady = self.0.iter().filter(|(_, tracked)| tracked.is_steady && is_wanted(&tracked.alert));
-        let new =
-            steady.filter(|(key, new)| sent.get(key).is_none_or(|old| new.alert.severity < old.severity));
+        let new = steady.filter(|(key, new)| sent.get(key).is_none_or(|old| is_news(&new.alert, old)));
         let gone = sent.iter().filter(|(key, _)| !self.0.contains_key(key));
         Changes {
             raised: tandem_state::alerts::sorted(new.map(|(_, tracked)| tracked.alert.clone()).collect()),
@@ -61,9 +60,15 @@ impl Tracker {
     }
 }
 
+/// Each failed emergency call is another person in need, but a series of them sends one notice a minute.
+fn is_news(new: &Alert, sent: &Alert) -> bool {
+    let is_later = new.since.zip(sent.since).is_some_and(|(new, sent)| new.since_ms(sent) >= 60_000);
+    new.severity < sent.severity || (new.kind == AlertKind::EmergencyCallFailed && is_later)
+}
+
 #[cfg(test)]
 mod tests {
-    use tandem_state::alerts::AlertKind;
+    use tandem_state::ClusterTime;
 
     use super::*;
 
@@ -82,6 +87,18 @@ mod tests {
         assert_eq!([at(20, Some(&low)), at(28, Some(&low)), at(30, Some(&low))], [(0, 0), (1, 0), (0, 0)]);
         assert_eq!([at(32, Some(&full)), at(34, None), at(36, Some(&low))], [(1, 0), (0, 0), (0, 0)]);
         assert_eq!([at(38, None), at(44, None)], [(0, 0), (0, 1)]);
+    }
+
+    #[test]
+    fn a_later_failure_of_an_extensions_emergency_call_is_sent_again() {
+        let failed =
+            |at| Alert::critical(AlertKind::EmergencyCallFailed, "101", "Failed.").since(ClusterTime(at));
+        let (mut tracker, sent) = (Tracker::default(), [(failed(0).key(), failed(0))].into());
+        let raised = [1_000, 60_000].map(|at| {
+            tracker.observe(vec![failed(at)], Instant::now());
+            tracker.changes(&sent, |_| true).raised.len()
+        });
+        assert_eq!(raised, [0, 1]);
     }
 
     #[test]

@@ -214,6 +214,8 @@ pub fn alerts<'a>(
         *recent.entry(call.tenant).or_default() += usize::from(now.since_ms(call.at) < FLOOD_MS);
         alerts.extend(call.failure.map(|cause| failure_alert(state, call, cause)));
     }
+    // Of an extension's alerts, only the first is shown.
+    alerts.sort_by_key(|alert| std::cmp::Reverse(alert.since));
     let floods = recent.into_iter().filter(|(_, count)| *count >= FLOOD_CALLS).map(|(tenant, count)| {
         let name = state.tenant_name(tenant);
         let message =
@@ -227,8 +229,10 @@ fn failure_alert(state: &State, call: &EmergencyCall, cause: Cause) -> Alert {
     let cause = serde_json::to_value(cause).unwrap_or_default();
     let place =
         call.address.as_ref().map(|address| format!(" The phone is at {}.", address.lines().join(", ")));
+    let callback =
+        if call.callback.is_empty() { String::new() } else { format!(" Its number is {}.", call.callback) };
     let message = format!(
-        "The call of extension {} of {} to {} at {} has failed ({}).{}",
+        "The call of extension {} of {} to {} at {} has failed ({}).{}{callback}",
         call.from.number,
         state.tenant_name(call.tenant),
         call.dialled,
