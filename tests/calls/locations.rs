@@ -167,6 +167,17 @@ fn a_node_that_starts_without_a_quorum_routes_and_reports_an_emergency_call() {
     });
 }
 
+#[test]
+fn an_emergency_call_has_failed_if_its_caller_gives_up_on_silent_carriers() {
+    let office = Office::open("locations-silent");
+    let mut phone = office.phone("101");
+    let mut out = phone.call("999");
+    phone.expect(&mut out, 100);
+    std::thread::sleep(std::time::Duration::from_secs(6));
+    phone.cancel(&out);
+    assert_eq!(await_raised(&office.demo, 1, AlertKind::EmergencyCallFailed)["subject"], "101");
+}
+
 #[cfg(feature = "faults")]
 #[test]
 fn a_flood_of_failing_emergency_calls_raises_two_alerts_that_end() {

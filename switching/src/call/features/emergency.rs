@@ -15,6 +15,8 @@ use crate::routing::emergency::EmergencyLine;
 const COMMIT_WAIT_MS: u64 = 500;
 /// The delay before a proposal is retried.
 const RETRY_MS: u64 = 2_000;
+/// A caller who hangs up after this long without ringing has given up, so the call has failed.
+const SILENCE_MAX_MS: u64 = 5_000;
 
 impl Call {
     /// Whether this is an emergency call that is not in the replicated state.
@@ -41,8 +43,11 @@ impl Call {
 
     /// Reports an emergency call that ends without an answer. Its CDR shows that too, but needs a quorum.
     pub(in crate::call) fn report_emergency_failure(&mut self, now: Now, cause: Cause) {
-        let failure =
-            EmergencyCall::failure_of(cause).filter(|_| self.is_emergency && self.attempt.answer.is_none());
+        let has_rung = self.callees.iter().any(|leg| leg.is_ringing);
+        let has_given_up = !has_rung && now.cluster.since_ms(self.attempt.start) >= SILENCE_MAX_MS;
+        let failure = EmergencyCall::failure_of(cause)
+            .or(has_given_up.then_some(Cause::Unreachable))
+            .filter(|_| self.is_emergency && self.attempt.answer.is_none());
         if let Some((cause, leg)) = failure.zip(self.callees.first().map(|leg| leg.id)) {
             self.report_emergency(now, leg, Some(cause));
         }
