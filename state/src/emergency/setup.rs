@@ -1,6 +1,6 @@
 //! Checks a tenant's settings for emergency calls. `apply` uses none of this.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::numbers;
 use crate::bounds::invalid;
@@ -67,6 +67,25 @@ pub fn clashes(state: &State, tenant: TenantId) -> Vec<String> {
     numbers::clashes(state, tenant, rules).into_iter().map(describe).collect()
 }
 
+/// The locations that share a network, which then cannot tell them apart.
+fn shared_networks(state: &State, tenant: TenantId, name: &str) -> Vec<String> {
+    let (mut first_with, mut warnings) = (BTreeMap::new(), Vec::new());
+    for location in state.all_of::<Location>(tenant) {
+        let firsts = location
+            .networks
+            .iter()
+            .map(|network| (network, *first_with.entry(network.to_string()).or_insert(&location.name)));
+        if let Some((network, first)) = firsts.filter(|(_, first)| **first != location.name).last() {
+            warnings.push(format!(
+                "tenant {name}: locations {first} and {} both have the network {network}, so emergency calls from \
+                 there present {first} unless the device or extension names the other",
+                location.name
+            ));
+        }
+    }
+    warnings
+}
+
 /// All that is wrong with a tenant's emergency calls.
 pub fn warnings(state: &State, tenant: TenantId) -> Vec<String> {
     let Some(config) = state.tenant(tenant) else { return Vec::new() };
@@ -75,6 +94,7 @@ pub fn warnings(state: &State, tenant: TenantId) -> Vec<String> {
         return Vec::new();
     }
     let mut warnings = clashes(state, tenant);
+    warnings.extend(shared_networks(state, tenant, name));
     if config.dial_rules.is_none() {
         warnings.push(format!("tenant {name} has no emergency numbers: set dial_rules with its country"));
     }

@@ -205,3 +205,18 @@ fn a_failure_needs_another_e_mail_in_whichever_order_the_reports_come() {
         assert_eq!(known, failed);
     }
 }
+
+#[test]
+fn the_extension_decides_between_locations_that_share_a_network() {
+    let mut office = Office::british();
+    office.configure(vec![
+        location("annex", LONDON, &["203.0.113.0/24"]),
+        location("leeds", LONDON, &["203.0.113.0/24"]),
+        ConfigChange::put("acme", Extension { location: Some("leeds".into()), ..extension("101") }),
+    ]);
+    let phone = CallingPhone { extension: "101", source: "203.0.113.7".parse().ok(), ..Default::default() };
+    assert_eq!(Whereabouts::of(&office.0, ACME, phone).location.unwrap().0.name, "leeds");
+    assert!(
+        setup::warnings(&office.0, ACME)[0].contains("annex and leeds both have the network 203.0.113.0/24")
+    );
+}

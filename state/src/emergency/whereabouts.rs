@@ -105,7 +105,11 @@ fn locate<'a>(
         let networks =
             all().flat_map(|location| location.networks.iter().map(move |network| (network, location)));
         let matching = networks.filter(|(network, _)| network.contains(source));
-        let (_, location) = matching.min_by_key(|(network, _)| std::cmp::Reverse(network.bits))?;
+        // Two sites can share a VPN's address.
+        let own = state.extension(tenant, phone.extension).and_then(|one| one.location.as_ref());
+        let (_, location) = matching.min_by_key(|(network, location)| {
+            (std::cmp::Reverse(network.bits), own != Some(&location.name))
+        })?;
         Some((location, LocatedBy::Network))
     };
     let of_extension =
