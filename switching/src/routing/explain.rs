@@ -45,7 +45,9 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     let uri = format!("sip:{}@invalid", dialled.replace(' ', ""));
     let plain = Uri::parse(&uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     let dialled = routing::without_hash(plain.as_deref().unwrap_or(dialled));
-    let (phone, from) = (from, ctx.view.effective_extension(tenant, from));
+    // A hot-desk guest's emergency call is that of the phone.
+    let (phone, guest) = (from, ctx.view.effective_extension(tenant, from));
+    let from = if ctx.view.is_emergency(tenant, dialled) { phone } else { guest };
     if phone != from {
         steps.push(("guest", format!("{from} is hot desking at {phone}, so {from} is the caller")));
     }
@@ -79,7 +81,7 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     match routing::external_number(ctx.view, tenant, dialled) {
         Some(_) if is_emergency => {
             steps.push(("number", format!("{dialled} is an emergency number: no limits or charges apply")));
-            explain_location(ctx, &mut steps, tenant, from);
+            explain_location(ctx, &mut steps, tenant, phone);
             explain_trunks(ctx, &mut steps, tenant, from, dialled);
         }
         Some(number) => {
