@@ -13,7 +13,7 @@ use tandem_switching::call::{self, Effect, ResolveRequest};
 use tandem_switching::failover::takeover;
 use tandem_switching::features::linked_calls;
 use tandem_switching::{Call, Now, features, routing};
-use tandem_transport::rtp::{Session, SessionCounters};
+use tandem_transport::rtp::{PlanRejected, Session, SessionCounters};
 
 use crate::calls::hangup::hang_up_on_owner;
 use crate::calls::{Calls, webhooks};
@@ -344,7 +344,8 @@ fn resolve_targets(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, targe
 }
 
 fn apply(call: CallId, media: &Session, plan: MediaPlan) {
-    if let Err(error) = media.apply(plan) {
+    // A hang-up can close the session first. A session that fails raises its own alert.
+    if let Err(error @ PlanRejected::Busy) = media.apply(plan) {
         tracing::error!(alert = "calls_lost", %call, %error, "cannot apply the media plan");
     }
 }
