@@ -394,6 +394,8 @@ impl Call {
         let address = self
             .leg_mut(id)
             .filter(|leg| (leg.trunk_line.is_some() && !leg.is_link()) || leg.is_teams())
+            // The location may be the cause, which the attempt without it will show.
+            .filter(|leg| leg.trunk_line.as_ref().is_none_or(|line| line.location().is_none()))
             .map(|leg| leg.flow.remote);
         address.into_iter().for_each(|address| self.emit(Effect::AvoidAddress(address)));
     }
