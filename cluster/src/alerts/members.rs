@@ -25,6 +25,8 @@ pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<A
         alerts.push(Alert::critical(AlertKind::NoNodeReady, "cluster", message));
     }
     alerts.extend(status.nodes.iter().flat_map(|node| of_node(view, node)).flatten());
+    // Without a quorum this node's lease ends too, but it runs.
+    alerts.retain(|alert| status.quorum || alert.kind != AlertKind::NodeDown || alert.subject != own_name);
     // Without a quorum, a restarted node's cluster time lacks the downtime.
     if status.quorum {
         let clocks = status.nodes.iter().filter_map(|node| Some((node.name.as_str(), node.clock_ahead_ms?)));
