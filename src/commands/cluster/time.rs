@@ -35,6 +35,6 @@ fn advice(time: &ClusterTimeView) -> String {
         Some(_) if time.unconfirmed_s > 0 => {
             format!("a downtime of {} is not confirmed; {SET}", span(time.unconfirmed_s * 1_000))
         }
-        Some(_) => "cluster time matches the clocks".to_owned(),
+        Some(_) => "cluster time matches the clocks of a quorum".to_owned(),
     }
 }
