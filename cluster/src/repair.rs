@@ -91,7 +91,7 @@ pub(crate) fn describe(node: &Node) -> Option<String> {
 fn publish(node: &Node) {
     let paths = damaged_paths(node);
     metrics::gauge!("tandem_damaged_files").set(paths.len() as f64);
-    let todo = "start the nodes that are down, so that the repair finds a copy: deploy/runbooks/disk-rot.md";
+    let todo = "no reachable node has an intact copy: deploy/runbooks/disk-rot.md";
     node.warnings.set(DAMAGE_CHECK, summary(&paths).as_slice(), todo);
     let name = &node.record.name;
     let alert =

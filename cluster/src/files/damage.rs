@@ -63,7 +63,7 @@ impl Node {
             && !self.fetch_file(hash, self.replica_nodes()).await
             && self.files.damage.note_failed(hash)
         {
-            tracing::error!(%hash, "cannot repair a damaged file; see deploy/runbooks/disk-rot.md");
+            tracing::error!(alert = "data_damaged", %hash, "cannot repair a damaged file");
         }
     }
 }

@@ -57,7 +57,7 @@ impl<K: Ord + Copy + Debug> DamageList<K> {
             return;
         }
         files.insert(file, Repair::Pending);
-        tracing::error!(kind = self.kind, %why, "stored data is damaged; repairing it from a peer");
+        tracing::error!(alert = "data_damaged", kind = self.kind, %why, "stored data is damaged; repairing it from a peer");
         metrics::counter!("tandem_damage_found_total", "kind" => self.kind).increment(1);
         self.changed.notify_one();
     }
