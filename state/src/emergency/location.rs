@@ -67,6 +67,10 @@ impl Resource for Location {
         check_name("name", &self.name)?;
         check_e164("callback", &self.callback)?;
         self.address.check("address")?;
+        // ISO 3166-1 assigns none of these. `UK` is the common mistake.
+        if matches!(self.address.country.as_bytes(), b"UK" | b"EU" | b"AA" | b"ZZ" | [b'Q', b'M'..=b'Z']) {
+            return Err(ValidationError::new("address", "needs an ISO 3166-1 country code, such as GB"));
+        }
         if self.networks.len() > NETWORKS_MAX {
             return Err(ValidationError::new("networks", format!("has more than {NETWORKS_MAX} entries")));
         }

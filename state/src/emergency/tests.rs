@@ -220,3 +220,11 @@ fn the_extension_decides_between_locations_that_share_a_network() {
         setup::warnings(&office.0, ACME)[0].contains("annex and leeds both have the network 203.0.113.0/24")
     );
 }
+
+#[test]
+fn a_location_in_the_united_kingdom_needs_its_iso_code() {
+    let address = json!({"name": "Acme", "street": "1 High Street", "city": "Leeds", "country": "UK"});
+    let leeds: Location =
+        serde_json::from_value(json!({"name": "leeds", "callback": LEEDS, "address": address})).unwrap();
+    assert_eq!(crate::config::Resource::check(&leeds).map_err(|error| error.field), Err("address"));
+}

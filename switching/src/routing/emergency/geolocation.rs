@@ -115,6 +115,8 @@ fn split_street(street: &str) -> (&str, &str) {
 }
 
 fn escaped(text: &str) -> String {
+    // XML has no way to write these two characters.
+    let text = text.replace(['\u{fffe}', '\u{ffff}'], "");
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
@@ -132,8 +134,11 @@ mod tests {
 
     #[test]
     fn markup_in_an_address_is_escaped() {
-        let address =
-            PostalAddress { name: "A&B <Ltd>".into(), country: "GB".into(), ..PostalAddress::default() };
+        let address = PostalAddress {
+            name: "A&B <Ltd>\u{ffff}".into(),
+            country: "GB".into(),
+            ..PostalAddress::default()
+        };
         assert!(pidf_lo("pres:1@a", &address, "").contains("<ca:NAM>A&amp;B &lt;Ltd&gt;</ca:NAM>"));
     }
 }
