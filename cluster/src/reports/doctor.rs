@@ -11,7 +11,8 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 use tandem_state::alerts::{Alert, AlertSeverity};
-use tandem_state::{Demotion, NodeRecord, State};
+use tandem_state::config::{MailRelay, User, UserRole, Webhook};
+use tandem_state::{Demotion, NodeRecord, State, TenantId};
 
 use crate::leadership::clock::{wall_ms, wall_s};
 use crate::membership::identity::Fork;
@@ -122,6 +123,7 @@ impl Node {
         found.extend(calendars(&view));
         found.extend(integrations(&view));
         found.push(emergency_calls(&view));
+        found.push(alert_delivery(&view));
         found.extend(super::stir::findings(&view, self.shared.now()));
         found.extend(super::object_stores::findings(&view, self.shared.now()));
         found.extend(self.warnings.all());
@@ -330,6 +332,18 @@ fn integrations(view: &State) -> Option<Finding> {
     let what = format!("{} failing: {}", errors.len(), named.collect::<Vec<_>>().join(", "));
     let todo = "check the other system and its settings; the console's alerts list them all";
     (!errors.is_empty()).then(|| Finding::bad("integrations", Level::Warning, what, todo))
+}
+
+fn alert_delivery(view: &State) -> Finding {
+    let is_mailed = view.all_of::<MailRelay>(TenantId::PROVIDER).next().is_some()
+        && view.all_of::<User>(TenantId::PROVIDER).any(|user| user.role == UserRole::Operator);
+    let is_posted =
+        view.all_of::<Webhook>(TenantId::PROVIDER).any(|hook| !hook.paused && hook.wants("alert.raised"));
+    if is_mailed || is_posted {
+        return Finding::ok("alert delivery", "alerts go out by e-mail or webhook");
+    }
+    let todo = "unless Prometheus pages you, add a mail relay and an operator, or a webhook: docs/operations/monitoring.md";
+    Finding::bad("alert delivery", Level::Warning, "alerts reach nobody by e-mail or webhook", todo)
 }
 
 fn emergency_calls(view: &State) -> Finding {
