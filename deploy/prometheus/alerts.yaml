@@ -115,7 +115,7 @@ groups:
         for: 15s
         labels: {severity: page, kind: no_quorum}
         annotations:
-          summary: "The cluster has no quorum, and refuses new calls except emergency calls"
+          summary: "A node reaches no quorum, and refuses new calls except emergency calls"
           runbook: deploy/runbooks/quorum-lost.md
       - alert: TandemNoNodeReady
         expr: max(tandem_alerts{job="tandem", kind="no_node_ready"}) > 0
@@ -143,7 +143,7 @@ groups:
         for: 15s
         labels: {severity: page, kind: audio_at_risk}
         annotations:
-          summary: "Calls on a node may sound choppy"
+          summary: "Calls on a node may have choppy audio"
           runbook: deploy/runbooks/audio-at-risk.md
       - alert: TandemRefusesWork
         expr: max(tandem_alerts{job="tandem", kind="node_overloaded"}) > 0
