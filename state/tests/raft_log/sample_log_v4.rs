@@ -11,7 +11,7 @@ use crate::sample_log::{genesis, node, node_proposal, renew};
 
 const ACME: TenantId = TenantId(1);
 
-fn put<T: ResourceTable>(tenant: &str, resource: Value) -> Command {
+pub(crate) fn put<T: ResourceTable>(tenant: &str, resource: Value) -> Command {
     let change = ConfigChange::put(tenant, serde_json::from_value::<T>(resource).unwrap());
     Command::Configure { changes: vec![change] }
 }

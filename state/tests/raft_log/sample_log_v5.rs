@@ -1,13 +1,17 @@
 //! A sample log for state machine version 5.
 
 use serde_json::json;
-use tandem_state::config::{ConfigChange, Location, Number, NumberTarget};
+use tandem_state::config::{
+    Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, Tenant, Trunk,
+};
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
+use tandem_state::integrations::IntegrationAction;
 use tandem_state::nodes::clock::TimeStep;
 use tandem_state::{Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Proposal, TenantId};
 
 use crate::sample_log::{create, genesis, node, node_proposal, renew};
+use crate::sample_log_v4::put;
 
 fn raise() -> Vec<Proposal> {
     let upgraded = |id| Command::NodeStarted { node: NodeRecord { apply_version: 5, ..node(id) } };
@@ -50,6 +54,33 @@ fn commands() -> Vec<Command> {
             reference: "AD1".into(),
             ..AddressRegistration::default()
         })),
+        put::<Tenant>(
+            "acme",
+            json!({"name": "acme", "domain": "acme.example", "currency": "GBP", "main_number": "+441134960700",
+                "default_location": "leeds"}),
+        ),
+        put::<Extension>(
+            "acme",
+            json!({"number": "101", "location": "leeds",
+                "password_digest": {"md5": "0".repeat(32), "sha256": "0".repeat(64)}}),
+        ),
+        put::<Trunk>(
+            "",
+            json!({"name": "psap", "proxy": "sip:psap.example", "emergency_location": "pidf_lo",
+                "emergency_preferred": true}),
+        ),
+        put::<MailRelay>(
+            "",
+            json!({"name": "main", "server": "smtp+tls://mail.example", "from": "a@provider.example", "oauth": {
+                "username": "a@provider.example", "token_url": "https://login.example/token", "client_id": "tandem",
+                "client_secret": "0123456789abcdef", "scope": "mail"}}),
+        ),
+        put::<Callflow>(
+            "acme",
+            json!({"name": "door", "start": "pin", "steps": {"bye": {"hangup": {}},
+                "pin": {"menu": {"prompt": "welcome", "secret": true}, "then": {"4711": "bye"}}}}),
+        ),
+        IntegrationAction::NoteRecovery.into(),
     ]
 }
 
