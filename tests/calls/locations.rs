@@ -172,7 +172,7 @@ fn an_emergency_call_has_failed_if_its_caller_gives_up_on_silent_carriers() {
     let office = Office::open("locations-silent");
     let mut phone = office.phone("101");
     let mut out = phone.call("999");
-    phone.expect(&mut out, 100);
+    phone.await_response(&mut out, 100);
     std::thread::sleep(std::time::Duration::from_secs(6));
     phone.cancel(&out);
     assert_eq!(await_raised(&office.demo, 1, AlertKind::EmergencyCallFailed)["subject"], "101");
