@@ -50,6 +50,8 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
     """Returns each resource's operation suffix, path and body, in an order that satisfies their references."""
     example = api.example
     flow = example("Callflow", "name")
+    extension = example("Extension", "number password_digest pbx guest location")
+    location = example("Location", "name", callback="+441134960100", address=ADDRESS)
     user = example("User", "email tenant password_hash totp queues")
     did = example("Number", "number", emergency_address=ADDRESS)
     microsoft = example("MicrosoftApp", "name", login_url=SANDBOX, graph_url=SANDBOX)
@@ -68,16 +70,17 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("retention_key", ("cdrs",), example("Retention", "name")),
         *commerce_resources(api),
         ("users_key", ("bob@example.com",), {"name": "Bob", "role": "operator"}),
-        ("tenants_tenant", (tenant,), example("Tenant", "name reseller speech")),
+        ("tenants_tenant", (tenant,), example("Tenant", "name reseller speech main_number default_location")),
         ("tenants_tenant_extensions_key", (tenant, "102"), {"password": "plum-kettle-47"}),
         ("tenants_tenant_extensions_key", (tenant, "103"), {"password": "plum-kettle-47"}),
-        ("tenants_tenant_extensions_key", (tenant, "101"), example("Extension", "number password_digest pbx guest")),
+        ("tenants_tenant_extensions_key", (tenant, "101"), extension),
         ("tenants_tenant_queues_key", (tenant, "support"), example("Queue", "name music")),
         ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
         ("tenants_tenant_chat_groups_key", (tenant, "sales"), example("ChatGroup", "name")),
         ("tenants_tenant_stream_tokens_key", (tenant, "bot"), example("StreamToken", "name")),
         ("tenants_tenant_flows_key", (tenant, "front-desk"), flow),
         ("tenants_tenant_numbers_key", (tenant, "+441134960100"), did),
+        ("tenants_tenant_locations_key", (tenant, "leeds"), location),
         ("tenants_tenant_addons_key", (tenant, "ivr"), example("Addon", "product")),
         ("tenants_tenant_prices_key", (tenant, "uk-did"), example("ResalePrice", "name per_extension")),
         ("tenants_tenant_devices_key", (tenant, "00:15:65:aa:bb:cc"), example("Device", "mac")),
@@ -119,6 +122,9 @@ def examples(api: Api) -> None:
     for name, path, _ in created:
         api.call(f"get_{name}", *path)
         assert api.items(f"get_{name.rsplit('_', 1)[0]}", *path[:-1]), name
+    settings = api.call("put_tenants_tenant_emergency", "example", body={"default_location": "leeds"})
+    assert settings["default_location"] == "leeds"
+    api.call("put_tenants_tenant_emergency", "example", body={"default_location": ""})
     configuration(api)
     for name, path, _ in reversed(created):
         api.call(f"delete_{name}", *path)
