@@ -26,6 +26,7 @@ const KEYS: &[(&str, &str)] = &[
     ("HepCollector", "name"),
     ("InnerNetwork", "network"),
     ("Issuer", "name"),
+    ("Location", "name"),
     ("MailRelay", "name"),
     ("DeniedPhone", "name"),
     ("Number", "number"),
