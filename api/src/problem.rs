@@ -225,6 +225,7 @@ impl From<Refusal> for Problem {
             | Refusal::StaleNodeEpoch { .. }
             | Refusal::StaleCallEpoch { .. }
             | Refusal::StaleRevision { .. }
+            | Refusal::ResourceChanged
             | Refusal::OutOfOrder
             | Refusal::Exists(_)
             | Refusal::Taken { .. }

@@ -138,6 +138,8 @@ impl State {
             Command::NodeStarted { node } => self.node_started(step, node),
             Command::NodeRemoved { node } => self.node_removed(step, *node),
             Command::Configure { changes } => self.configure(step, changes),
+            Command::ConfigureIf(wanted) => crate::config::conditional::configure_if(self, step, wanted),
+            Command::StoreResponse(response) => response.reply(),
             Command::Bind { node_epoch, binding, replaces } => {
                 self.bind(step, *node_epoch, binding, *replaces)
             }

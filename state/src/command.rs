@@ -444,6 +444,12 @@ pub enum Command {
     /// Reports how far the registration of a DID's emergency address has come.
     #[n(44, since = 5)]
     RegisterAddress(#[n(1)] Box<crate::emergency::registration::AddressRegistration>),
+    /// Like `Configure`, but refused if a resource has changed since the proposer read it.
+    #[n(45, since = 5)]
+    ConfigureIf(#[n(1)] Box<crate::config::conditional::ConditionalChanges>),
+    /// Stores an API response under the proposal's idempotency key, for a request that has no command of its own.
+    #[n(46, since = 5)]
+    StoreResponse(#[n(1)] crate::outcome::StoredResponse),
 }
 
 impl From<Action> for Command {
@@ -467,6 +473,8 @@ impl Command {
             | Command::NodeStarted { .. }
             | Command::NodeRemoved { .. }
             | Command::Configure { .. }
+            | Command::ConfigureIf(_)
+            | Command::StoreResponse(_)
             | Command::Bind { .. }
             | Command::CreateCall { .. }
             | Command::Renew { .. }
@@ -514,6 +522,8 @@ impl Command {
             | Command::NodeStarted { .. }
             | Command::NodeRemoved { .. }
             | Command::Configure { .. }
+            | Command::ConfigureIf(_)
+            | Command::StoreResponse(_)
             | Command::Bind { .. }
             | Command::Unbind { .. }
             | Command::Renew { .. }

@@ -3,6 +3,7 @@
 
 pub mod apply_file;
 mod changes;
+pub mod conditional;
 pub(crate) mod credentials;
 pub mod diff;
 mod examples;

@@ -47,6 +47,32 @@ pub enum Reply {
     /// The ID of a new SMS.
     #[n(20, since = 4)]
     SmsQueued(#[n(1)] crate::messaging::chat::MessageId),
+    /// The response that the first request with this idempotency key got.
+    #[n(21, since = 5)]
+    Response(#[n(1)] StoredResponse),
+}
+
+/// A successful API response, kept for repetitions of its request.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct StoredResponse {
+    /// The HTTP status code.
+    #[n(1)]
+    pub status: u16,
+    /// JSON, or empty.
+    #[n(2)]
+    pub body: String,
+}
+
+impl StoredResponse {
+    /// The maximum length of a body.
+    pub const BYTES_MAX: usize = 2_048;
+
+    pub(crate) fn reply(&self) -> Outcome {
+        if self.body.len() > Self::BYTES_MAX {
+            return Err(crate::bounds::invalid("body", format!("exceeds {} bytes", Self::BYTES_MAX)));
+        }
+        Ok(Reply::Response(self.clone()))
+    }
 }
 
 /// The reason why a command was not applied. It is a value, not an error.
@@ -228,4 +254,9 @@ pub enum Refusal {
     #[error("the account is restricted or suspended; pay the overdue invoices, or contact your provider")]
     #[n(31, since = 3)]
     Suspended,
+    /// The resource is not as the proposer read it. The proposer may read it again and retry with the same idempotency
+    /// key.
+    #[error("the resource was changed by a concurrent request")]
+    #[n(32, since = 5)]
+    ResourceChanged,
 }

@@ -151,6 +151,7 @@ pub(crate) async fn apply(
         | Reply::Created(_)
         | Reply::Placed(_)
         | Reply::SmsQueued(_)
+        | Reply::Response(_)
         | Reply::Ended(_)
         | Reply::Entered(..) => lines,
     };

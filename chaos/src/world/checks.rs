@@ -43,6 +43,8 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::NodeStarted { .. } => "NodeStarted",
         Command::NodeRemoved { .. } => "NodeRemoved",
         Command::Configure { .. } => "Configure",
+        Command::ConfigureIf(_) => "ConfigureIf",
+        Command::StoreResponse(_) => "StoreResponse",
         Command::Bind { .. } => "Bind",
         Command::Unbind { .. } => "Unbind",
         Command::CreateCall { .. } => "CreateCall",

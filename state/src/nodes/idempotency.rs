@@ -31,6 +31,9 @@ impl State {
         let kept_ms =
             if crate::messaging::chat::is_chat(&proposal.command) { NODE_KEY_KEPT_MS } else { kept_ms };
         let outcome = self.dispatch(step, &proposal.command);
+        if outcome == Err(Refusal::ResourceChanged) {
+            return outcome;
+        }
         let expires = step.now.plus_ms(kept_ms);
         self.put_idempotency_key(
             row,

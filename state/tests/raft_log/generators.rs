@@ -475,6 +475,8 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::RaiseApplyVersion { .. }
         | Command::NodeRemoved { .. }
         | Command::Configure { .. }
+        | Command::ConfigureIf(_)
+        | Command::StoreResponse(_)
         | Command::Unbind { .. }
         | Command::Checkpoint { .. }
         | Command::EndCall { .. }

@@ -1,6 +1,7 @@
 //! A sample log for state machine version 5.
 
 use serde_json::json;
+use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
     Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, Tenant, Trunk,
 };
@@ -8,7 +9,8 @@ use tandem_state::emergency::EmergencyCall;
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::integrations::IntegrationAction;
 use tandem_state::nodes::clock::TimeStep;
-use tandem_state::{Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Proposal, TenantId};
+use tandem_state::outcome::StoredResponse;
+use tandem_state::{Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Proposal, State, TenantId};
 
 use crate::sample_log::{create, genesis, node, node_proposal, renew};
 use crate::sample_log_v4::put;
@@ -28,6 +30,14 @@ fn location() -> Location {
 
 fn callback() -> Number {
     Number { number: location().callback, to: NumberTarget::Extension("101".into()), ..Number::default() }
+}
+
+/// Refused if the location exists.
+fn create_location(name: &str) -> Command {
+    let expected = StoredVersion::of::<Location>(&State::default(), "acme", name);
+    let location = Location { name: name.into(), networks: Vec::new(), ..location() };
+    let changes = vec![ConfigChange::put("acme", location)];
+    Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes }))
 }
 
 fn commands() -> Vec<Command> {
@@ -81,6 +91,9 @@ fn commands() -> Vec<Command> {
                 "pin": {"menu": {"prompt": "welcome", "secret": true}, "then": {"4711": "bye"}}}}),
         ),
         IntegrationAction::NoteRecovery.into(),
+        create_location("york"),
+        create_location("york"),
+        Command::StoreResponse(StoredResponse { status: 201, body: r#"{"key_id":"7"}"#.into() }),
     ]
 }
 

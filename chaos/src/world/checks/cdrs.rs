@@ -53,6 +53,8 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::NodeStarted { .. }
             | Command::NodeRemoved { .. }
             | Command::Configure { .. }
+            | Command::ConfigureIf(_)
+            | Command::StoreResponse(_)
             | Command::Bind { .. }
             | Command::Unbind { .. }
             | Command::Audit { .. }
