@@ -2,6 +2,7 @@
 
 pub(crate) mod account;
 pub(crate) mod address;
+mod calendar;
 pub(crate) mod carrier_cost;
 pub(crate) mod cdr_feed;
 pub(crate) mod cdr_feed_position;
@@ -37,6 +38,7 @@ pub use account::{
     Account, CallerCounters, ClosedMonth, Correction, EntryKind, Exposure, FraudBlock, FraudReason,
     LedgerEntry, NewEntry, Period, PeriodBounds, PlanSubscription, Spend,
 };
+pub use calendar::BillingCalendar;
 pub use carrier_cost::{CarrierCost, CarrierRate};
 pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};

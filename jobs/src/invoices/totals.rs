@@ -28,18 +28,21 @@ pub(super) fn read(
             }
         }
     }
-    add_entries(archive, payer, month, &mut totals)?;
+    let was_left = view.billing.accounts.get(&payer).is_some_and(|own| own.calendar.was_left(month.from));
+    add_entries(archive, payer, (month, was_left), &mut totals)?;
     Ok(totals)
 }
 
+/// The ledger is in order of time, except for a month that `was_left` when time was set back.
 fn add_entries(
     archive: &Archive,
     payer: TenantId,
-    month: &ClosedMonth,
+    (month, was_left): (&ClosedMonth, bool),
     totals: &mut CallTotals,
 ) -> Result<(), ArchiveError> {
-    let is_early =
-        |entry: &LedgerEntry| month.early_usage.is_some_and(|early| entry.number >= early.first_entry);
+    let is_early = |entry: &LedgerEntry| {
+        month.early_usage.is_some_and(|early| entry.number >= early.first_entry && entry.at >= early.since)
+    };
     let has_begun = |entry: &LedgerEntry| entry.at >= month.from || is_early(entry);
     let mut cursor = None;
     loop {
@@ -47,7 +50,7 @@ fn add_entries(
         let of_month = page.items.iter().filter(|entry| has_begun(entry) && entry.at < month.until);
         of_month.for_each(|entry| totals.add_entry(entry));
         let is_before = page.items.last().is_none_or(|entry| !has_begun(entry));
-        cursor = page.next_cursor.filter(|_| !is_before);
+        cursor = page.next_cursor.filter(|_| was_left || !is_before);
         if cursor.is_none() {
             return Ok(());
         }

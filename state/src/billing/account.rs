@@ -58,6 +58,8 @@ pub struct Account {
     /// See [`EarlyUsage`].
     #[n(14, since = 5)]
     pub early_usage: Option<EarlyUsage>,
+    #[n(15, since = 5)]
+    pub calendar: super::BillingCalendar,
 }
 
 /// Calls and ledger entries that are dated before the month that bills them. They arise when an operator sets cluster
@@ -78,6 +80,7 @@ impl Account {
     /// Extends the oldest month without an invoice back to `now`, if it begins later.
     pub(crate) fn bill_early_usage(&mut self, now: ClusterTime, first_cdr: u64) {
         let first_entry = self.entries.saturating_add(1);
+        self.calendar.note_set_back(EarlyUsage { since: now, first_cdr, first_entry });
         let (from, early) = match self.closed_months.first_mut() {
             Some(month) => (month.from, &mut month.early_usage),
             None => (self.month_start, &mut self.early_usage),

@@ -201,12 +201,14 @@ impl State {
         let (now, confirmed) = (step.now, self.nodes.clock.confirmed(step.now));
         let fits = |now: ClusterTime, ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
         let is_current = |one: &PeriodBounds| {
-            fits(now, one.day_ends, DAY_MS_MAX) && fits(confirmed, one.month_ends, MONTH_MS_MAX)
+            let due = self.billing.accounts.get(&one.tenant).and_then(|own| own.month_to_open(confirmed));
+            fits(now, one.day_ends, DAY_MS_MAX)
+                && fits(due.unwrap_or(confirmed), one.month_ends, MONTH_MS_MAX)
         };
         if !periods.iter().all(is_current) {
             return Err(invalid("periods", "end before now, or last too long"));
         }
-        for PeriodBounds { tenant, day_ends, month_ends, month_begins } in periods {
+        for bounds @ PeriodBounds { tenant, day_ends, month_ends, month_begins } in periods {
             let Some(account) = self.billing.accounts.get_mut(tenant) else { continue };
             if account.day.ends <= now && account.day.ends > ClusterTime(0) {
                 for callers in [&mut account.callers, &mut account.forwarded] {
@@ -218,12 +220,18 @@ impl State {
             }
             account.day.roll_over(now, *day_ends);
             let (begun, ends) = (account.month_start, account.month.ends);
+            let is_due = account.month_to_open(confirmed).is_some();
             if ends <= confirmed {
                 account.month_start = *month_begins;
             }
             account.month.roll_over(confirmed, *month_ends);
             if ends <= confirmed && begun > ClusterTime(0) {
                 self.close_month(*tenant, begun, ends);
+            }
+            if ends <= confirmed {
+                super::calendar::note_opened(self, bounds, ends);
+            } else if is_due {
+                super::calendar::move_back(self, bounds);
             }
         }
         Ok(Reply::Done)

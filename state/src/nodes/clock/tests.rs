@@ -1,3 +1,5 @@
+use serde_json::json;
+
 use super::*;
 use crate::billing::PeriodBounds;
 use crate::bounds::DAY_MS;
@@ -9,6 +11,7 @@ use crate::{Attempt, AttemptEnd, CallChange, Cause, Command, NodeId, TenantId};
 const ACME: TenantId = TenantId(1);
 /// The leader's timestamp when a test begins.
 const T: u64 = 100 * DAY_MS;
+const MONTH_MS: u64 = 30 * DAY_MS;
 
 struct Cluster {
     state: State,
@@ -37,6 +40,26 @@ impl Cluster {
         let [day_ends, month_begins, month_ends] = [day_ends, month.start, month.end].map(ClusterTime);
         let periods = vec![PeriodBounds { tenant: ACME, day_ends, month_ends, month_begins }];
         self.run(stamp, Command::OpenPeriods { periods });
+    }
+
+    /// Opens what is due, as the leader does, in a calendar whose months have 30 days. Returns the running month.
+    fn open_due(&mut self, stamp: u64) -> u64 {
+        self.run(stamp, Command::Tick);
+        let now = self.state.time;
+        let month = self.account().month_to_open(now).unwrap_or(now).0 / MONTH_MS;
+        self.open_periods(stamp, now.0 + 1, month * MONTH_MS..(month + 1) * MONTH_MS);
+        self.account().month_start.0 / MONTH_MS
+    }
+
+    /// Invoices the closed months that have ended, and returns them.
+    fn invoice(&mut self, stamp: u64) -> Vec<u64> {
+        let mut due = self.account().closed_months.clone();
+        due.retain(|month| month.until <= self.state.time);
+        for until in due.iter().map(|month| month.until) {
+            let usage = crate::billing::money::Money(0);
+            self.run(stamp, Command::Invoice { tenant: ACME, until, document: None, usage });
+        }
+        due.iter().map(|month| month.from.0 / MONTH_MS).collect()
     }
 
     fn account(&self) -> &crate::Account {
@@ -129,4 +152,42 @@ fn a_month_that_was_invoiced_early_is_not_closed_again_and_its_rest_goes_to_the_
     cluster.open_periods(january.end, january.end + 1, january.end..january.end + 28 * DAY_MS);
     let closed = &cluster.account().closed_months[0];
     assert_eq!((closed.from, closed.early_usage.map(|early| early.since)), (until, Some(ClusterTime(T))));
+}
+
+#[test]
+fn each_month_is_billed_once_and_in_time_after_a_long_step_back() {
+    // Time runs ahead in month 3: to month 7, or to 7 and on to 8, whose invoice can be issued or still wait.
+    for (ahead, is_invoiced, expected) in [
+        (&[7][..], true, [3, 4, 5, 6, 7, 8, 9]),
+        (&[7, 8][..], true, [3, 7, 4, 5, 6, 8, 9]),
+        (&[7, 8][..], false, [3, 4, 5, 6, 7, 8, 9]),
+    ] {
+        let (mut cluster, mut billed) = (Cluster::new(), Vec::new());
+        let plan = json!({"name": "basic", "currency": "GBP", "monthly": "1.00"});
+        let plan: crate::config::Plan = serde_json::from_value(plan).unwrap();
+        let mut tenant = cluster.state.tenant(ACME).unwrap().clone();
+        tenant.account.as_mut().unwrap().plans = vec!["basic".into()];
+        let changes = vec![ConfigChange::put("", plan), ConfigChange::tenant(tenant)];
+        cluster.run(T, configure(changes));
+        assert_eq!(cluster.open_due(T), 3);
+        for month in ahead {
+            cluster.step(T, TimeStep::Set, month * MONTH_MS + DAY_MS);
+            assert_eq!(cluster.open_due(T), *month);
+            billed.extend(if is_invoiced { cluster.invoice(T) } else { Vec::new() });
+        }
+        cluster.step(T, TimeStep::Set, T);
+        assert_eq!(cluster.open_due(T), 4);
+        assert_eq!(cluster.account().month_to_open(ClusterTime(T)), None);
+        assert!(cluster.account().calendar.was_left(ClusterTime(ahead.last().unwrap() * MONTH_MS)));
+        for month in 4..=10 {
+            let is_skipped = billed.contains(&month);
+            assert_eq!(cluster.open_due(month * MONTH_MS), month + u64::from(is_skipped));
+            let early = cluster.account().early_usage.map(|early| early.since.0);
+            assert!(!is_skipped || early == Some(month * MONTH_MS), "its calls go on the next invoice");
+            billed.extend(cluster.invoice(month * MONTH_MS));
+        }
+        assert_eq!(billed, expected);
+        // Two thirds of month 3, and six whole months.
+        assert_eq!(cluster.account().balance.to_string(), "43.333333");
+    }
 }
