@@ -38,9 +38,26 @@ pub(crate) fn of_tenants(node: &Node, is_wanted: impl Fn(TenantId) -> bool) -> V
 
 fn set_gauges(all: &[Alert]) {
     for kind in AlertKind::ALL {
-        let of_kind = || all.iter().filter(|alert| alert.kind == *kind);
-        let critical = of_kind().filter(|alert| alert.severity == AlertSeverity::Critical);
-        metrics::gauge!("tandem_alerts", "kind" => kind.name()).set(of_kind().count() as f64);
-        metrics::gauge!("tandem_alerts_critical", "kind" => kind.name()).set(critical.count() as f64);
+        let (any, critical) = counts(all, *kind);
+        metrics::gauge!("tandem_alerts", "kind" => kind.name()).set(any as f64);
+        metrics::gauge!("tandem_alerts_critical", "kind" => kind.name()).set(critical as f64);
+    }
+}
+
+/// The alerts of a kind, and the critical ones among them. A tenant's own integration must open no operator's ticket.
+fn counts(all: &[Alert], kind: AlertKind) -> (usize, usize) {
+    let counted = all.iter().filter(|alert| alert.kind == kind && !alert.is_tenants_own);
+    (counted.clone().count(), counted.filter(|alert| alert.severity == AlertSeverity::Critical).count())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_metric_leaves_out_a_tenants_own_integration() {
+        let providers = Alert::warning(AlertKind::IntegrationFailing, "main", "It fails.").of(TenantId(1));
+        let tenants = Alert { is_tenants_own: true, ..providers.clone() };
+        assert_eq!(counts(&[providers, tenants], AlertKind::IntegrationFailing), (1, 0));
     }
 }

@@ -68,13 +68,22 @@ async fn repair_segment(node: &Arc<Node>, segment: SegmentId) {
     }
 }
 
-/// The paths of the damaged segments, and of the damaged files that the node needs.
+/// The paths of the damaged segments, and of the damaged files that the node needs. The first files have their names.
 fn damaged_paths(node: &Node) -> Vec<String> {
     let archive = &node.archive.shared;
     let segments = archive.damage.all().into_iter();
     let segments = segments.filter_map(|(stream, first)| Some(archive.reader(stream).ok()?.path(first)));
-    let files = node.damaged_files().into_iter().map(|hash| node.files.path(hash));
-    segments.chain(files).map(|path| path.display().to_string()).collect()
+    let view = node.shared.view.load();
+    let files = node.damaged_files().into_iter().enumerate().map(|(index, hash)| {
+        // Each name costs a pass over the tables.
+        let name = (index < NAMED_MAX).then(|| tandem_state::alerts::files::name(&view, hash)).flatten();
+        format!(
+            "{}{}",
+            node.files.path(hash).display(),
+            name.map(|name| format!(" ({name})")).unwrap_or_default()
+        )
+    });
+    segments.map(|path| path.display().to_string()).chain(files).collect()
 }
 
 fn summary(paths: &[String]) -> Option<String> {

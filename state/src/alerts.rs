@@ -3,6 +3,7 @@
 //! [`kinds`] declares them. [`of_state`] finds those that the replicated state shows; `cluster` adds those of the nodes.
 
 mod accounts;
+pub mod files;
 pub mod kinds;
 mod systems;
 
@@ -21,7 +22,7 @@ pub enum AlertSeverity {
     Warning,
 }
 
-/// One alert. Its kind, tenant and subject identify it.
+/// One alert. Its kind, tenant, subject and resource type identify it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Alert {
     pub kind: AlertKind,
@@ -30,18 +31,23 @@ pub struct Alert {
     pub tenant: Option<TenantId>,
     /// The node, trunk, extension or other thing that it is about.
     pub subject: String,
+    /// The subject's type, such as `webhook`, if the kind has subjects of several types. Otherwise empty.
+    pub resource: String,
+    /// Whether it is about a system that the tenant has configured, and has to repair.
+    pub is_tenants_own: bool,
     /// The condition and its effect, in whole sentences.
     pub message: String,
     pub since: Option<ClusterTime>,
 }
 
 /// The identity of an [`Alert`].
-pub type AlertKey = (AlertKind, Option<TenantId>, String);
+pub type AlertKey = (AlertKind, Option<TenantId>, String, String);
 
 impl Alert {
     pub fn critical(kind: AlertKind, subject: &str, message: impl Into<String>) -> Alert {
         let (severity, subject) = (AlertSeverity::Critical, subject.to_owned());
-        Alert { kind, severity, tenant: None, subject, message: message.into(), since: None }
+        let (resource, message) = (String::new(), message.into());
+        Alert { kind, severity, tenant: None, subject, resource, is_tenants_own: false, message, since: None }
     }
 
     pub fn warning(kind: AlertKind, subject: &str, message: impl Into<String>) -> Alert {
@@ -64,13 +70,12 @@ impl Alert {
     }
 
     pub fn key(&self) -> AlertKey {
-        (self.kind, self.tenant, self.subject.clone())
+        (self.kind, self.tenant, self.subject.clone(), self.resource.clone())
     }
 
     /// Whether the provider has to act. A tenant repairs its own integrations, and pays its own invoices.
     pub fn is_for_operators(&self) -> bool {
-        let is_tenants_own = self.kind == AlertKind::IntegrationFailing && self.tenant.is_some();
-        self.kind.declaration().urgency != Urgency::Customer && !is_tenants_own
+        self.kind.declaration().urgency != Urgency::Customer && !self.is_tenants_own
     }
 }
 

@@ -20,6 +20,9 @@ pub struct AlertView {
     /// Subject. The name of the node, trunk, tenant or failing system, the number of the blocked extension or of the
     /// invoice, the port order's ID, or `cluster`. Example: `"101"`.
     pub subject: String,
+    /// Resource type. The type of the failing system, for `integration_failing`. Example: `"webhook"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource: Option<String>,
     /// Message. The condition and its effect, in words. Example: `"Node n2 is down."`.
     pub message: String,
     /// Since. When the condition began. `null` if Tandem does not record it.
@@ -37,6 +40,7 @@ impl AlertView {
             severity: alert.severity,
             tenant: alert.tenant.map(|tenant| view.tenant_name(tenant)),
             subject: alert.subject.clone(),
+            resource: Some(alert.resource.clone()).filter(|noun| !noun.is_empty()),
             message: alert.message.clone(),
             since: alert.since.map(rfc3339),
             runbook: alert.kind.declaration().runbook.to_owned(),

@@ -91,7 +91,7 @@ impl AlertBoard {
                 Alert::critical(AlertKind::SpendLimit, &name, message).of(tenant)
             }
             (EventKind::TenantChanged(name) | EventKind::TenantRemoved(name), tenant) => {
-                self.raised().incidents.remove(&(AlertKind::SpendLimit, tenant, name.clone()));
+                self.raised().incidents.remove(&(AlertKind::SpendLimit, tenant, name.clone(), String::new()));
                 return;
             }
             _ => return,
@@ -138,19 +138,27 @@ pub(crate) struct PeerAlert {
     message: String,
     #[n(6)]
     since: Option<ClusterTime>,
+    #[n(7)]
+    resource: String,
 }
 
 impl From<Alert> for PeerAlert {
-    fn from(Alert { kind, severity, tenant, subject, message, since }: Alert) -> PeerAlert {
+    fn from(Alert { kind, severity, tenant, subject, resource, message, since, .. }: Alert) -> PeerAlert {
         let is_critical = severity == AlertSeverity::Critical;
-        PeerAlert { kind: kind.name().to_owned(), is_critical, tenant, subject, message, since }
+        PeerAlert { kind: kind.name().to_owned(), is_critical, tenant, subject, message, since, resource }
     }
 }
 
 impl PeerAlert {
     pub(crate) fn to_alert(&self) -> Option<Alert> {
         let alert = Alert::warning(AlertKind::named(&self.kind)?, &self.subject, self.message.clone());
-        Some(Alert { tenant: self.tenant, since: self.since, ..alert.critical_if(self.is_critical) })
+        let resource = self.resource.clone();
+        Some(Alert {
+            tenant: self.tenant,
+            resource,
+            since: self.since,
+            ..alert.critical_if(self.is_critical)
+        })
     }
 }
 

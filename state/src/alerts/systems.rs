@@ -49,7 +49,10 @@ pub(super) fn integrations(state: &State) -> impl Iterator<Item = Alert> {
         let is_carrier = of.kind == Kind::Trunk
             && state.find::<Trunk>(TenantId::PROVIDER, &of.key).is_some_and(|trunk| trunk.teams.is_none());
         let kind = if is_carrier { AlertKind::TrunkDown } else { AlertKind::IntegrationFailing };
-        Alert::warning(kind, &of.key, message).critical_if(is_carrier).since(error.since).of(of.tenant)
+        let alert = Alert::warning(kind, &of.key, message).critical_if(is_carrier).since(error.since);
+        let resource = if is_carrier { String::new() } else { of.kind.noun().to_owned() };
+        let is_tenants_own = of.kind.owner(of.tenant) != TenantId::PROVIDER;
+        Alert { resource, is_tenants_own, ..alert.of(of.tenant) }
     })
 }
 
@@ -86,4 +89,29 @@ fn stalled_erasure(state: &State) -> Option<Alert> {
     let message =
         format!("An erased person's data is still on a disk or in a bucket after {}.", span(open_ms));
     Some(Alert::warning(AlertKind::ErasureStalled, "cluster", message).since(oldest.at))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ClusterTime;
+    use crate::integrations::{Counterpart, CounterpartError};
+
+    #[test]
+    fn a_tenants_integration_and_the_providers_of_the_same_name_have_their_own_alerts() {
+        let mut state = crate::fixture::started();
+        for kind in [Kind::Webhook, Kind::SpeechService] {
+            let error =
+                CounterpartError { since: ClusterTime(1), at: ClusterTime(1), text: "timeout".into() };
+            state
+                .integrations
+                .errors
+                .insert(Counterpart { tenant: TenantId(1), kind, key: "main".into() }, error);
+        }
+        let alerts = crate::alerts::sorted(integrations(&state).collect());
+        let mut found: Vec<_> =
+            alerts.iter().map(|one| (one.resource.as_str(), one.is_for_operators())).collect();
+        found.sort_unstable();
+        assert_eq!(found, [("speech service", true), ("webhook", false)]);
+    }
 }

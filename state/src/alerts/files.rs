@@ -1,0 +1,44 @@
+//! Names stored files in alerts, because a hash does not tell an operator what is lost.
+
+use crate::ids::FileHash;
+use crate::tables::State;
+
+/// The first resource that refers to the file, in words.
+pub fn name(state: &State, hash: FileHash) -> Option<String> {
+    let config = &state.config;
+    let objects = config.objects.iter().filter(|(_, one)| one.hash == hash);
+    let messages = config.messages.iter().filter(|(_, one)| one.sound == hash);
+    let recordings = config.recordings.iter().filter(|(_, one)| one.sound == hash);
+    let of_tenants = objects
+        .map(|((tenant, name), _)| (*tenant, format!("prompt or document {name}")))
+        .chain(messages.map(|((tenant, id), one)| (*tenant, format!("voicemail {id} for {}", one.extension))))
+        .chain(recordings.map(|((tenant, id), _)| (*tenant, format!("recording {id}"))));
+    let prompts = config.system_prompts.iter().filter(|(_, one)| one.hash == hash);
+    let decks = config.rate_tables.values().filter(|one| one.file == hash);
+    let invoices = config.invoices.values().filter(|one| one.document == hash || one.pdf == Some(hash));
+    let transcripts = state.integrations.transcripts.values().filter(|one| one.file == Some(hash));
+    let ports = state.commerce.ports.values().filter(|one| one.documents.iter().any(|own| own.file == hash));
+    of_tenants
+        .map(|(tenant, what)| format!("{what} of {}", state.tenant_name(tenant)))
+        .chain(prompts.map(|((_, name), _)| format!("system prompt {name}")))
+        .chain(decks.map(|one| format!("rate deck {}", one.deck)))
+        .chain(invoices.map(|one| format!("invoice {}", one.number)))
+        .chain(transcripts.map(|_| "a transcript".to_owned()))
+        .chain(ports.map(|one| format!("a document of port order {}", one.id)))
+        .next()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::TenantId;
+    use crate::config::Object;
+
+    #[test]
+    fn a_file_is_named_after_its_resource_and_tenant() {
+        let (mut state, hash) = (crate::fixture::started(), FileHash([7; 32]));
+        assert_eq!(name(&state, hash), None);
+        state.put_resource(TenantId(1), Object { name: "welcome".into(), hash, ..Object::default() });
+        assert_eq!(name(&state, hash).unwrap(), "prompt or document welcome of acme");
+    }
+}
