@@ -20,6 +20,7 @@ const ORPHANED_MS: u64 = 20_000;
 const PER_TENANT: usize = 4;
 const FAILED: &str =
     "\nThe call has NOT reached the emergency service. Check on the caller, and call from a mobile phone.\n";
+const SILENT: &str = "\nThe call may have NO AUDIO. Check on the caller, and call from a mobile phone.\n";
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Task {
@@ -143,9 +144,9 @@ fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
         .and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok()?.in_tz(zone).ok());
     let address = call.address.as_ref().map(|address| address.lines().join(", ")).unwrap_or_default();
     let (extension, dialled) = (format!("{} {}", call.from.number, call.from.name), &call.dialled);
-    let failed = if call.failure.is_some() { FAILED } else { "" };
+    let warning = call.failure.map(|_| FAILED).or(call.lacks_audio.then_some(SILENT)).unwrap_or_default();
     let text = format!(
-        "Extension {} has dialled the emergency number {dialled}.\n{failed}\nTime: {}\nLocation: {}\nAddress: {}\n\
+        "Extension {} has dialled the emergency number {dialled}.\n{warning}\nTime: {}\nLocation: {}\nAddress: {}\n\
          Callback number: {}\n",
         extension.trim_end(),
         at.map(|at| at.strftime("%Y-%m-%d %H:%M:%S %Z").to_string()).unwrap_or_default(),

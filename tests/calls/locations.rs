@@ -154,7 +154,9 @@ fn a_node_that_starts_without_a_quorum_routes_and_reports_an_emergency_call() {
     let mut refused = office.other.incoming();
     office.other.answer(&mut refused, 500, "Server Error");
     assert!(phone.await_response(&mut out, 200).status() >= Some(400));
-    assert_eq!(await_raised(&office.demo, 3, AlertKind::EmergencyCallFailed)["severity"], "critical");
+    let alert = await_raised(&office.demo, 3, AlertKind::EmergencyCallFailed);
+    assert_eq!(alert["severity"], "critical");
+    assert!(alert["message"].to_string().contains("Trunks tried: psap, a-cheap."), "{alert}");
     eventually(SOON, "the e-mail about the failure", || {
         office.mails.mails().into_iter().find(|mail| header(mail, "Subject").contains("FAILED"))
     });
@@ -187,7 +189,7 @@ fn a_flood_of_failing_emergency_calls_raises_two_alerts_that_end() {
     let mut phone = Phone::registered(&demo, &demo.account_of("acme", "101"), 1);
     for _ in 0..10 {
         let mut out = phone.call("999");
-        phone.expect(&mut out, 404);
+        phone.expect(&mut out, 503);
     }
     await_raised(&demo, 2, AlertKind::EmergencyCallFlood);
     assert_eq!(await_raised(&demo, 2, AlertKind::EmergencyCallFailed)["subject"], "101");

@@ -25,6 +25,8 @@ const FLOOD_CALLS: usize = 10;
 const FLOOD_MS: u64 = 10 * 60_000;
 /// The most extensions that a callback rings.
 const CALLED_BACK_MAX: usize = 5;
+/// The most trunks that a call lists.
+pub const TRUNKS_MAX: usize = 10;
 
 /// An emergency call, as its node reports it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
@@ -56,6 +58,12 @@ pub struct EmergencyCall {
     /// All contacts have their e-mail. A failure needs another one.
     #[n(11)]
     pub is_notified: bool,
+    /// The trunks that the call has tried, in order.
+    #[n(12)]
+    pub trunks: Vec<String>,
+    /// The phone offers audio only at an address of the other IP version. The call connects all the same.
+    #[n(13)]
+    pub lacks_audio: bool,
 }
 
 impl EmergencyCall {
@@ -76,11 +84,20 @@ impl EmergencyCall {
 
     /// Takes over what a later report of the same call adds. Returns whether that is anything.
     pub fn merge(&mut self, later: &EmergencyCall) -> bool {
-        let before = (self.failure, self.is_notified);
+        let before = (self.failure, self.is_notified, self.trunks.len());
         let progress = |call: &EmergencyCall| (call.failure.is_some(), call.is_notified);
         self.is_notified = progress(self).max(progress(later)).1;
         self.failure = self.failure.or(later.failure);
-        before != (self.failure, self.is_notified)
+        if later.trunks.len() > self.trunks.len() {
+            self.trunks.clone_from(&later.trunks);
+        }
+        before != (self.failure, self.is_notified, self.trunks.len())
+    }
+
+    /// Lists the first [`TRUNKS_MAX`] trunks, each once.
+    pub fn list_trunks<'a>(names: impl Iterator<Item = &'a str>) -> Vec<String> {
+        let mut seen = std::collections::BTreeSet::from([""]);
+        names.filter(|name| seen.insert(*name)).take(TRUNKS_MAX).map(str::to_owned).collect()
     }
 
     /// The failure that the end of an unanswered attempt is. A caller who hangs up is none.
@@ -199,7 +216,9 @@ fn failed_call(state: &State, cdr: &Cdr) -> Option<EmergencyCall> {
     (is_recent && !is_redialled && state.is_emergency(cdr.tenant, &cdr.to.number)).then(|| {
         let phone = CallingPhone::of_extension(state, cdr.tenant, &cdr.from.number);
         let call = EmergencyCall::of(state, cdr.tenant, phone, &cdr.to.number);
-        EmergencyCall { id: cdr.call, interaction: cdr.interaction, failure: Some(failure), ..call }
+        let tried = cdr.carriers.iter().map(|carrier| carrier.trunk.as_str()).chain([cdr.trunk.as_str()]);
+        let trunks = EmergencyCall::list_trunks(tried);
+        EmergencyCall { id: cdr.call, interaction: cdr.interaction, failure: Some(failure), trunks, ..call }
     })
 }
 
@@ -212,7 +231,7 @@ pub fn alerts<'a>(
     let (mut alerts, mut recent) = (Vec::new(), BTreeMap::<TenantId, usize>::new());
     for call in calls {
         *recent.entry(call.tenant).or_default() += usize::from(now.since_ms(call.at) < FLOOD_MS);
-        alerts.extend(call.failure.map(|cause| failure_alert(state, call, cause)));
+        alerts.extend(fault_of(call).map(|fault| failure_alert(state, call, &fault)));
     }
     // Of an extension's alerts, only the first is shown.
     alerts.sort_by_key(|alert| std::cmp::Reverse(alert.since));
@@ -225,19 +244,28 @@ pub fn alerts<'a>(
     alerts.into_iter().chain(floods).collect()
 }
 
-fn failure_alert(state: &State, call: &EmergencyCall, cause: Cause) -> Alert {
+/// What has gone wrong with a call, as the rest of a sentence.
+fn fault_of(call: &EmergencyCall) -> Option<String> {
+    let Some(cause) = call.failure else {
+        let fault = "may have no audio, because the phone and the node use different IP versions for RTP.";
+        return call.lacks_audio.then(|| fault.to_owned());
+    };
     let cause = serde_json::to_value(cause).unwrap_or_default();
+    let trunks = if call.trunks.is_empty() { "none".to_owned() } else { call.trunks.join(", ") };
+    Some(format!("has failed ({}). Trunks tried: {trunks}.", cause.as_str().unwrap_or_default()))
+}
+
+fn failure_alert(state: &State, call: &EmergencyCall, fault: &str) -> Alert {
     let place =
         call.address.as_ref().map(|address| format!(" The phone is at {}.", address.lines().join(", ")));
     let callback =
         if call.callback.is_empty() { String::new() } else { format!(" Its number is {}.", call.callback) };
     let message = format!(
-        "The call of extension {} of {} to {} at {} has failed ({}).{}{callback}",
+        "The call of extension {} of {} to {} at {} {fault}{}{callback}",
         call.from.number,
         state.tenant_name(call.tenant),
         call.dialled,
         call.at.rfc3339(),
-        cause.as_str().unwrap_or_default(),
         place.unwrap_or_default()
     );
     Alert::critical(AlertKind::EmergencyCallFailed, &call.from.number, message).since(call.at).of(call.tenant)

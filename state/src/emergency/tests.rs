@@ -228,3 +228,18 @@ fn a_location_in_the_united_kingdom_needs_its_iso_code() {
         serde_json::from_value(json!({"name": "leeds", "callback": LEEDS, "address": address})).unwrap();
     assert_eq!(crate::config::Resource::check(&leeds).map_err(|error| error.field), Err("address"));
 }
+
+#[test]
+fn the_alert_names_the_trunks_that_were_tried_or_the_lack_of_audio() {
+    let message = |call: &EmergencyCall| {
+        let office = Office::british();
+        calls::alerts(&office.0, std::iter::once(call), office.0.time).remove(0).message
+    };
+    let mut call = EmergencyCall { tenant: ACME, lacks_audio: true, ..EmergencyCall::default() };
+    assert!(message(&call).contains("may have no audio"));
+    call.failure = Some(Cause::Unreachable);
+    assert!(message(&call).contains("has failed (unreachable). Trunks tried: none."));
+    let trunks = EmergencyCall::list_trunks(["psap", "psap", "", "cheap"].into_iter());
+    assert!(call.merge(&EmergencyCall { trunks, ..EmergencyCall::default() }));
+    assert!(message(&call).contains("Trunks tried: psap, cheap."));
+}

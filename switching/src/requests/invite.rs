@@ -65,7 +65,7 @@ pub struct JoinRequest {
     pub replaces_leg: Option<LegId>,
 }
 
-/// An emergency call connects even if the node cannot exchange audio with the caller.
+/// An emergency call connects even if the node cannot exchange audio with the caller, and raises an alert.
 fn unsupported_media_cause(ctx: &NodeContext<'_>, invite: &Message, is_emergency: bool) -> Option<Cause> {
     let is_unreachable = !is_emergency && call::offers_other_family(invite, ctx.here.rtp);
     (is_unreachable || !call::is_relayable(invite)).then_some(Cause::MediaNotAcceptable)

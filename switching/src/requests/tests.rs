@@ -294,3 +294,35 @@ fn an_offer_of_the_other_address_family_gets_488_unless_it_is_an_emergency_call(
         assert_eq!(status(&outputs) == Some(488), is_refused, "{offered} to {number} at {rtp}: {outputs:?}");
     }
 }
+
+#[test]
+fn an_emergency_call_reports_its_trunks_and_an_offer_of_the_other_address_family() {
+    for (offered, lacks_audio) in [("IP6 2001:db8::1", true), ("IP4 192.0.2.1", false)] {
+        let mut harness = Harness::with_a_carrier();
+        let (name, proxy, prefixes) = ("b".into(), "203.0.113.2".into(), vec!["+".into()]);
+        let changes = vec![ConfigChange::put("", Trunk { name, proxy, prefixes, ..Trunk::default() })];
+        apply(&mut harness.state, 2_000, Command::Configure { changes });
+        let sdp = format!(
+            "v=0\r\no=- 1 1 IN {offered}\r\ns=-\r\nc=IN {offered}\r\nt=0 0\r\nm=audio 4000 RTP/AVP 8\r\n"
+        );
+        let outputs = harness.calls_with("999", &sdp);
+        let [Output::Begin(new)] = &outputs[..] else { panic!("{outputs:?}") };
+        let first = new.route.targets.first().unwrap();
+        let trunk = first.trunk_line.as_ref().unwrap();
+        let line = trunk.emergency.as_ref().unwrap();
+        assert_eq!(line.call.lacks_audio, lacks_audio);
+        assert_eq!(line.tried(&trunk.trunk, &first.fallbacks.clone().into()), [trunk.trunk.as_str()]);
+        assert_eq!(line.tried(&trunk.trunk, &Default::default()).len(), 2);
+    }
+}
+
+#[test]
+fn an_emergency_call_without_a_trunk_is_unreachable() {
+    let mut harness = Harness::with_a_carrier();
+    let changes = vec![ConfigChange::remove::<Trunk>("", "a")];
+    apply(&mut harness.state, 2_000, Command::Configure { changes });
+    let outputs = harness.calls("999");
+    assert_eq!(status(&outputs), Some(503));
+    let is_reported = |output: &Output| matches!(output, Output::Emergency(call) if call.failure == Some(Cause::Unreachable));
+    assert!(outputs.iter().any(is_reported), "{outputs:?}");
+}

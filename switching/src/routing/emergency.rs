@@ -3,6 +3,7 @@
 
 mod geolocation;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use tandem_callflow::ResourceRef;
@@ -15,7 +16,7 @@ pub(crate) use self::geolocation::Geolocation;
 use super::caller_id::Caller;
 use super::targets::Destination;
 use super::{NoRoute, Route, Target, pbx, phones, trunks};
-use crate::call::FlowPosition;
+use crate::call::{FlowPosition, offers_other_family};
 use crate::context::NodeContext;
 use crate::features::linked_calls;
 use crate::requests::authentication::credentials;
@@ -29,6 +30,20 @@ pub(crate) struct EmergencyLine {
     pub(crate) call: Arc<EmergencyCall>,
     /// `None` if the trunk takes no location, or has rejected it.
     pub(crate) location: Option<Arc<Geolocation>>,
+    /// The trunks of the whole route, in the order in which the call first tries them.
+    trunks: Vec<String>,
+}
+
+impl EmergencyLine {
+    /// The trunks that a call has tried when it is at the trunk `current`, and has these fallbacks left.
+    pub(crate) fn tried(&self, current: &str, left: &VecDeque<Target>) -> Vec<String> {
+        let is_left =
+            |name: &String| left.iter().flat_map(|hop| &hop.trunk_line).any(|line| line.trunk == *name);
+        let reached = self.trunks.iter().position(|name| name == current).unwrap_or(usize::MAX);
+        let tried =
+            self.trunks.iter().enumerate().filter(|(index, name)| *index <= reached || !is_left(name));
+        tried.map(|(_, name)| name.clone()).collect()
+    }
 }
 
 /// The report of a call to an emergency number, without its IDs and time.
@@ -90,7 +105,8 @@ pub(super) fn route(
     caller: Caller<'_>,
     to: Party,
 ) -> Result<Route, NoRoute> {
-    let call = Arc::new(describe(ctx.view, tenant, caller, &to.number));
+    let lacks_audio = caller.invite.is_some_and(|(invite, _)| offers_other_family(invite, ctx.here.rtp));
+    let call = Arc::new(EmergencyCall { lacks_audio, ..describe(ctx.view, tenant, caller, &to.number) });
     let location = Geolocation::of(ctx, &call, caller.invite.map(|(invite, _)| invite)).map(Arc::new);
     let presented = Party { number: call.callback.clone(), name: call.from.name.clone() };
     let caller = Caller { own: Some(&presented).filter(|own| !own.number.is_empty()), ..Caller::default() };
@@ -99,8 +115,8 @@ pub(super) fn route(
     let candidates = trunks::candidates(ctx, tenant, &to.number, None);
     let hops = candidates.iter().flat_map(|candidate| {
         let takes_location = candidate.trunk.emergency_location == Some(EmergencyLocation::PidfLo);
-        let line =
-            EmergencyLine { call: Arc::clone(&call), location: location.clone().filter(|_| takes_location) };
+        let location = location.clone().filter(|_| takes_location);
+        let line = EmergencyLine { call: Arc::clone(&call), location, trunks: Vec::new() };
         let rate = super::rating::carrier_rate(ctx, tenant, candidate.trunk, &to.number);
         let hops = trunks::targets(ctx, (tenant, candidate.trunk), &called, caller, (None, rate.as_ref()));
         hops.into_iter().map(move |hop| with_line(hop, line.clone()))
@@ -109,18 +125,22 @@ pub(super) fn route(
     hops.sort_by_key(|hop| ctx.local.is_avoided(hop.flow.remote));
     // A location makes the INVITE too large for one UDP datagram, and some networks drop fragments.
     let has_location = |hop: &&Target| hop.trunk_line.as_ref().is_some_and(|line| line.location().is_some());
-    let small =
-        |hop: &Target| with_line(hop.clone(), EmergencyLine { call: Arc::clone(&call), location: None });
+    let plain = EmergencyLine { call: Arc::clone(&call), location: None, trunks: Vec::new() };
+    let small = |hop: &Target| with_line(hop.clone(), plain.clone());
     hops.extend(hops.iter().filter(has_location).map(small).collect::<Vec<_>>());
+    list_trunks(&mut hops);
     let mut hops = hops.into_iter();
-    let Some(first) = hops.next() else {
-        return Err(NoRoute {
-            to,
-            cause: if candidates.is_empty() { Cause::UnknownNumber } else { Cause::Unreachable },
-        });
-    };
+    let Some(first) = hops.next() else { return Err(NoRoute { to, cause: Cause::Unreachable }) };
     let targets = vec![Target { fallbacks: hops.collect(), ..first }];
     Ok(Route { direction: CallDirection::Outbound, to, targets, position: None })
+}
+
+/// Gives each hop the same list of the route's trunks.
+fn list_trunks(hops: &mut [Target]) {
+    let names = hops.iter().filter_map(|hop| Some(hop.trunk_line.as_ref()?.trunk.as_str()));
+    let trunks = EmergencyCall::list_trunks(names);
+    let lines = hops.iter_mut().filter_map(|hop| Arc::make_mut(hop.trunk_line.as_mut()?).emergency.as_mut());
+    lines.for_each(|line| line.trunks.clone_from(&trunks));
 }
 
 fn with_line(mut hop: Target, line: EmergencyLine) -> Target {

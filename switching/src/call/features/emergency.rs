@@ -36,8 +36,10 @@ impl Call {
     /// Reports the leg's emergency call, if it has one.
     pub(in crate::call) fn report_emergency(&mut self, now: Now, id: LegId, failure: Option<Cause>) {
         let Some(line) = self.emergency_line(id) else { return };
+        let tried = |leg: &Leg| Some(line.tried(&leg.trunk_line.as_ref()?.trunk, &leg.fallbacks));
+        let trunks = self.find_leg(id).and_then(tried).unwrap_or_default();
         let (id, interaction, at) = (self.id, self.interaction, now.cluster);
-        let call = EmergencyCall { id, interaction, at, failure, ..EmergencyCall::clone(&line.call) };
+        let call = EmergencyCall { id, interaction, at, failure, trunks, ..EmergencyCall::clone(&line.call) };
         self.emit(Effect::Emergency(Box::new(call)));
     }
 
