@@ -122,6 +122,17 @@ fn an_emergency_call_has_its_location_is_reported_and_can_be_called_back() {
     office.psap.expect(&mut back, 200);
     office.psap.hang_up(&mut back);
 
+    // The caller rejects a callback to a DID that routes to the caller.
+    office.demo.apply(
+        &json!({"tenants": [{"name": "acme", "extensions": [{"number": "102", "do_not_disturb": false}],
+        "numbers": [{"number": LEEDS, "to": {"extension": "102"}}]}]}),
+    );
+    office.demo.await_applied();
+    let mut back = office.psap.call_as("+44999", &format!("sip:{LEEDS}@{}", office.demo.sip(3)));
+    let mut ringing = leeds.ring_incoming();
+    leeds.answer(&mut ringing, 486, "Busy Here");
+    office.psap.expect(&mut back, 486);
+
     let explained =
         office.demo.cli(1, &["explain", "call", "--tenant", "acme", "--from", "102", "--to", "999"]).1;
     assert!(explained.contains(LEEDS) && explained.contains("4 Park Row"), "{explained}");

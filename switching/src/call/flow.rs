@@ -83,6 +83,8 @@ pub(super) struct FlowState {
     pub(super) redirected: (Option<Party>, u32),
     /// The extensions whose call forwarding the call has passed through.
     pub(super) forwarded: Vec<String>,
+    /// The extensions that have rejected this emergency callback. The DID's normal route finds them busy.
+    rejected_by: Vec<String>,
 }
 
 /// How the caller takes part in a conference.
@@ -139,6 +141,7 @@ impl FlowState {
             event: None,
             redirected: (None, 0),
             forwarded,
+            rejected_by: Vec::new(),
         }
     }
 

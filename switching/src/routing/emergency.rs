@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use tandem_callflow::ResourceRef;
 use tandem_sip::message::Message;
-use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget};
+use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget, Queue};
 use tandem_state::emergency::{CallingPhone, EmergencyCall, numbers};
-use tandem_state::{CallDirection, Cause, Flow, Party, State, TenantId};
+use tandem_state::{AgentState, CallDirection, Cause, Flow, Party, State, TenantId};
 
 pub(crate) use self::geolocation::Geolocation;
 use super::caller_id::Caller;
@@ -19,10 +19,13 @@ use super::{NoRoute, Route, Target, pbx, phones, trunks};
 use crate::call::{FlowPosition, offers_other_family};
 use crate::context::NodeContext;
 use crate::features::linked_calls;
+use crate::machine::Now;
 use crate::requests::authentication::credentials;
 
 /// The prefix of a target that rings an extension's own phones, whatever its settings are.
 pub(super) const CALLED_BACK: &str = "called-back:";
+/// The most agents of a queue that a callback rings.
+const AGENTS_MAX: usize = 10;
 
 /// The data that the trunk leg of an emergency call carries.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -151,7 +154,9 @@ fn with_line(mut hop: Target, line: EmergencyLine) -> Target {
 }
 
 /// The call flow of a call to a DID that an emergency call has presented within the last hour. It rings the phones that
-/// called, together with those that the DID rings first. If nobody answers, the DID's normal route follows.
+/// called, together with the people whom the DID's route leads to. If nobody answers, the DID's normal route follows.
+///
+/// The route itself has to wait: a menu or a queue answers at once, which would end the ringing.
 pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<FlowPosition> {
     let callers = view.emergency_calls.called_back_at(tenant, did);
     let callers = callers.into_iter().filter(|number| view.extension(tenant, number).is_some());
@@ -161,17 +166,36 @@ pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<Flow
     }
     match &view.find::<Number>(tenant, did)?.to {
         NumberTarget::Extension(_) => to.push(did.to_owned()),
-        NumberTarget::Flow(name) => {
-            let flow = view.callflow(tenant, name)?;
-            let first = flow.steps.get(&flow.start).filter(|step| step.kind() == "dial");
-            to.extend(first.into_iter().flat_map(|step| step.references()).filter_map(|named| match named {
-                ResourceRef::Extension(number) => view.extension(tenant, number).map(|_| number.to_owned()),
-                _ => None,
-            }));
-        }
-        NumberTarget::Queue(_) | NumberTarget::Room(_) => {}
+        NumberTarget::Flow(name) => to.extend(first_in_flow(view, tenant, name).unwrap_or_default()),
+        NumberTarget::Queue(name) => to.extend(available_agents(view, tenant, name)),
+        NumberTarget::Room(_) => {}
     }
     FlowPosition::emergency_callback(did, to)
+}
+
+/// The extensions of the first `dial` or `queue` step that a caller who sends no DTMF reaches at this time.
+fn first_in_flow(view: &State, tenant: TenantId, name: &str) -> Option<Vec<String>> {
+    let flow = view.callflow(tenant, name)?;
+    let position = FlowPosition::first(Arc::clone(&flow), &view.tenant(tenant)?.timezone)?;
+    let transcript = position.dry_run(Now { cluster: view.time, ..Now::default() }, &|_| None);
+    let mut steps = transcript.iter().filter_map(|line| flow.steps.get(&line.step));
+    let step = steps.find(|step| ["dial", "queue"].contains(&step.kind()))?;
+    let people = step.references().into_iter().flat_map(|named| match named {
+        ResourceRef::Extension(number) if view.extension(tenant, number).is_some() => vec![number.to_owned()],
+        ResourceRef::Queue(queue) => available_agents(view, tenant, queue),
+        _ => Vec::new(),
+    });
+    Some(people.collect())
+}
+
+/// The available agents of the lowest tier that has any.
+fn available_agents(view: &State, tenant: TenantId, queue: &str) -> Vec<String> {
+    let agents = view.find::<Queue>(tenant, queue).into_iter().flat_map(|queue| &queue.agents);
+    let idle: Vec<_> =
+        agents.filter(|one| view.agent(tenant, &one.extension).0 == AgentState::Idle).collect();
+    let tier = idle.iter().map(|one| one.tier).min();
+    let first = idle.into_iter().filter(|one| Some(one.tier) == tier);
+    first.take(AGENTS_MAX).map(|one| one.extension.clone()).collect()
 }
 
 /// The phones of a [`CALLED_BACK`] target. `None` for any other target, or if the extension has made no emergency call.

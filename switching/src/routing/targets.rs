@@ -150,7 +150,11 @@ impl Resolver<'_> {
     fn rejection_cause(&self, extension: &Extension) -> Option<Cause> {
         let cause = |caller: &str| rejection_cause(self.ctx.view, self.tenant, extension, caller);
         let as_anonymous = cause("").filter(|cause| self.request.is_private && *cause == Cause::Declined);
-        as_anonymous.or_else(|| cause(&self.caller().number)).filter(|_| !self.request.is_handover)
+        let earlier = self.request.rejected_by.contains(&extension.number).then_some(Cause::Busy);
+        as_anonymous
+            .or_else(|| cause(&self.caller().number))
+            .or(earlier)
+            .filter(|_| !self.request.is_handover)
     }
 
     fn resolve_extension(&self, from: &Party, extension: &Extension, forwarded: &[String]) -> Destination {
@@ -240,6 +244,10 @@ impl Resolver<'_> {
             ..Caller::default()
         };
         match trunks::route_for_caller(self.ctx, tenant, caller, number) {
+            // A PBX.
+            Ok(route) if request.rejected_by.contains(&route.to.number) => {
+                Destination::failed(route.to, Cause::Busy)
+            }
             Ok(route) => Destination::new(route.to, route.targets, route.position),
             Err(refused)
                 if external_number(view, tenant, number).is_some() || refused.cause == Cause::Busy =>

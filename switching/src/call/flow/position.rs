@@ -178,6 +178,10 @@ impl FlowPosition {
         FlowPosition::first(Arc::new(Callflow { name: EMERGENCY_CALLBACK.to_owned(), start, steps }), "UTC")
     }
 
+    pub(in crate::call) fn is_emergency_callback(&self) -> bool {
+        self.flow.name == EMERGENCY_CALLBACK
+    }
+
     /// The DID of the emergency callback that the call is in.
     pub(crate) fn called_back_did(program: &state::Program) -> Option<&str> {
         let step = program.path.last().filter(|_| program.flow == EMERGENCY_CALLBACK)?;

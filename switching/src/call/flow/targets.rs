@@ -34,6 +34,8 @@ pub struct ResolveRequest {
     pub forwarding: Forwarding,
     /// The extensions that have already forwarded this call.
     pub forwarded: Vec<String>,
+    /// The extensions that have rejected this call, and must not ring again.
+    pub rejected_by: Vec<String>,
     /// The name of the call flow that dials.
     pub flow: String,
     /// The parties that are already ringing.
@@ -146,6 +148,7 @@ impl Call {
             ends,
             is_private: self.caller.is_private,
             forwarded: running.map(|running| running.forwarded.clone()).unwrap_or_default(),
+            rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
             flow: running.map(|running| running.position.name().to_owned()).unwrap_or_default(),
             ringing: ringing.map(|leg| leg.party.number.clone()).collect(),
             ..ResolveRequest::default()
@@ -328,6 +331,14 @@ impl Call {
         }
         if self.flow_state.is_none() {
             return self.finish(now, cause);
+        }
+        if let Some(running) = self.flow_state.as_mut().filter(|one| one.position.is_emergency_callback()) {
+            let has_rejected = |leg: &&Leg| {
+                leg.failed.is_some_and(|why| leg.is_ringing || matches!(why, Cause::Busy | Cause::Declined))
+            };
+            running
+                .rejected_by
+                .extend(self.callees.iter().filter(has_rejected).map(|leg| leg.party.number.clone()));
         }
         self.release_callees(now, None, cause);
         self.end_unanswered_attempts(now, cause);

@@ -125,3 +125,50 @@ fn only_the_phone_that_consulted_can_join_its_consultation_call() {
     assert!(!is_forbidden("102", "secret"), "another line of the same phone");
     assert!(is_forbidden("102", "early"));
 }
+
+#[test]
+fn an_extension_that_has_rejected_the_call_is_busy() {
+    let state = office(&[("102", json!({"forward": {"busy": "103"}}))]);
+    let rejected_by = vec!["101".into(), "102".into()];
+    let again = ResolveRequest { rejected_by, ..request(&["101", "102"], Forwarding::Group) };
+    assert_eq!(resolved(&state, &again), ["101: Busy", "103 for 102"]);
+}
+
+#[test]
+fn an_emergency_callback_rings_the_caller_beside_the_people_behind_a_queue_or_a_menu() {
+    use tandem_state::config::{Callflow, Number, Queue};
+    use tandem_state::emergency::EmergencyCall;
+    const DID: &str = "+442079460100";
+    let queue = json!({"name": "sales", "agents": ["102", {"extension": "103", "tier": 1}, "104"]});
+    let flow = |name: &str, last| {
+        let steps =
+            json!({"hello": {"play": {"prompt": "call-recorded"}, "then": {"done": "last"}}, "last": last});
+        let flow = json!({"name": name, "start": "hello", "steps": steps});
+        ConfigChange::put("acme", serde_json::from_value::<Callflow>(flow).unwrap())
+    };
+    for (to, expected) in [
+        (json!({"queue": "sales"}), &["101", "102"][..]),
+        (json!({"flow": "to-sales"}), &["101", "102"][..]),
+        (json!({"flow": "to-desk"}), &["101", "103"][..]),
+        (json!({"flow": "closed"}), &["101"][..]),
+    ] {
+        let mut state = office(&[("101", json!({"do_not_disturb": true}))]);
+        state.apply_version = 5;
+        let number: Number = serde_json::from_value(json!({"number": DID, "to": to})).unwrap();
+        let changes = vec![
+            ConfigChange::put("acme", serde_json::from_value::<Queue>(queue.clone()).unwrap()),
+            flow("to-sales", json!({"queue": "sales"})),
+            flow("to-desk", json!({"dial": {"to": ["103"]}})),
+            flow("closed", json!({"hangup": {}})),
+            ConfigChange::put("acme", number),
+        ];
+        apply(&mut state, 1_000, Command::Configure { changes });
+        let (tenant, from) = (TenantId(1), Party { number: "101".into(), name: String::new() });
+        let call = EmergencyCall { tenant, from, callback: DID.into(), ..EmergencyCall::default() };
+        apply(&mut state, 1_000, Command::Emergency(Box::new(call)));
+
+        let position = crate::routing::emergency::callback(&state, tenant, DID).unwrap();
+        let to = position.dry_run(Default::default(), &|_| None).remove(0).dialled;
+        assert_eq!(resolved(&state, &ResolveRequest { to, ..request(&[], Forwarding::Group) }), expected);
+    }
+}
