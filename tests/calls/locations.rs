@@ -122,6 +122,17 @@ fn an_emergency_call_has_its_location_is_reported_and_can_be_called_back() {
     office.psap.expect(&mut back, 200);
     office.psap.hang_up(&mut back);
 
+    // The caller rejects a callback to a DID that routes to the caller.
+    office.demo.apply(
+        &json!({"tenants": [{"name": "acme", "extensions": [{"number": "102", "do_not_disturb": false}],
+        "numbers": [{"number": LEEDS, "to": {"extension": "102"}}]}]}),
+    );
+    office.demo.await_applied();
+    let mut back = office.psap.call_as("+44999", &format!("sip:{LEEDS}@{}", office.demo.sip(3)));
+    let mut ringing = leeds.ring_incoming();
+    leeds.answer(&mut ringing, 486, "Busy Here");
+    office.psap.expect(&mut back, 486);
+
     let explained =
         office.demo.cli(1, &["explain", "call", "--tenant", "acme", "--from", "102", "--to", "999"]).1;
     assert!(explained.contains(LEEDS) && explained.contains("4 Park Row"), "{explained}");
@@ -154,7 +165,9 @@ fn a_node_that_starts_without_a_quorum_routes_and_reports_an_emergency_call() {
     let mut refused = office.other.incoming();
     office.other.answer(&mut refused, 500, "Server Error");
     assert!(phone.await_response(&mut out, 200).status() >= Some(400));
-    assert_eq!(await_raised(&office.demo, 3, AlertKind::EmergencyCallFailed)["severity"], "critical");
+    let alert = await_raised(&office.demo, 3, AlertKind::EmergencyCallFailed);
+    assert_eq!(alert["severity"], "critical");
+    assert!(alert["message"].to_string().contains("Trunks tried: psap, a-cheap."), "{alert}");
     eventually(SOON, "the e-mail about the failure", || {
         office.mails.mails().into_iter().find(|mail| header(mail, "Subject").contains("FAILED"))
     });
@@ -187,7 +200,7 @@ fn a_flood_of_failing_emergency_calls_raises_two_alerts_that_end() {
     let mut phone = Phone::registered(&demo, &demo.account_of("acme", "101"), 1);
     for _ in 0..10 {
         let mut out = phone.call("999");
-        phone.expect(&mut out, 404);
+        phone.expect(&mut out, 503);
     }
     await_raised(&demo, 2, AlertKind::EmergencyCallFlood);
     assert_eq!(await_raised(&demo, 2, AlertKind::EmergencyCallFailed)["subject"], "101");

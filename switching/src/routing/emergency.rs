@@ -3,25 +3,29 @@
 
 mod geolocation;
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use tandem_callflow::ResourceRef;
 use tandem_sip::message::Message;
-use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget};
+use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget, Queue};
 use tandem_state::emergency::{CallingPhone, EmergencyCall, numbers};
-use tandem_state::{CallDirection, Cause, Flow, Party, State, TenantId};
+use tandem_state::{AgentState, CallDirection, Cause, Flow, Party, State, TenantId};
 
 pub(crate) use self::geolocation::Geolocation;
 use super::caller_id::Caller;
 use super::targets::Destination;
 use super::{NoRoute, Route, Target, pbx, phones, trunks};
-use crate::call::FlowPosition;
+use crate::call::{FlowPosition, offers_other_family};
 use crate::context::NodeContext;
 use crate::features::linked_calls;
+use crate::machine::Now;
 use crate::requests::authentication::credentials;
 
 /// The prefix of a target that rings an extension's own phones, whatever its settings are.
 pub(super) const CALLED_BACK: &str = "called-back:";
+/// The most agents of a queue that a callback rings.
+const AGENTS_MAX: usize = 10;
 
 /// The data that the trunk leg of an emergency call carries.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,6 +33,20 @@ pub(crate) struct EmergencyLine {
     pub(crate) call: Arc<EmergencyCall>,
     /// `None` if the trunk takes no location, or has rejected it.
     pub(crate) location: Option<Arc<Geolocation>>,
+    /// The trunks of the whole route, in the order in which the call first tries them.
+    trunks: Vec<String>,
+}
+
+impl EmergencyLine {
+    /// The trunks that a call has tried when it is at the trunk `current`, and has these fallbacks left.
+    pub(crate) fn tried(&self, current: &str, left: &VecDeque<Target>) -> Vec<String> {
+        let is_left =
+            |name: &String| left.iter().flat_map(|hop| &hop.trunk_line).any(|line| line.trunk == *name);
+        let reached = self.trunks.iter().position(|name| name == current).unwrap_or(usize::MAX);
+        let tried =
+            self.trunks.iter().enumerate().filter(|(index, name)| *index <= reached || !is_left(name));
+        tried.map(|(_, name)| name.clone()).collect()
+    }
 }
 
 /// The report of a call to an emergency number, without its IDs and time.
@@ -90,7 +108,8 @@ pub(super) fn route(
     caller: Caller<'_>,
     to: Party,
 ) -> Result<Route, NoRoute> {
-    let call = Arc::new(describe(ctx.view, tenant, caller, &to.number));
+    let lacks_audio = caller.invite.is_some_and(|(invite, _)| offers_other_family(invite, ctx.here.rtp));
+    let call = Arc::new(EmergencyCall { lacks_audio, ..describe(ctx.view, tenant, caller, &to.number) });
     let location = Geolocation::of(ctx, &call, caller.invite.map(|(invite, _)| invite)).map(Arc::new);
     let presented = Party { number: call.callback.clone(), name: call.from.name.clone() };
     let caller = Caller { own: Some(&presented).filter(|own| !own.number.is_empty()), ..Caller::default() };
@@ -99,8 +118,8 @@ pub(super) fn route(
     let candidates = trunks::candidates(ctx, tenant, &to.number, None);
     let hops = candidates.iter().flat_map(|candidate| {
         let takes_location = candidate.trunk.emergency_location == Some(EmergencyLocation::PidfLo);
-        let line =
-            EmergencyLine { call: Arc::clone(&call), location: location.clone().filter(|_| takes_location) };
+        let location = location.clone().filter(|_| takes_location);
+        let line = EmergencyLine { call: Arc::clone(&call), location, trunks: Vec::new() };
         let rate = super::rating::carrier_rate(ctx, tenant, candidate.trunk, &to.number);
         let hops = trunks::targets(ctx, (tenant, candidate.trunk), &called, caller, (None, rate.as_ref()));
         hops.into_iter().map(move |hop| with_line(hop, line.clone()))
@@ -109,18 +128,22 @@ pub(super) fn route(
     hops.sort_by_key(|hop| ctx.local.is_avoided(hop.flow.remote));
     // A location makes the INVITE too large for one UDP datagram, and some networks drop fragments.
     let has_location = |hop: &&Target| hop.trunk_line.as_ref().is_some_and(|line| line.location().is_some());
-    let small =
-        |hop: &Target| with_line(hop.clone(), EmergencyLine { call: Arc::clone(&call), location: None });
+    let plain = EmergencyLine { call: Arc::clone(&call), location: None, trunks: Vec::new() };
+    let small = |hop: &Target| with_line(hop.clone(), plain.clone());
     hops.extend(hops.iter().filter(has_location).map(small).collect::<Vec<_>>());
+    list_trunks(&mut hops);
     let mut hops = hops.into_iter();
-    let Some(first) = hops.next() else {
-        return Err(NoRoute {
-            to,
-            cause: if candidates.is_empty() { Cause::UnknownNumber } else { Cause::Unreachable },
-        });
-    };
+    let Some(first) = hops.next() else { return Err(NoRoute { to, cause: Cause::Unreachable }) };
     let targets = vec![Target { fallbacks: hops.collect(), ..first }];
     Ok(Route { direction: CallDirection::Outbound, to, targets, position: None })
+}
+
+/// Gives each hop the same list of the route's trunks.
+fn list_trunks(hops: &mut [Target]) {
+    let names = hops.iter().filter_map(|hop| Some(hop.trunk_line.as_ref()?.trunk.as_str()));
+    let trunks = EmergencyCall::list_trunks(names);
+    let lines = hops.iter_mut().filter_map(|hop| Arc::make_mut(hop.trunk_line.as_mut()?).emergency.as_mut());
+    lines.for_each(|line| line.trunks.clone_from(&trunks));
 }
 
 fn with_line(mut hop: Target, line: EmergencyLine) -> Target {
@@ -131,7 +154,9 @@ fn with_line(mut hop: Target, line: EmergencyLine) -> Target {
 }
 
 /// The call flow of a call to a DID that an emergency call has presented within the last hour. It rings the phones that
-/// called, together with those that the DID rings first. If nobody answers, the DID's normal route follows.
+/// called, together with the people whom the DID's route leads to. If nobody answers, the DID's normal route follows.
+///
+/// The route itself has to wait: a menu or a queue answers at once, which would end the ringing.
 pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<FlowPosition> {
     let callers = view.emergency_calls.called_back_at(tenant, did);
     let callers = callers.into_iter().filter(|number| view.extension(tenant, number).is_some());
@@ -141,17 +166,36 @@ pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<Flow
     }
     match &view.find::<Number>(tenant, did)?.to {
         NumberTarget::Extension(_) => to.push(did.to_owned()),
-        NumberTarget::Flow(name) => {
-            let flow = view.callflow(tenant, name)?;
-            let first = flow.steps.get(&flow.start).filter(|step| step.kind() == "dial");
-            to.extend(first.into_iter().flat_map(|step| step.references()).filter_map(|named| match named {
-                ResourceRef::Extension(number) => view.extension(tenant, number).map(|_| number.to_owned()),
-                _ => None,
-            }));
-        }
-        NumberTarget::Queue(_) | NumberTarget::Room(_) => {}
+        NumberTarget::Flow(name) => to.extend(first_in_flow(view, tenant, name).unwrap_or_default()),
+        NumberTarget::Queue(name) => to.extend(available_agents(view, tenant, name)),
+        NumberTarget::Room(_) => {}
     }
     FlowPosition::emergency_callback(did, to)
+}
+
+/// The extensions of the first `dial` or `queue` step that a caller who sends no DTMF reaches at this time.
+fn first_in_flow(view: &State, tenant: TenantId, name: &str) -> Option<Vec<String>> {
+    let flow = view.callflow(tenant, name)?;
+    let position = FlowPosition::first(Arc::clone(&flow), &view.tenant(tenant)?.timezone)?;
+    let transcript = position.dry_run(Now { cluster: view.time, ..Now::default() }, &|_| None);
+    let mut steps = transcript.iter().filter_map(|line| flow.steps.get(&line.step));
+    let step = steps.find(|step| ["dial", "queue"].contains(&step.kind()))?;
+    let people = step.references().into_iter().flat_map(|named| match named {
+        ResourceRef::Extension(number) if view.extension(tenant, number).is_some() => vec![number.to_owned()],
+        ResourceRef::Queue(queue) => available_agents(view, tenant, queue),
+        _ => Vec::new(),
+    });
+    Some(people.collect())
+}
+
+/// The available agents of the lowest tier that has any.
+fn available_agents(view: &State, tenant: TenantId, queue: &str) -> Vec<String> {
+    let agents = view.find::<Queue>(tenant, queue).into_iter().flat_map(|queue| &queue.agents);
+    let idle: Vec<_> =
+        agents.filter(|one| view.agent(tenant, &one.extension).0 == AgentState::Idle).collect();
+    let tier = idle.iter().map(|one| one.tier).min();
+    let first = idle.into_iter().filter(|one| Some(one.tier) == tier);
+    first.take(AGENTS_MAX).map(|one| one.extension.clone()).collect()
 }
 
 /// The phones of a [`CALLED_BACK`] target. `None` for any other target, or if the extension has made no emergency call.
