@@ -340,6 +340,8 @@ const COMMERCE: &[Event] = &[
     ),
     ("invoice.paid", "An invoice is fully paid.", &["invoice"]),
     ("account.standing_changed", "The tenant was restricted, suspended, terminated or resumed.", &["state"]),
+    ("account.frozen", "Staff have frozen the tenant, so its users and tokens can only read and pay.", &[]),
+    ("account.unfrozen", "Staff have lifted the freeze.", &[]),
 ];
 
 const TRUNKS: &[Event] = &[

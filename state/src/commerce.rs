@@ -4,13 +4,16 @@
 //! the leader carries it out, and a further command reports the result.
 
 mod action;
+mod allowance;
 pub(crate) mod catalog;
 mod customer;
 pub(crate) mod dunning;
 mod event;
+mod freeze;
 mod order;
 pub(crate) mod payment;
 mod port;
+pub mod recipients;
 mod review;
 pub(crate) mod signup;
 #[cfg(test)]
@@ -34,10 +37,12 @@ pub use crate::numbers::inventory::{
     HeldNumber, InventoryEntry, InventoryQuery, InventoryTotals, NumberState,
 };
 pub use action::{Action, TenantAction};
+pub use allowance::{Allowance, DailyUse};
 pub use catalog::Price;
 pub use customer::{Customer, Hold, Probation, Standing};
 pub use dunning::{Dunning, DunningAction};
 pub use event::CommerceEvent;
+pub use freeze::Freeze;
 pub use order::{Delivery, DeliveryReport, ItemKind, Order, OrderItem, OrderLine, OrderState, SupplierOffer};
 pub use payment::{
     AutoTopUp, Card, Dispute, GatewayReport, NewPayment, Payment, PaymentMethod, PaymentState, Refund,

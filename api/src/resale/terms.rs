@@ -138,7 +138,16 @@ impl Customer<'_> {
             let former = self.former.map(|former| of(&former.limits));
             capped(("limits", name), of(&wanted), former, of(&self.seller.limits))
         };
+        let providers = |name: &str, of: fn(&Limits) -> Option<u32>| {
+            let former = self.former.and_then(|former| of(&former.limits));
+            match of(&wanted).is_none_or(|wanted| Some(wanted) == former) {
+                true => Ok(former),
+                false => Err(Problem::invalid("limits", format!("only your provider can change {name}"))),
+            }
+        };
         Ok(Limits {
+            mails_per_day: providers("mails_per_day", |limits| limits.mails_per_day)?,
+            speech_per_day: providers("speech_per_day", |limits| limits.speech_per_day)?,
             calls: limit("calls", |limits| limits.calls)?,
             calls_per_second: limit("calls per second", |limits| limits.calls_per_second)?,
             registrations: limit("registrations", |limits| limits.registrations)?,

@@ -161,7 +161,9 @@ impl State {
     pub(super) fn mail_invoice(&mut self, tenant: TenantId, number: &str) {
         let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
         let to = terms.and_then(|terms| terms.invoices.as_ref()).map(|invoices| invoices.email.clone());
-        if let Some(to) = to.filter(|to| !to.is_empty()) {
+        let allowed =
+            |to: String| crate::commerce::recipients::or_admin(self, tenant, Some(&to)).map(str::to_owned);
+        if let Some(to) = to.filter(|to| !to.is_empty()).and_then(allowed) {
             self.put_resource(tenant, Mail { message: Mail::of_invoice(number), to });
         }
     }

@@ -134,6 +134,18 @@ pub enum TenantAction {
         #[n(4)]
         files: InvoiceFiles,
     },
+    #[n(21, since = 5)]
+    SetFrozen {
+        #[n(1)]
+        frozen: bool,
+        #[n(2)]
+        reason: String,
+        #[n(3)]
+        by_operator: bool,
+    },
+    /// Counts one use towards a daily limit, and is refused at the limit.
+    #[n(22, since = 5)]
+    Take(#[n(1)] Allowance),
 }
 
 impl TenantAction {
@@ -168,7 +180,10 @@ impl TenantAction {
             }
             TenantAction::LiftProbation => "lift the probation".to_owned(),
             TenantAction::PostponeDunning(_) => "postpone the dunning".to_owned(),
+            TenantAction::SetFrozen { frozen: true, .. } => "freeze the account".to_owned(),
+            TenantAction::SetFrozen { frozen: false, .. } => "unfreeze the account".to_owned(),
             TenantAction::ReportDelivery { .. }
+            | TenantAction::Take(_)
             | TenantAction::CommentOnPort(..)
             | TenantAction::UpdatePort { .. }
             | TenantAction::ReportPayment(..)
@@ -246,6 +261,10 @@ impl State {
             TenantAction::SetStanding { standing, reason, by_operator } => {
                 self.set_standing(step, tenant, (*standing, reason, *by_operator))?;
             }
+            TenantAction::SetFrozen { frozen, reason, by_operator } => {
+                freeze::set(self, step, tenant, (*frozen, reason, *by_operator))?;
+            }
+            TenantAction::Take(allowance) => allowance.take(self, tenant)?,
             TenantAction::LiftProbation => {
                 self.update_customer(step, tenant, |customer| customer.probation = None)
             }

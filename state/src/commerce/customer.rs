@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{AutoTopUp, Card, CommerceEvent, Dunning, OrderState};
+use super::{AutoTopUp, Card, CommerceEvent, DailyUse, Dunning, Freeze, OrderState};
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, DAY_MS, check_len};
@@ -75,6 +75,10 @@ pub struct Customer {
     /// After an emergency call, inbound calls work until this time, so that the emergency service can call back.
     #[n(13)]
     pub callback_until: Option<ClusterTime>,
+    #[n(14, since = 5)]
+    pub freeze: Option<Freeze>,
+    #[n(15, since = 5)]
+    pub daily_use: Option<DailyUse>,
 }
 
 /// A restriction, suspension or termination by staff.
@@ -118,12 +122,19 @@ static NEW_CUSTOMER: Customer = Customer {
     pays_manually: false,
     paused_until: None,
     callback_until: None,
+    freeze: None,
+    daily_use: None,
 };
 
 impl Customer {
     /// The standing without regard to the reseller's.
     pub fn standing(&self) -> Standing {
         self.hold.as_ref().map_or(Standing::Active, |hold| hold.standing).max(self.dunning.standing())
+    }
+
+    /// Whether the tenant's users and tokens can only read and pay.
+    pub fn is_frozen(&self) -> bool {
+        self.freeze.is_some() || self.standing() == Standing::Terminated
     }
 }
 

@@ -63,6 +63,9 @@ pub enum CommerceEvent {
     },
     #[n(8)]
     Standing(#[n(1)] Standing),
+    /// Staff have frozen the tenant, or with `false` unfrozen it.
+    #[n(9, since = 5)]
+    Frozen(#[n(1)] bool),
 }
 
 impl CommerceEvent {
@@ -83,6 +86,8 @@ impl CommerceEvent {
             CommerceEvent::InvoicePaid { .. } => "invoice.paid",
             CommerceEvent::NumberReleased { .. } => "number.released",
             CommerceEvent::Standing(_) => "account.standing_changed",
+            CommerceEvent::Frozen(true) => "account.frozen",
+            CommerceEvent::Frozen(false) => "account.unfrozen",
         }
     }
 }

@@ -123,6 +123,9 @@ impl State {
     }
 
     fn change_one(&mut self, step: &mut ApplyStep<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
+        if crate::commerce::recipients::withholds(self, step, change) {
+            return Ok(None);
+        }
         match change {
             ConfigChange::Put { tenant, resource } => {
                 if let AnyResource::Trunk(trunk) = resource {

@@ -113,6 +113,17 @@ pub struct Limits {
     #[n(10, since = 4)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sms_per_day: Option<u32>,
+    /// E-mails per day. How many voicemail messages, faxes and invitations the tenant can send by e-mail in a UTC day.
+    /// If omitted, it is 10,000, and 200 on probation. Only an operator can change it. Example: `20000`.
+    #[n(30, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mails_per_day: Option<u32>,
+    /// Speech requests per day. How many texts the tenant can have spoken and files transcribed in a UTC day. If
+    /// omitted, it is 100 on probation, and otherwise there is no limit. Only an operator can change it.
+    /// Example: `1000`.
+    #[n(31, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub speech_per_day: Option<u32>,
 }
 
 /// A tenant's rules for normalising dialled numbers to E.164, and its emergency numbers.

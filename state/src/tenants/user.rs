@@ -69,6 +69,11 @@ pub struct User {
     #[n(10, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub queues: Vec<String>,
+    /// Unconfirmed. A tenant on probation has added the user, who has not yet opened an invitation. The user cannot log
+    /// in, and the address is free for other tenants. Only an apply file can set it; other requests ignore it.
+    #[n(11, since = 5)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub unconfirmed: bool,
 }
 
 /// A role, from the fewest rights to the most.
@@ -193,6 +198,9 @@ impl Resource for User {
             (false, true) => {
                 Err(ValidationError::new("role", format!("{} stands beside the tenants", self.role)))
             }
+            (true, _) if self.unconfirmed => {
+                Err(ValidationError::new("unconfirmed", "is for a tenant's users"))
+            }
             _ => Ok(()),
         }
     }
@@ -226,7 +234,7 @@ impl Resource for User {
     }
 
     fn claim(&self) -> Option<&str> {
-        Some(&self.email)
+        (!self.unconfirmed).then_some(self.email.as_str())
     }
 
     fn refers_to(&self) -> Vec<Reference> {
@@ -248,7 +256,8 @@ impl Resource for User {
 
     /// A new password or extension forces the user to log in again.
     fn ends_sessions(&self, now: &User) -> bool {
-        (&self.password_hash, &self.extension) != (&now.password_hash, &now.extension)
+        (&self.password_hash, &self.extension, self.unconfirmed)
+            != (&now.password_hash, &now.extension, now.unconfirmed)
     }
 }
 

@@ -8,6 +8,7 @@ use tandem_encoding::Record;
 use super::IdentityProvider;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{check_non_blank_len, invalid};
+use crate::commerce::recipients::needs_confirmation;
 use crate::config::{ConfigChange, Kind, User, display_name};
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -125,7 +126,11 @@ impl State {
             return Ok(());
         }
         let is_free = !self.index.claims.contains_key(&(Kind::User, email.clone()));
-        let role = provider.default_role.filter(|_| is_free);
+        if self.find::<User>(*owner, email).is_some() {
+            return Err(invalid("email", "is not confirmed yet; open your invitation first"));
+        }
+        // A tenant runs its own identity provider, which can therefore assert any address.
+        let role = provider.default_role.filter(|_| is_free && !needs_confirmation(self, *owner));
         let role =
             role.ok_or_else(|| invalid("email", "has no user here; ask your administrator for one"))?;
         let user = User { email: email.clone(), name: name.clone(), role, ..User::default() };
@@ -163,7 +168,10 @@ impl State {
 
     /// Removes the links of a user who was deleted.
     pub(in crate::integrations) fn follow_user(&mut self, owner: TenantId, email: &str) {
-        if self.integrations.identities.is_empty() || self.find::<User>(owner, email).is_some() {
+        // An unconfirmed user can have the address of another owner's user, whose links stay.
+        let is_in_use = self.find::<User>(owner, email).is_some()
+            || self.user_in_reach(TenantId::PROVIDER, email).is_some();
+        if self.integrations.identities.is_empty() || is_in_use {
             return;
         }
         for of in [owner, TenantId::PROVIDER] {

@@ -48,6 +48,25 @@ fn link(state: &mut State, owner: TenantId, email: &str, subject: Option<&str>) 
 }
 
 #[test]
+fn an_unconfirmed_user_neither_logs_in_nor_affects_the_links_of_the_address() {
+    let mut state = State { apply_version: 5, ..configured() };
+    assert!(link(&mut state, TenantId::PROVIDER, ANN, Some("1")));
+    let unconfirmed = User { email: ANN.into(), unconfirmed: true, ..User::default() };
+    assert!(apply(&mut state, configure(vec![ConfigChange::put("globex", unconfirmed)])));
+    assert!(!link(&mut state, GLOBEX, ANN, Some("2")));
+    assert!(apply(&mut state, configure(vec![ConfigChange::remove::<User>("globex", ANN)])));
+    assert_eq!(state.linked_user(TenantId::PROVIDER, &provider(), "1"), Some(ANN));
+}
+
+#[test]
+fn on_probation_an_identity_provider_creates_no_user() {
+    let mut state = State { apply_version: 5, ..configured() };
+    let probation = crate::commerce::Probation { until: None, daily_spend: Default::default(), numbers: 0 };
+    state.commerce.customers.entry(GLOBEX).or_default().probation = Some(probation);
+    assert!(!link(&mut state, GLOBEX, "sam@acme.example", Some("1")));
+}
+
+#[test]
 fn a_tenants_identity_provider_reaches_only_its_own_users() {
     let mut state = configured();
     assert_eq!(

@@ -4,6 +4,7 @@ use tandem_encoding::Record;
 
 use crate::apply::ApplyStep;
 use crate::bounds::{excerpt, invalid, truncate};
+use crate::commerce::Allowance;
 use crate::config::{Kind, Recording, VoicemailMessage};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
@@ -15,6 +16,7 @@ use crate::tables::State;
 const TENANT_QUEUE_MAX: usize = 1_000;
 const QUEUE_MAX: usize = 20_000;
 const QUEUE_FULL: &str = "too many files are waiting for a transcript; try again later";
+const LIMIT_REACHED: &str = "the daily limit of speech requests is reached; try again tomorrow";
 /// The most text of one transcript in the state.
 const TEXT_BYTES_MAX: usize = 400;
 
@@ -131,7 +133,7 @@ impl State {
         if !self.may_transcribe(key, true) {
             return Err(invalid("speech", "is off: select a speech service that has a transcription model"));
         }
-        if self.enqueue_transcript(key, true) { Ok(()) } else { Err(invalid("transcript", QUEUE_FULL)) }
+        self.enqueue_transcript(key, true).map_err(|why| invalid("transcript", why))
     }
 
     fn finish_transcript(&mut self, step: &mut ApplyStep<'_>, key: &AudioKey, result: &Transcript) {
@@ -161,19 +163,20 @@ impl State {
         rows.take_while(move |(key, _)| key.tenant == tenant)
     }
 
-    /// Returns false if the queue is full.
-    fn enqueue_transcript(&mut self, key: &AudioKey, is_requested: bool) -> bool {
+    /// Fails if the queue is full, or the tenant has reached its daily limit.
+    fn enqueue_transcript(&mut self, key: &AudioKey, is_requested: bool) -> Result<(), &'static str> {
         let queue = &self.integrations.pending_transcripts;
         if queue.contains_key(key) {
-            return true;
+            return Ok(());
         }
         if queue.len() >= QUEUE_MAX || self.pending_of(key.tenant).count() >= TENANT_QUEUE_MAX {
-            return false;
+            return Err(QUEUE_FULL);
         }
+        Allowance::Speech.take(self, key.tenant).map_err(|_| LIMIT_REACHED)?;
         self.integrations.transcripts.remove(key);
         let pending = PendingTranscript { since: self.time, is_requested };
         self.integrations.pending_transcripts.insert(key.clone(), pending);
-        true
+        Ok(())
     }
 
     /// Follows a change of audio or of the speech settings.
@@ -200,8 +203,11 @@ impl State {
             // Listening to an old message must not send it to the service.
             None => !self.find::<VoicemailMessage>(key.tenant, &key.id).is_some_and(|one| one.heard),
         };
-        if is_new && self.may_transcribe(key, false) && !self.enqueue_transcript(key, false) {
-            let failed = Transcript { sound, error: QUEUE_FULL.to_owned(), ..Transcript::default() };
+        if is_new
+            && self.may_transcribe(key, false)
+            && let Err(why) = self.enqueue_transcript(key, false)
+        {
+            let failed = Transcript { sound, error: why.to_owned(), ..Transcript::default() };
             self.integrations.transcripts.insert(key.clone(), failed);
         }
     }

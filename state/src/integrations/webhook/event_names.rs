@@ -2,8 +2,10 @@
 
 /// Every name that [`crate::EventKind::name`] returns. A test compares the list with the event reference.
 pub const EVENT_NAMES: &[&str] = &[
+    "account.frozen",
     "account.low",
     "account.standing_changed",
+    "account.unfrozen",
     "address.moved",
     "agent.back",
     "agent.left",

@@ -80,7 +80,7 @@ structs! {
         name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech,
         main_number, default_location
     }
-    Limits { calls, calls_per_second, registrations; storage_mb, sms_per_day }
+    Limits { calls, calls_per_second, registrations; storage_mb, sms_per_day, mails_per_day, speech_per_day }
     DialRules { country, international, national, emergency }
     Digests { md5, sha256 }
 }

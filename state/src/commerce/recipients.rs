@@ -1,0 +1,46 @@
+//! The addresses to which the provider's relays carry a tenant's text. Anybody can sign up, so a tenant on probation
+//! reaches only its own users who have confirmed their address.
+
+use super::Allowance;
+use crate::apply::ApplyStep;
+use crate::config::{AnyResource, ConfigChange, Resource, User, UserRole};
+use crate::event::EventKind;
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The `limit` of the event about an e-mail that probation withholds.
+const UNCONFIRMED_RECIPIENT: &str = "unconfirmed_recipient";
+
+/// Whether an address that the tenant enters counts only after its owner has confirmed it.
+pub fn needs_confirmation(state: &State, tenant: TenantId) -> bool {
+    state.apply_version >= 5 && state.customer(tenant).probation.is_some()
+}
+
+/// Whether an e-mail to this address may contain text that the tenant has written.
+pub fn is_allowed(state: &State, tenant: TenantId, to: &str) -> bool {
+    !needs_confirmation(state, tenant)
+        || state.find::<User>(tenant, &User::normalize_key(to)).is_some_and(|user| !user.unconfirmed)
+}
+
+/// The recipient of an invoice or a notice: `wanted` if it is allowed, and otherwise the first confirmed admin.
+pub fn or_admin<'a>(state: &'a State, tenant: TenantId, wanted: Option<&'a str>) -> Option<&'a str> {
+    let is_admin = |user: &&User| user.role == UserRole::TenantAdmin && !user.unconfirmed;
+    let admin = || state.all_of::<User>(tenant).find(is_admin).map(|user| user.email.as_str());
+    wanted.filter(|to| is_allowed(state, tenant, to)).or_else(admin)
+}
+
+/// Counts a change that queues the e-mail of a voicemail message or a fax. Returns true, and emits `limit.hit`, if the
+/// change must be left out. The message itself is another change of the same command, so this is no refusal.
+pub(crate) fn withholds(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange) -> bool {
+    let ConfigChange::Put { tenant, resource: AnyResource::Mail(mail) } = change else { return false };
+    let Some((tenant, _)) = state.tenant_by_name(tenant) else { return false };
+    let limit = if !is_allowed(state, tenant, &mail.to) {
+        UNCONFIRMED_RECIPIENT
+    } else if Allowance::Mails.take(state, tenant).is_err() {
+        Allowance::Mails.name()
+    } else {
+        return false;
+    };
+    step.event(Some(tenant), EventKind::LimitHit(limit.to_owned()));
+    true
+}
