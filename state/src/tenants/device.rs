@@ -146,6 +146,15 @@ impl Resource for Device {
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
+        // Not in `check`: a stored secret must stay valid.
+        if self.secret.0.chars().any(char::is_control)
+            && former.is_none_or(|former| former.secret != self.secret)
+        {
+            return Err(ValidationError::new(
+                "secret",
+                "must not contain a line break or another control character",
+            ));
+        }
         if self.secret.is_none() {
             self.secret =
                 former.map_or_else(|| Secret(edge.generate_secret()), |former| former.secret.clone());
@@ -272,6 +281,14 @@ mod tests {
         moved.complete(Some(&former), "acme.example", &FakeEnv).unwrap();
         assert_eq!(moved.secret.0, "x".repeat(16));
         assert!(!format!("{moved:?}").contains("xxx"));
+    }
+
+    #[test]
+    fn a_new_secret_with_a_line_break_is_refused_and_a_stored_one_stays() {
+        let odd = Device { secret: Secret("0123456789\r\nabcdef".into()), ..device() };
+        let refused = odd.clone().complete(Some(&device()), "acme.example", &FakeEnv);
+        assert_eq!(refused.map_err(|unfit| unfit.field), Err("secret"));
+        assert_eq!(odd.clone().complete(Some(&odd), "acme.example", &FakeEnv), Ok(()));
     }
 
     #[test]
