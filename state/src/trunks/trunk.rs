@@ -192,6 +192,12 @@ pub struct Trunk {
     #[n(41, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emergency_preferred: Option<bool>,
+    /// Emergency caller ID. The provider's number that an emergency call presents if its tenant has no DID. Without it,
+    /// such a call is anonymous. If omitted, an existing trunk keeps its number; an empty string removes it.
+    /// Example: `"+442079460999"`.
+    #[n(45, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub emergency_caller_id: Option<String>,
 }
 
 /// How an INVITE carries the address of an emergency caller.
@@ -356,6 +362,9 @@ impl Resource for Trunk {
             return Err(ValidationError::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
         }
         self.check_teams()?;
+        self.emergency_caller_id
+            .iter()
+            .try_for_each(|one| crate::config::check_e164("emergency_caller_id", one))?;
         Proxy::parse("proxy", &self.proxy)?;
         if self.backup_proxies.len() > BACKUP_PROXIES_MAX {
             return Err(ValidationError::new(
@@ -396,6 +405,8 @@ impl Resource for Trunk {
     ) -> Result<(), ValidationError> {
         credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
         self.complete_teams();
+        let known = former.and_then(|former| former.emergency_caller_id.as_ref());
+        crate::emergency::location::complete_name(&mut self.emergency_caller_id, known);
         let location = self.emergency_location.or_else(|| former?.emergency_location);
         self.emergency_location = location.filter(|location| *location != EmergencyLocation::None);
         self.emergency_preferred = self

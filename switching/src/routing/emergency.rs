@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use tandem_callflow::ResourceRef;
 use tandem_sip::message::Message;
-use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget};
+use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget, Trunk};
 use tandem_state::emergency::{CallingPhone, EmergencyCall, numbers};
 use tandem_state::{CallDirection, Cause, Flow, Party, State, TenantId};
 
@@ -92,12 +92,12 @@ pub(super) fn route(
 ) -> Result<Route, NoRoute> {
     let call = Arc::new(describe(ctx.view, tenant, caller, &to.number));
     let location = Geolocation::of(ctx, &call, caller.invite.map(|(invite, _)| invite)).map(Arc::new);
-    let presented = Party { number: call.callback.clone(), name: call.from.name.clone() };
-    let caller = Caller { own: Some(&presented).filter(|own| !own.number.is_empty()), ..Caller::default() };
     let number = numbers::resolve(ctx.view, tenant, &to.number).unwrap_or(&to.number);
     let called = Party { number: number.to_owned(), name: String::new() };
     let candidates = trunks::candidates(ctx, tenant, &to.number, None);
     let hops = candidates.iter().flat_map(|candidate| {
+        let presented = presented(ctx.view, &call, candidate.trunk);
+        let caller = Caller { own: presented.as_ref(), ..Caller::default() };
         let takes_location = candidate.trunk.emergency_location == Some(EmergencyLocation::PidfLo);
         let line =
             EmergencyLine { call: Arc::clone(&call), location: location.clone().filter(|_| takes_location) };
@@ -121,6 +121,16 @@ pub(super) fn route(
     };
     let targets = vec![Target { fallbacks: hops.collect(), ..first }];
     Ok(Route { direction: CallDirection::Outbound, to, targets, position: None })
+}
+
+/// The call's callback number. A tenant without a DID presents the trunk's number, and its own name and extension, so
+/// that the carrier and the provider can trace the call.
+fn presented(view: &State, call: &EmergencyCall, trunk: &Trunk) -> Option<Party> {
+    if !call.callback.is_empty() {
+        return Some(Party { number: call.callback.clone(), name: call.from.name.clone() });
+    }
+    let name = format!("{} {}", view.tenant_name(call.tenant), call.from.number);
+    trunk.emergency_caller_id.clone().map(|number| Party { number, name })
 }
 
 fn with_line(mut hop: Target, line: EmergencyLine) -> Target {
@@ -162,4 +172,23 @@ pub(super) fn called_back(ctx: &NodeContext<'_>, tenant: TenantId, target: &str)
     let did = &calls.max_by_key(|call| call.at)?.callback;
     let to = Party { number: extension.number.clone(), name: extension.name.clone() };
     Some(Destination::new(to, phones::targets_of(ctx.view, ctx.here, (tenant, extension), did), None))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_call_without_a_callback_number_presents_the_trunks_number() {
+        let trunk = Trunk { emergency_caller_id: Some("+442079460999".into()), ..Trunk::default() };
+        let from = Party { number: "101".into(), name: "Ann".into() };
+        let call = EmergencyCall { tenant: TenantId(7), from, ..EmergencyCall::default() };
+        let shown = |call: &EmergencyCall, trunk: &Trunk| {
+            presented(&State::default(), call, trunk).map(|party| format!("{} {}", party.number, party.name))
+        };
+        assert_eq!(shown(&call, &trunk).as_deref(), Some("+442079460999 #7 101"));
+        assert_eq!(shown(&call, &Trunk::default()), None);
+        let call = EmergencyCall { callback: "+442079460100".into(), ..call };
+        assert_eq!(shown(&call, &trunk).as_deref(), Some("+442079460100 Ann"));
+    }
 }
