@@ -4,17 +4,19 @@ pub(crate) mod available;
 pub(crate) mod suppliers;
 pub(crate) mod typed;
 
+use axum::body::HttpBody;
+use axum::extract::{FromRequest, Request};
 use serde::Deserialize;
 use tandem_state::commerce::{Action, InventoryEntry, InventoryQuery, NumberState};
-use tandem_state::config::check_e164;
+use tandem_state::config::{PostalAddress, check_e164};
 use tandem_state::emergency::registration::{DidAddress, RegistrationStage};
 use tandem_state::{Command, State};
-use utoipa::IntoParams;
+use utoipa::{IntoParams, ToSchema};
 
 use self::available::{Buyer, NumberQuery};
 use super::{Shared, blocking};
 use crate::api::Api;
-use crate::change::{WriteRequest, execute};
+use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
@@ -132,17 +134,42 @@ async fn end_aging(
     Ok(NoContent { position: execute(&api, &session, key, Command::from(action)).await?.position })
 }
 
+/// The confirmation of an emergency address.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct AddressConfirmation {
+    /// Address. The address that you have registered. If the DID has another one by now, the request is refused with
+    /// 409. If omitted, the DID's present address is confirmed.
+    address: Option<PostalAddress>,
+}
+
+/// A confirmation, whose body may be omitted.
+struct ConfirmationRequest(JsonRequest<AddressConfirmation>);
+
+impl FromRequest<Api> for ConfirmationRequest {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
+        if !request.body().is_end_stream() {
+            return JsonRequest::from_request(request, api).await.map(ConfirmationRequest);
+        }
+        let WriteRequest { session, key } = WriteRequest::from_request(request, api).await?;
+        Ok(ConfirmationRequest(JsonRequest { session, key, body: AddressConfirmation::default() }))
+    }
+}
+
 /// Confirm the registration of an emergency address
 ///
 /// Records that you have registered the DID's present emergency address with its carrier. Its `emergency_registration`
 /// is then `registered` until the address changes. Tandem sends nothing to the carrier.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/numbers/{number}/emergency-registration", tag = "inventory",
     params(("tenant" = String, Path), ("number" = String, Path, description = "The DID in E.164 form.")),
+    request_body = Option<AddressConfirmation>,
     responses((status = 204, description = "The address counts as registered")))]
 async fn confirm_emergency_address(
     api: Shared,
     Path((tenant, number)): Path<(String, String)>,
-    WriteRequest { session, key }: WriteRequest,
+    ConfirmationRequest(JsonRequest { session, key, body }): ConfirmationRequest,
 ) -> Result<NoContent, Problem> {
     session.require_operator()?;
     let (id, _) = session.tenant(&tenant)?;
@@ -150,6 +177,10 @@ async fn confirm_emergency_address(
     let report = DidAddress::of(&session.view, id, &number)
         .map(|did| did.report(RegistrationStage::Registered))
         .ok_or_else(|| Problem::not_found(format!("no DID {number} with an emergency address")))?;
+    // `apply` refuses the report if the address changes from here on.
+    if body.address.is_some_and(|named| named != report.address) {
+        return Err(Problem::conflict(format!("{number} has another emergency address by now")));
+    }
     let command = Command::RegisterAddress(Box::new(report));
     Ok(NoContent { position: execute(&api, &session, key, command).await?.position })
 }

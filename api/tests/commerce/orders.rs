@@ -174,3 +174,18 @@ async fn pruning_keeps_what_a_customer_has_ordered() {
     assert_eq!(shop.get(&shop.operator, "acme/addons").await.column("product"), ["ivr"]);
     shop.node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_confirmation_that_names_a_former_emergency_address_is_refused() {
+    let shop = Shop::open().await;
+    let number = json!({"number": LEEDS, "to": {"extension": "101"}, "emergency_address": address()});
+    shop.node.apply(json!({"tenants": [{"name": "acme", "numbers": [number]}]})).await;
+    let path = format!("acme/numbers/{LEEDS}/emergency-registration");
+    let former = json!({"name": "Acme Ltd", "street": "4 Park Row", "city": "Leeds", "country": "GB"});
+    let refused = shop.send("POST", &shop.operator, &path, json!({"address": former})).await;
+    refused.assert_problem(409, "another emergency address");
+    assert!(shop.get(&shop.operator, &format!("acme/numbers/{LEEDS}")).await.text.contains("not_registered"));
+    assert_eq!(shop.send("POST", &shop.operator, &path, json!({"address": address()})).await.status, 204);
+    assert_eq!(shop.call("POST", &shop.operator, &path).await.status, 204);
+    shop.node.stop().await;
+}

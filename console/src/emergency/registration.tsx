@@ -41,11 +41,11 @@ export function useLocationOfDid() {
   };
 }
 
-function ConfirmRegistration({ did, address }: { did: string; address: string }) {
+function ConfirmRegistration({ did, address }: { did: string; address: Schemas["PostalAddress"] }) {
   const path = { tenant: useTenant(), number: did };
   const message = (
     <Stack gap="sm">
-      <b>{address}</b>
+      <b>{fullAddress(address)}</b>
       Confirm only after the carrier has this address. Tandem records your confirmation, and sends nothing to the
       carrier.
     </Stack>
@@ -57,7 +57,7 @@ function ConfirmRegistration({ did, address }: { did: string; address: string })
       title={`Have you registered this address for ${formatPhone(did)}?`}
       message={message}
       success="Address marked as registered"
-      onConfirm={() => api.post(CONFIRM, { path })}
+      onConfirm={() => api.post(CONFIRM, { path, body: { address } })}
     >
       Mark as registered
     </ConfirmButton>
@@ -90,7 +90,7 @@ export function RegistrationStatus({ of, did, address, isChanged }: StatusProps)
       <Text size="sm" flex="1 1 200px">
         {registration.detail}
       </Text>
-      {mayConfirm && did && address && <ConfirmRegistration did={did} address={fullAddress(address)} />}
+      {mayConfirm && did && address && <ConfirmRegistration did={did} address={address} />}
     </Group>
   );
 }
