@@ -4,6 +4,7 @@
 mod board;
 mod members;
 pub(crate) mod own;
+mod sent;
 
 use tandem_state::TenantId;
 use tandem_state::alerts::{self, Alert, AlertKind, AlertSeverity};
@@ -11,6 +12,7 @@ use tandem_state::alerts::{self, Alert, AlertKind, AlertSeverity};
 pub use self::board::AlertBoard;
 pub(crate) use self::board::PeerAlert;
 pub(crate) use self::own::check_own;
+pub use self::sent::SentAlerts;
 use crate::node::Node;
 use crate::reports::status::Status;
 

@@ -29,7 +29,7 @@ pub mod sim;
 mod storage;
 mod version;
 
-pub use alerts::AlertBoard;
+pub use alerts::{AlertBoard, SentAlerts};
 pub use cluster::{
     Cluster, Committed, HashError, InviteError, MemberError, ProposeError, ReadError, RotateError, StartError,
 };

@@ -68,6 +68,8 @@ pub(crate) enum Method {
     File,
     /// One step of a replacement of the CA.
     ReplaceCa,
+    /// Returns the notices about alerts that recipients have been sent.
+    SentAlerts,
 }
 
 impl Method {
@@ -96,11 +98,12 @@ impl Method {
             Method::ProcessExited => 20,
             Method::File => 21,
             Method::ReplaceCa => 22,
+            Method::SentAlerts => 24,
         }
     }
 
     pub(crate) fn of(byte: u8) -> Option<Method> {
-        const ALL: [Method; 23] = [
+        const ALL: [Method; 24] = [
             Method::Append,
             Method::Vote,
             Method::PreVote,
@@ -124,6 +127,7 @@ impl Method {
             Method::ProcessExited,
             Method::File,
             Method::ReplaceCa,
+            Method::SentAlerts,
         ];
         ALL.into_iter().find(|method| method.byte() == byte)
     }

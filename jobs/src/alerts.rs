@@ -4,15 +4,14 @@
 mod mail;
 mod tracker;
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde_json::Value;
-use tandem_cluster::{Cluster, Status};
+use tandem_cluster::{Cluster, SentAlerts, Status};
 use tandem_integrations::Outside;
 use tandem_integrations::webhook::{self, Message};
-use tandem_state::alerts::{Alert, AlertKey};
+use tandem_state::alerts::Alert;
 use tandem_state::config::{MailRelay, User, UserRole, Webhook};
 use tandem_state::{State, TenantId};
 use tokio::time::Instant;
@@ -29,6 +28,16 @@ pub(crate) enum Recipient {
     Webhook(String),
 }
 
+impl Recipient {
+    /// Its name among the [`SentAlerts`].
+    fn name(&self) -> String {
+        match self {
+            Recipient::Mail(address) => format!("mail {address}"),
+            Recipient::Webhook(name) => format!("webhook {name}"),
+        }
+    }
+}
+
 pub(crate) struct Alerting {
     outside: Outside,
     render: fn(&State, &Alert) -> Value,
@@ -39,8 +48,6 @@ pub(crate) struct Alerting {
 struct Memory {
     tracker: Tracker,
     is_sender: bool,
-    /// The alerts that this node has sent to each recipient, and not cleared.
-    sent: BTreeMap<Recipient, BTreeMap<AlertKey, Alert>>,
 }
 
 impl Alerting {
@@ -52,20 +59,30 @@ impl Alerting {
         self.memory.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A node clears what it has raised, also when another node has become the sender.
+    fn sent(&self) -> &SentAlerts {
+        self.outside.cluster().alert_board().sent()
+    }
+
     fn changes_for(&self, recipient: &Recipient) -> Changes {
-        let (memory, none) = (self.memory(), BTreeMap::new());
+        let (sent, memory) = (self.sent().open(&recipient.name()), self.memory());
         let is_wanted = |alert: &Alert| {
             memory.is_sender && (alert.is_for_operators() || matches!(recipient, Recipient::Webhook(_)))
         };
-        memory.tracker.changes(memory.sent.get(recipient).unwrap_or(&none), is_wanted)
+        memory.tracker.changes(&sent, is_wanted)
     }
 
     fn note_sent(&self, recipient: &Recipient, raised: &[Alert], cleared: &[Alert]) {
-        let mut memory = self.memory();
-        let sent = memory.sent.entry(recipient.clone()).or_default();
-        cleared.iter().for_each(|alert| drop(sent.remove(&alert.key())));
-        sent.extend(raised.iter().map(|alert| (alert.key(), alert.clone())));
+        let name = recipient.name();
+        cleared.iter().for_each(|alert| self.sent().note(&name, alert, false));
+        raised.iter().for_each(|alert| self.sent().note(&name, alert, true));
+    }
+
+    /// A recipient that is added again gets the open alerts again.
+    fn forget_all_but(&self, recipients: &[Recipient]) {
+        let present: Vec<String> = recipients.iter().map(Recipient::name).collect();
+        for former in self.sent().recipients().iter().filter(|name| !present.contains(name)) {
+            self.sent().open(former).values().for_each(|alert| self.sent().note(former, alert, false));
+        }
     }
 
     async fn post(&self, recipient: &Recipient, name: &str, changes: Changes) -> Result<(), String> {
@@ -135,9 +152,18 @@ impl Job for Survey {
         let own = cluster.clone();
         let check = tokio::task::spawn_blocking(move || own.check_own_alerts());
         let status = cluster.status().await;
+        let is_shared = cluster.fetch_sent_alerts(&status).await;
         {
             let mut memory = self.0.memory();
             memory.is_sender = is_sender(&status, cluster.node_name());
+            // Until the nodes share what they have sent, each clears its own alerts.
+            let clears = status.quorum && (memory.is_sender || !is_shared);
+            let unreachable = status.nodes.iter().filter(|node| node.rtt_ms.is_none());
+            memory.tracker.set_sight(
+                clears,
+                unreachable.map(|node| node.name.clone()).collect(),
+                Instant::now(),
+            );
             memory.tracker.observe(status.alerts, Instant::now());
         }
         let _ = tokio::time::timeout(Duration::from_secs(10), check).await;
@@ -162,7 +188,9 @@ impl Job for Notify {
 
     fn keys(&self) -> Vec<Recipient> {
         let all = recipients(&self.0.outside.cluster().view());
-        self.0.memory().sent.retain(|recipient, _| all.contains(recipient));
+        if self.0.memory().is_sender {
+            self.0.forget_all_but(&all);
+        }
         all.into_iter().filter(|recipient| !self.0.changes_for(recipient).is_empty()).collect()
     }
 
@@ -173,7 +201,8 @@ impl Job for Notify {
             Recipient::Webhook(name) => self.0.post(recipient, name, changes).await,
             Recipient::Mail(to) => {
                 let id = format!("alerts.{}.{}", cluster.node_id(), jiff::Timestamp::now().as_nanosecond());
-                mail::compose(id, to, cluster.node_name(), &changes).send(cluster).await?;
+                let mail = mail::compose(id, to, (&cluster.view(), cluster.node_name()), &changes);
+                mail.send(cluster).await?;
                 self.0.note_sent(recipient, &changes.raised, &changes.cleared);
                 Ok(())
             }

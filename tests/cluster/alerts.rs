@@ -108,6 +108,25 @@ fn operators_and_emergency_contacts_are_notified_also_without_a_quorum() {
 }
 
 #[test]
+fn a_new_leader_repeats_no_alert_and_clears_those_of_the_dead_one() {
+    let demo = Demo::start();
+    let on_call = OnCall::start(&demo);
+    let leader = eventually(SOON, "a leader", || demo.leader(1));
+    let (low, name) = (leader % 3 + 1, format!("n{}", leader % 3 + 1));
+    assert_eq!(demo.fault(low, "disk free 1900"), "done");
+    on_call.await_notice("alert.raised", "disk_low", &name);
+    // The other nodes fetch what was sent every 2 s, and nothing shows that they have.
+    std::thread::sleep(Duration::from_secs(6));
+
+    demo.kill(leader);
+    on_call.await_notice("alert.raised", "node_down", &format!("n{leader}"));
+    assert_eq!(demo.fault(low, "disk free 100000"), "done");
+    on_call.await_notice("alert.cleared", "disk_low", &name);
+    let raised = format!("CRITICAL: disk_low ({name})");
+    assert_eq!(on_call.mails.mails().iter().filter(|mail| mail.contains(&raised)).count(), 1);
+}
+
+#[test]
 fn a_cluster_whose_nodes_are_all_drained_raises_an_alert() {
     let demo = Demo::start();
     ["n1", "n2", "n3"].into_iter().for_each(|node| run(&demo, 1, &["node", "drain", node]));

@@ -7,6 +7,8 @@ use tandem_encoding::Record;
 use tandem_state::alerts::{Alert, AlertKey, AlertKind, AlertSeverity};
 use tandem_state::{Cause, ClusterTime, Event, EventKind, State, TenantId};
 
+use super::SentAlerts;
+
 /// The most incidents of one kind. The oldest makes room, so no kind and no tenant can crowd out another kind.
 const INCIDENTS_MAX: usize = 200;
 /// The most alerts that a node reports to a peer.
@@ -14,7 +16,10 @@ const REPORTED_MAX: usize = 50;
 
 /// The alerts that this node has raised.
 #[derive(Debug, Default)]
-pub struct AlertBoard(Mutex<Raised>);
+pub struct AlertBoard {
+    raised: Mutex<Raised>,
+    sent: SentAlerts,
+}
 
 #[derive(Debug, Default)]
 struct Raised {
@@ -33,14 +38,23 @@ struct Incident {
 
 impl Incident {
     fn is_held(&self, now: ClusterTime) -> bool {
-        // An operator may have set the time back.
-        now.0.abs_diff(self.last.0) < self.alert.kind.declaration().hold_minutes * 60_000
+        is_held(self.alert.kind, self.last, now)
     }
+}
+
+fn is_held(kind: AlertKind, last: ClusterTime, now: ClusterTime) -> bool {
+    // An operator may have set the time back.
+    now.0.abs_diff(last.0) < kind.declaration().hold_minutes * 60_000
 }
 
 impl AlertBoard {
     fn raised(&self) -> MutexGuard<'_, Raised> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.raised.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// What operators have been sent, by any node.
+    pub fn sent(&self) -> &SentAlerts {
+        &self.sent
     }
 
     /// Replaces the conditions that one check has found.
@@ -54,10 +68,20 @@ impl AlertBoard {
         self.add(alert, at, false);
     }
 
+    /// Keeps a peer's incident for its hold time, because the peer may die or restart before that.
+    pub(crate) fn adopt(&self, reported: &PeerAlert, now: ClusterTime) {
+        let Some((alert, last)) = reported.to_alert().zip(reported.last) else { return };
+        let is_known = |known: &Incident| known.last >= last && known.is_held(now);
+        let is_new = !self.raised().incidents.get(&alert.key()).is_some_and(is_known);
+        if is_new && is_held(alert.kind, last, now) {
+            self.add(alert, last, false);
+        }
+    }
+
     fn add(&self, alert: Alert, at: ClusterTime, is_replicated: bool) {
         let incidents = &mut self.raised().incidents;
         let since = incidents.remove(&alert.key()).filter(|known| known.is_held(at));
-        let since = since.and_then(|known| known.alert.since).unwrap_or(at);
+        let since = since.and_then(|known| known.alert.since).or(alert.since).unwrap_or(at);
         let of_kind = incidents.iter().filter(|((kind, ..), _)| *kind == alert.kind);
         if of_kind.clone().count() >= INCIDENTS_MAX
             && let Some(oldest) =
@@ -103,10 +127,15 @@ impl AlertBoard {
         self.select(now, |_| true)
     }
 
-    /// The alerts that only this node knows.
+    /// The alerts that a peer cannot derive from the Raft log.
     pub(crate) fn report(&self, now: ClusterTime) -> Vec<PeerAlert> {
         let own = tandem_state::alerts::sorted(self.select(now, |incident| !incident.is_replicated));
-        own.into_iter().take(REPORTED_MAX).map(PeerAlert::from).collect()
+        let raised = self.raised();
+        let for_peer = |alert: Alert| {
+            let incident = raised.incidents.get(&alert.key()).filter(|incident| !incident.is_replicated);
+            PeerAlert { last: incident.map(|incident| incident.last), ..alert.into() }
+        };
+        own.into_iter().take(REPORTED_MAX).map(for_peer).collect()
     }
 
     fn select(&self, now: ClusterTime, is_wanted: impl Fn(&Incident) -> bool) -> Vec<Alert> {
@@ -140,12 +169,24 @@ pub(crate) struct PeerAlert {
     since: Option<ClusterTime>,
     #[n(7)]
     resource: String,
+    /// An incident's last occurrence. `None` for a condition.
+    #[n(8)]
+    last: Option<ClusterTime>,
 }
 
 impl From<Alert> for PeerAlert {
     fn from(Alert { kind, severity, tenant, subject, resource, message, since, .. }: Alert) -> PeerAlert {
         let is_critical = severity == AlertSeverity::Critical;
-        PeerAlert { kind: kind.name().to_owned(), is_critical, tenant, subject, message, since, resource }
+        PeerAlert {
+            kind: kind.name().to_owned(),
+            is_critical,
+            tenant,
+            subject,
+            message,
+            since,
+            resource,
+            last: None,
+        }
     }
 }
 
@@ -179,6 +220,18 @@ mod tests {
         board.happened(lost("n1"), ClusterTime(10 * MINUTE));
         assert_eq!(board.list(ClusterTime(24 * MINUTE)), [lost("n1").since(ClusterTime(MINUTE))]);
         assert_eq!(board.list(ClusterTime(25 * MINUTE)), []);
+    }
+
+    #[test]
+    fn a_peers_incident_outlasts_the_peer_and_its_condition_does_not() {
+        let (peer, board) = (AlertBoard::default(), AlertBoard::default());
+        peer.happened(lost("n1"), ClusterTime(MINUTE));
+        peer.happened(lost("n1"), ClusterTime(2 * MINUTE));
+        peer.set("disk", [Alert::warning(AlertKind::DiskLow, "n1", "Little space.")]);
+        let now = ClusterTime(3 * MINUTE);
+        peer.report(now).iter().for_each(|alert| board.adopt(alert, now));
+        assert_eq!(board.list(ClusterTime(16 * MINUTE)), [lost("n1").since(ClusterTime(MINUTE))]);
+        assert_eq!(board.list(ClusterTime(17 * MINUTE)), []);
     }
 
     #[test]

@@ -39,6 +39,7 @@ impl Node {
         let (answers, clocks): (Vec<_>, BTreeMap<_, _>) =
             futures_util::future::join_all(requests).await.into_iter().unzip();
         let reported = answers.iter().flat_map(|(_, pong, _)| pong).flat_map(|pong| &pong.alerts);
+        reported.clone().for_each(|alert| self.shared.alerts.adopt(alert, self.shared.now()));
         let reported = reported.filter_map(PeerAlert::to_alert).collect();
         let unreachable = unreachable_leader(&answers, &voters, self.id());
         let leader = leader_of(&answers, &voters).or(unreachable);

@@ -203,6 +203,7 @@ impl Service for Node {
                 }
                 Method::ProcessExited => encode(&self.on_exit_notice(from, decode(&payload)?).await?),
                 Method::Ping => encode(&self.pong()),
+                Method::SentAlerts => encode(&self.shared.alerts.sent().page(decode(&payload)?)),
                 Method::Hash => encode(&self.hash_at(decode(&payload)?).await),
                 Method::Records => self.records(decode(&payload)?).await,
                 Method::ArchiveHeads => encode(&self.local_archive_heads(decode(&payload)?).await),

@@ -10,7 +10,15 @@ use tokio::time::Instant;
 const STEADY: Duration = Duration::from_secs(8);
 
 #[derive(Debug, Default)]
-pub(super) struct Tracker(BTreeMap<AlertKey, Tracked>);
+pub(super) struct Tracker {
+    alerts: BTreeMap<AlertKey, Tracked>,
+    /// Since when it is this node's task to report the end of alerts.
+    clears_since: Option<Instant>,
+    /// That was long enough ago for an absent alert to be really gone.
+    may_clear: bool,
+    /// The nodes that cannot say whether their conditions last.
+    unreachable: Vec<String>,
+}
 
 #[derive(Debug)]
 struct Tracked {
@@ -35,14 +43,21 @@ impl Changes {
 }
 
 impl Tracker {
+    /// Sets what this node can tell about the end of alerts. An alert that it cannot see has not ended.
+    pub(super) fn set_sight(&mut self, clears: bool, unreachable: Vec<String>, now: Instant) {
+        self.clears_since = self.clears_since.or(Some(now)).filter(|_| clears);
+        self.may_clear = self.clears_since.is_some_and(|since| now - since >= STEADY);
+        self.unreachable = unreachable;
+    }
+
     pub(super) fn observe(&mut self, alerts: Vec<Alert>, now: Instant) {
         for alert in alerts {
-            let known = self.0.remove(&alert.key());
+            let known = self.alerts.remove(&alert.key());
             let first_seen = known.map_or(now, |known| known.first_seen);
             let is_steady = alert.kind.declaration().hold_minutes > 0 || now - first_seen >= STEADY;
-            self.0.insert(alert.key(), Tracked { alert, first_seen, last_seen: now, is_steady });
+            self.alerts.insert(alert.key(), Tracked { alert, first_seen, last_seen: now, is_steady });
         }
-        self.0.retain(|_, tracked| now - tracked.last_seen < STEADY);
+        self.alerts.retain(|_, tracked| now - tracked.last_seen < STEADY);
     }
 
     pub(super) fn changes(
@@ -50,9 +65,13 @@ impl Tracker {
         sent: &BTreeMap<AlertKey, Alert>,
         is_wanted: impl Fn(&Alert) -> bool,
     ) -> Changes {
-        let steady = self.0.iter().filter(|(_, tracked)| tracked.is_steady && is_wanted(&tracked.alert));
+        let steady = self.alerts.iter().filter(|(_, tracked)| tracked.is_steady && is_wanted(&tracked.alert));
         let new = steady.filter(|(key, new)| sent.get(key).is_none_or(|old| is_news(&new.alert, old)));
-        let gone = sent.iter().filter(|(key, _)| !self.0.contains_key(key));
+        let is_visible = |alert: &Alert| {
+            let is_incident = alert.kind.declaration().hold_minutes > 0;
+            self.may_clear && (is_incident || !self.unreachable.contains(&alert.subject))
+        };
+        let gone = sent.iter().filter(|(key, alert)| !self.alerts.contains_key(key) && is_visible(alert));
         Changes {
             raised: tandem_state::alerts::sorted(new.map(|(_, tracked)| tracked.alert.clone()).collect()),
             cleared: gone.map(|(_, alert)| alert.clone()).collect(),
@@ -78,6 +97,7 @@ mod tests {
         let low = Alert::warning(AlertKind::DiskLow, "n1", "Little space.");
         let full = low.clone().critical_if(true);
         let mut at = |second, alert: Option<&Alert>| {
+            tracker.set_sight(true, Vec::new(), start + Duration::from_secs(second));
             tracker.observe(alert.into_iter().cloned().collect(), start + Duration::from_secs(second));
             let changes = tracker.changes(&sent, |_| true);
             sent.extend(changes.raised.iter().map(|alert| (alert.key(), alert.clone())));
@@ -99,6 +119,18 @@ mod tests {
             tracker.changes(&sent, |_| true).raised.len()
         });
         assert_eq!(raised, [0, 1]);
+    }
+
+    #[test]
+    fn an_alert_is_cleared_only_by_a_settled_sender_that_reaches_its_node() {
+        let low = Alert::warning(AlertKind::DiskLow, "n1", "Little space.");
+        let (mut tracker, start, sent) = (Tracker::default(), Instant::now(), [(low.key(), low)].into());
+        let mut at = |second, clears, unreachable: &str| {
+            tracker.set_sight(clears, vec![unreachable.to_owned()], start + Duration::from_secs(second));
+            tracker.changes(&sent, |_| true).cleared.len()
+        };
+        assert_eq!([at(0, false, "n2"), at(10, false, "n2")], [0, 0], "another node sends");
+        assert_eq!([at(20, true, "n2"), at(30, true, "n1"), at(32, true, "n2")], [0, 0, 1]);
     }
 
     #[test]
