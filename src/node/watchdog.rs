@@ -3,6 +3,7 @@
 //! the worker, and exits with the worker's status.
 //!
 //! It also keeps the service addresses on this machine's interface while the worker may hold them ([`addresses`]).
+//! It passes its errors to the worker, which raises their alerts.
 //!
 //! The kernel kills the worker if the watchdog dies, so a worker never runs without a watchdog to report its death. In
 //! that case the other members wait for its lease to expire.
@@ -20,6 +21,7 @@ use std::time::Duration;
 use anyhow::Context;
 use rustix::process::{Pid, Signal, getppid, kill_process, set_parent_process_death_signal};
 use tandem_cluster::{Cluster, ExitNotice, send_exit_notice};
+use tandem_state::alerts::AlertKind;
 use tokio::process::{Child, Command};
 use tokio::sync::watch;
 
@@ -51,7 +53,7 @@ pub(super) fn run(path: &Path, log_json: bool) -> anyhow::Result<()> {
 }
 
 async fn supervise(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus> {
-    let mut signals = Signals::listen()?;
+    let (mut signals, mut incidents) = (Signals::listen()?, logs::incidents::collect());
     let (own_end, worker_end) = UnixDatagram::pair().context("a socket to the worker")?;
     own_end.set_nonblocking(true)?;
     let own_end = tokio::net::UnixDatagram::from_std(own_end)?;
@@ -67,6 +69,8 @@ async fn supervise(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus
                     addresses.on_report(report).await;
                 }
             }
+            // A full socket already has lines that raise the alert.
+            Some(incident) = incidents.recv() => drop(own_end.try_send(&incident_message(&incident))),
             () = addresses.due() => addresses.on_tick().await,
         }
     };
@@ -79,6 +83,20 @@ async fn supervise(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus
     }
     addresses.finish().await;
     Ok(status)
+}
+
+fn incident_message(incident: &(AlertKind, String)) -> Vec<u8> {
+    serde_json::to_vec(incident).unwrap_or_default()
+}
+
+/// Reads the pending log lines of the watchdog that raise an alert. The socket must not block.
+fn read_incidents(watchdog: &UnixDatagram) -> Vec<(AlertKind, String)> {
+    let (mut buffer, mut incidents) = ([0; 4_096], Vec::new());
+    while let Ok(length @ 1..) = watchdog.recv(&mut buffer) {
+        let read = buffer.get(..length).map(serde_json::from_slice::<(AlertKind, String)>);
+        incidents.extend(read.and_then(Result::ok));
+    }
+    incidents
 }
 
 /// Reads all pending messages from the worker. Stores the latest exit notice and returns the latest address report.
@@ -171,6 +189,9 @@ impl WatchdogLink {
             let report =
                 serde_json::to_vec(&AddressReport { addresses, for_ms, immovable }).unwrap_or_default();
             self.send(ADDRESS_REPORT, &report);
+            for (kind, line) in read_incidents(&self.socket) {
+                logs::incidents::raise(&self.cluster, kind, &line);
+            }
             tokio::select! {
                 changed = wanted.changed() => if changed.is_err() { return },
                 () = tokio::time::sleep(REPORT_INTERVAL) => {}
@@ -180,5 +201,20 @@ impl WatchdogLink {
 
     fn send(&self, kind: u8, bytes: &[u8]) -> bool {
         self.socket.send(&[&[kind], bytes].concat()).is_ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_worker_gets_each_error_of_the_watchdog_once() {
+        let (watchdog, worker) = UnixDatagram::pair().unwrap();
+        worker.set_nonblocking(true).unwrap();
+        let incident = (AlertKind::InternalError, "this node cannot hold service addresses".to_owned());
+        watchdog.send(&incident_message(&incident)).unwrap();
+        assert_eq!(read_incidents(&worker), [incident]);
+        assert_eq!(read_incidents(&worker), []);
     }
 }

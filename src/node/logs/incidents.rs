@@ -19,17 +19,28 @@ const QUEUE_MAX: usize = 256;
 
 pub(super) struct Incidents;
 
+/// The lines from now on that raise an alert. A process calls this once.
+pub(in crate::node) fn collect() -> tokio::sync::mpsc::Receiver<(AlertKind, String)> {
+    let (sender, lines) = tokio::sync::mpsc::channel(QUEUE_MAX);
+    QUEUE.get_or_init(|| sender);
+    lines
+}
+
 /// Raises the alerts of the log lines from now on.
 pub(in crate::node) fn raise_alerts(cluster: Cluster) {
-    let (sender, mut lines) = tokio::sync::mpsc::channel(QUEUE_MAX);
-    QUEUE.get_or_init(|| sender);
+    let mut lines = collect();
     tokio::spawn(async move {
         while let Some((kind, line)) = lines.recv().await {
-            let (name, pages) = (cluster.node_name(), kind.declaration().urgency == Urgency::Page);
-            let alert = Alert::warning(kind, name, format!("Node {name}: {line}. Its log has the details."));
-            cluster.alert_board().happened(alert.critical_if(pages), cluster.now());
+            raise(&cluster, kind, &line);
         }
     });
+}
+
+/// Raises the alert of a line that this node's worker or watchdog has logged.
+pub(in crate::node) fn raise(cluster: &Cluster, kind: AlertKind, line: &str) {
+    let (name, pages) = (cluster.node_name(), kind.declaration().urgency == Urgency::Page);
+    let alert = Alert::warning(kind, name, format!("Node {name}: {line}. Its log has the details."));
+    cluster.alert_board().happened(alert.critical_if(pages), cluster.now());
 }
 
 impl<S: Subscriber> Layer<S> for Incidents {
