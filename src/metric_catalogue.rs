@@ -196,7 +196,7 @@ const FAILOVER: &[Metric] = &[
     counter(
         "tandem_takeover_silent_total",
         "Calls with a party that had sent no RTP 10 s after the takeover, or when the call ended after 3 s \
-         or more. Calls on hold do not count.",
+         or more. Calls on hold do not count, nor does a party whose RTCP shows that it is muted.",
     ),
     counter(
         "tandem_takeover_untold_total",

@@ -121,6 +121,11 @@ pub struct EndCounters {
     pub evidence: Evidence,
     /// The party's last VoIP metrics (RFC 3611).
     pub voip_metrics: Option<crate::rtcp::VoipMetrics>,
+    /// Whether the party has sent an RTCP sender report.
+    pub has_sender_report: bool,
+    /// Whether the party sends RTP according to its RTCP, to whichever address. `None` until a receiver report or a
+    /// second sender report shows that.
+    pub reports_sending: Option<bool>,
 }
 
 impl Relay {

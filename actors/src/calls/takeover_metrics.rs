@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use tandem_media::EndCounters;
 use tandem_media::plan::EndId;
 use tandem_state::CallId;
 use tandem_transport::clock::{Clock, SystemClock};
@@ -16,6 +17,8 @@ const POLL_SCHEDULE: [(Duration, u32); 2] = [(Duration::from_millis(100), 30), (
 const SILENT_S: f64 = 10.0;
 /// The same for a call that ends first, because its parties have given up.
 const SILENT_UNTIL_END_S: f64 = 3.0;
+/// The same for a party whose next sender report will show whether it is muted. Reports are up to 7.5 s apart.
+const SECOND_REPORT_S: f64 = 20.0;
 
 /// Records the time until all phones know the new owner, and the time until RTP from all has arrived. Counts a call
 /// for which either does not happen.
@@ -80,20 +83,29 @@ impl Audio {
         if self.is_heard || self.senders.is_empty() {
             return None;
         }
-        let first_us = |end: &EndId| counters.ends.get(usize::try_from(end.0).ok()?)?.received.first_us;
-        if let Some(firsts) = self.senders.iter().map(first_us).collect::<Option<Vec<u64>>>() {
+        let end = |end: &EndId| counters.ends.get(usize::try_from(end.0).ok()?).copied();
+        let ends = self.senders.iter().map(|id| end(id).unwrap_or_default());
+        // A muted phone may send only RTCP.
+        let is_missing =
+            |end: &EndCounters| end.received.first_us.is_none() && end.reports_sending != Some(false);
+        let missing: Vec<EndCounters> = ends.clone().filter(is_missing).collect();
+        if missing.is_empty() {
             self.is_heard = true;
-            return firsts.into_iter().max().map(|at_us| Finding::Heard { at_us });
+            return ends.filter_map(|end| end.received.first_us).max().map(|at_us| Finding::Heard { at_us });
         }
-        let is_overdue = elapsed_s >= if has_ended { SILENT_UNTIL_END_S } else { SILENT_S };
+        let may_be_muted = missing.iter().all(|end| end.has_sender_report && end.reports_sending.is_none());
+        let limit_s = match (may_be_muted, has_ended) {
+            (true, _) => SECOND_REPORT_S,
+            (false, true) => SILENT_UNTIL_END_S,
+            (false, false) => SILENT_S,
+        };
+        let is_overdue = elapsed_s >= limit_s;
         (is_overdue && !std::mem::replace(&mut self.is_silent, true)).then_some(Finding::Silent)
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use tandem_media::EndCounters;
-
     use super::*;
 
     fn counters(firsts: [Option<u64>; 3]) -> SessionCounters {
@@ -116,6 +128,20 @@ mod tests {
         assert_eq!(findings, [None, Some(Finding::Silent), None]);
         let both = counters([Some(5), Some(12), None]);
         assert_eq!(audio.poll(&both, 12.0, false), Some(Finding::Heard { at_us: 12 }));
+    }
+
+    #[test]
+    fn a_party_without_rtp_is_muted_unless_its_rtcp_says_that_it_sends() {
+        let heard = Some(Finding::Heard { at_us: 5 });
+        for (reports_sending, expected) in
+            [(Some(false), heard), (Some(true), Some(Finding::Silent)), (None, None)]
+        {
+            let mut counters = counters([Some(5), None, None]);
+            for end in &mut counters.ends {
+                (end.has_sender_report, end.reports_sending) = (true, reports_sending);
+            }
+            assert_eq!(two_parties().poll(&counters, 10.0, false), expected);
+        }
     }
 
     #[test]

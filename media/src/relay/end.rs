@@ -280,6 +280,8 @@ impl End {
             held: self.dropped.held,
             evidence: self.watch.evidence(self.latch.latched()),
             voip_metrics: self.reports.voip_metrics,
+            has_sender_report: self.reports.claimed_packets.is_some(),
+            reports_sending: self.reports.reports_sending,
         }
     }
 }

@@ -27,6 +27,10 @@ pub(super) struct RtcpState {
     rtt_us: u64,
     fir_sequence: u8,
     pub(super) voip_metrics: Option<rtcp::VoipMetrics>,
+    /// The packet count in the party's last sender report.
+    pub(super) claimed_packets: Option<u32>,
+    /// See [`super::EndCounters::reports_sending`].
+    pub(super) reports_sending: Option<bool>,
 }
 
 impl Relay {
@@ -167,9 +171,15 @@ impl End {
     fn watch_reports(&mut self, now_us: u64, compound: &rtcp::Compound<'_>, upstream_us: Option<u64>) {
         let mut has_report = false;
         for packet in compound.clone() {
+            let had_report = has_report;
             has_report |= matches!(packet, Packet::SenderReport { .. } | Packet::ReceiverReport { .. });
             if let Packet::SenderReport { packets, .. } = packet {
                 self.watch.note_claim(now_us, packets);
+                let before = self.reports.claimed_packets.replace(packets);
+                self.reports.reports_sending = before.map(|before| before != packets);
+            } else if matches!(packet, Packet::ReceiverReport { .. }) && !had_report {
+                // Further receiver reports in a compound only carry more blocks.
+                self.reports.reports_sending = Some(false);
             }
         }
         if has_report {

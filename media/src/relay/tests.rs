@@ -383,3 +383,17 @@ fn dtmf_in_a_bridged_call_is_reported_once_and_relayed() {
     let events: Vec<processor::Event> = std::iter::from_fn(|| relay.poll_event()).collect();
     assert_eq!(events, [1, 2].map(|_| processor::Event::Digit(A, '*')));
 }
+
+#[test]
+fn rtcp_shows_whether_a_party_sends_rtp() {
+    let (mut relay, mut out) = (session(2), [0; 256]);
+    let sends = [Some(50), Some(300), Some(300), None].map(|packets| {
+        let sender = packets.map(|packets| rtcp::SenderInfo { ntp: 0, timestamp: 0, packets, octets: 0 });
+        let report = rtcp::Report { ssrc: 5, sender, block: None, cname: 0 };
+        let len = rtcp::write_report(&report, &mut out).expect("room enough");
+        let datagram = out[..len].to_vec();
+        relay.handle_rtcp(0, 0, B, bob(), &datagram, &mut out);
+        relay.counters(0, B).expect("an end").reports_sending
+    });
+    assert_eq!(sends, [None, Some(true), Some(false), Some(false)]);
+}
