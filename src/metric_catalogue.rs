@@ -597,7 +597,7 @@ const STORAGE: &[Metric] = &[
     counter(
         "tandem_files_single_copy_total",
         "Files that were confirmed with one copy, because a witness kept the quorum and no second full node was in \
-         service. The other full nodes fetch them when they return.",
+         service and had disk space. The other full nodes fetch them when they can.",
     ),
     gauge("tandem_object_store_files", "Recordings, voicemail messages and faxes in an object store.").by(&["store"]),
     gauge("tandem_object_store_bytes", "The total size of the files in an object store.").by(&["store"]),

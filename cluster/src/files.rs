@@ -18,7 +18,7 @@ use tandem_state::{FileHash, NodeId, Role};
 
 use crate::node::Node;
 use crate::rpc::Method;
-use crate::storage::files::hash_of;
+use crate::storage::files::{has_free_space, hash_of};
 use crate::version::read_message;
 pub use remote::RemoteFiles;
 pub(crate) use upkeep::run;
@@ -40,6 +40,9 @@ pub(crate) enum FileRequest {
         #[n(1)]
         hash: FileHash,
     },
+    /// Asks whether the receiver has the disk space for files.
+    #[n(3)]
+    HasSpace,
 }
 
 /// Why a file was not stored.
@@ -74,6 +77,7 @@ impl Node {
                 Ok(encode(&part).into())
             }
             FileRequest::Replicate { hash } => Ok(encode(&self.fetch_file(hash, vec![from]).await).into()),
+            FileRequest::HasSpace => Ok(encode(&self.has_space().await).into()),
         }
     }
 
@@ -91,24 +95,29 @@ impl Node {
         replicated.map(|()| hash)
     }
 
-    /// Copies a local file until two full nodes have it. One copy is enough while no second full node is in service.
+    /// Copies a local file until two full nodes have it. One copy is enough while no second full node can take it.
     async fn replicate(&self, hash: FileHash) -> Result<(), StoreFileError> {
         let mut holders = if self.is_witness() { Vec::new() } else { vec![self.id()] };
+        let mut without_space = Vec::new();
         for other in self.replica_nodes() {
-            if !self.can_hold_copy(other) {
+            if !self.can_hold_copy(other, true) {
                 continue;
             }
             let request = encode(&FileRequest::Replicate { hash }).into();
             let response = self.peers.call(other, Method::File, request, REPLICATE_TIMEOUT).await;
             if response.is_ok_and(|response| read_message::<bool>(&response).unwrap_or(false)) {
                 holders.push(other);
+            } else if self.lacks_space(other).await {
+                without_space.push(other);
             }
             if holders.len() > 1 {
                 return Ok(());
             }
         }
         let others = self.replica_nodes();
-        if holders.is_empty() || others.iter().any(|id| !holders.contains(id) && self.can_hold_copy(*id)) {
+        let is_awaited =
+            |id: &NodeId| !holders.contains(id) && self.can_hold_copy(*id, !without_space.contains(id));
+        if holders.is_empty() || others.iter().any(is_awaited) {
             return Err(StoreFileError::NoReplica);
         }
         if !others.is_empty() {
@@ -118,13 +127,25 @@ impl Node {
     }
 
     /// Whether a write may depend on this member. With a witness, the cluster runs on while all other full nodes are
-    /// down, so a write does not wait for a node without a lease.
-    fn can_hold_copy(&self, id: NodeId) -> bool {
+    /// down, so a write does not wait for a node without a lease, or without disk space.
+    fn can_hold_copy(&self, id: NodeId, has_space: bool) -> bool {
         let view = self.shared.view.load();
-        if view.is_down(id) {
+        if view.is_down(id) || !has_space {
             return view.nodes.records.values().all(|record| record.role != Role::Witness);
         }
         !self.is_known_witness(id)
+    }
+
+    async fn has_space(&self) -> bool {
+        let data = self.data.clone();
+        blocking(move || Ok(has_free_space(&data))).await.unwrap_or(true)
+    }
+
+    /// Whether a peer says that it has no space for files.
+    async fn lacks_space(&self, id: NodeId) -> bool {
+        let response =
+            self.peers.call(id, Method::File, encode(&FileRequest::HasSpace).into(), PART_TIMEOUT).await;
+        response.is_ok_and(|response| read_message::<bool>(&response).is_ok_and(|has_space| !has_space))
     }
 
     /// See `Cluster::file`.
@@ -143,12 +164,12 @@ impl Node {
         if !self.is_witness() && self.fetch_file(hash, self.replica_nodes()).await {
             return self.read_file(hash).await;
         }
-        Ok(if self.reads_through(hash) { self.read_from_peers(hash).await } else { None })
+        Ok(if self.reads_through(hash).await { self.read_from_peers(hash).await } else { None })
     }
 
     /// Whether a read takes a peer's copy without storing it. A disk that has damaged a file may refuse the repair.
-    fn reads_through(&self, hash: FileHash) -> bool {
-        self.is_witness() || self.files.damage.contains(hash)
+    async fn reads_through(&self, hash: FileHash) -> bool {
+        self.is_witness() || self.files.damage.contains(hash) || !self.has_space().await
     }
 
     async fn read_file(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
@@ -192,7 +213,7 @@ impl Node {
         if !self.is_witness() && self.fetch_file(hash, self.replica_nodes()).await {
             return self.read_part(hash, offset).await;
         }
-        Ok(if self.reads_through(hash) { self.part_from_peers(hash, offset).await } else { None })
+        Ok(if self.reads_through(hash).await { self.part_from_peers(hash, offset).await } else { None })
     }
 
     async fn read_part(self: &Arc<Self>, hash: FileHash, offset: u64) -> io::Result<Option<(u64, Vec<u8>)>> {

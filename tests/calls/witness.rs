@@ -85,6 +85,22 @@ fn voicemail_works_while_a_site_is_lost_and_never_reaches_the_witness() {
     assert_eq!(stored_files(&demo, 3), 0);
 }
 
+#[cfg(feature = "faults")]
+#[test]
+fn a_site_without_disk_space_holds_up_no_voicemail_of_the_other_and_plays_it() {
+    let demo = Demo::start_with_layout("witness");
+    let (desk, a) = (demo.account(), demo.account());
+    ivr::apply_menu(&demo, &desk.number);
+    assert_eq!(demo.fault(1, "disk free 1900"), "done");
+    let caller = start_message(&demo, &a, 2);
+    // The length of the message.
+    std::thread::sleep(Duration::from_secs(4));
+    caller.hang_up();
+    let stored = message(&demo, 1);
+    assert!(audio(&demo, 1, &stored).energy_share(TONE) > 0.8);
+    assert!(demo.metric(2, "tandem_files_single_copy_total").is_some_and(|count| count >= 1.0));
+}
+
 #[test]
 fn four_full_nodes_and_a_witness_survive_the_loss_of_either_site() {
     let demo = Demo::start_with_layout("witness-five");
