@@ -23,9 +23,9 @@ pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> 
     if file.exists() {
         return Err(refused(format!("{} is there already", file.display()), "choose another file name"));
     }
-    let to = options.open(&partial).map_err(|error| {
-        refused(format!("{}: {error}", partial.display()), "if an earlier attempt left this file, delete it")
-    })?;
+    let to = options
+        .open(&partial)
+        .map_err(|error| refused(format!("{}: {error}", partial.display()), creation_hint(error.kind())))?;
     let mut to = Download { file: to, tail: Vec::new() };
     let fetched =
         client.post_download("/v1/cluster/backup", &json!({ "passphrase": passphrase }), &mut to).await;
@@ -41,6 +41,15 @@ pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> 
             let _ = std::fs::remove_file(&partial);
             Err(error)
         }
+    }
+}
+
+/// The remedy for a file that cannot be created.
+fn creation_hint(kind: io::ErrorKind) -> &'static str {
+    match kind {
+        io::ErrorKind::AlreadyExists => "if an earlier attempt left this file, delete it",
+        io::ErrorKind::NotFound => "create the folder first, or choose another one",
+        _ => "choose a folder that you may write to, on a disk with free space",
     }
 }
 
@@ -152,6 +161,13 @@ fn passphrase() -> anyhow::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_missing_folder_is_not_taken_for_a_leftover_file() {
+        let error =
+            File::create(std::env::temp_dir().join("tandem: no such folder/backup.part")).unwrap_err();
+        assert!(creation_hint(error.kind()).starts_with("create the folder"));
+    }
 
     #[test]
     fn the_reason_is_found_however_the_stream_is_cut_into_pieces() {

@@ -55,7 +55,9 @@ fn damage_is_repaired_or_else_reported_until_it_is() {
     assert_eq!(demo.get(1, PROMPT).expect("the node answers").0, 503);
     let (code, out, error) = demo.cli(2, &["cluster", "hash"]);
     assert!(code == 1 && out.contains("NOT EQUAL") && error.contains("n1 has damaged data"), "{out}{error}");
-    await_raised(&demo, 2, AlertKind::DataDamaged);
+    let alert = await_raised(&demo, 2, AlertKind::DataDamaged);
+    assert!(alert["message"].to_string().contains("(prompt or document "), "{alert}");
+    assert!(back_up(&demo, "failed-again").1.contains("tandem runbook disk-rot"));
 
     fs::write(&files[2], &whole).expect("the file is writable");
     eventually(LONG, "all nodes have repaired the file", || {

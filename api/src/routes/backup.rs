@@ -60,8 +60,10 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
         |_| Problem::too_many("this node is busy with other backups; wait, or use another node", RETRY_S);
     let permit = Arc::clone(&api.backups).try_acquire_owned().map_err(busy)?;
     let missing = |file| {
+        let name = tandem_state::alerts::files::name(&api.cluster.view(), file).unwrap_or_default();
         Problem::unavailable(format!(
-            "file {file} is damaged or not on this node yet, and no other node could supply it; try again"
+            "file {file} ({name}) is damaged or missing, and no reachable node has an intact copy; start the nodes \
+             that are down, or else see `tandem runbook disk-rot`"
         ))
     };
     api.cluster.fetch_missing_files().await.map_err(missing)?;

@@ -95,7 +95,9 @@ pub enum BackupError {
     #[error("cannot read the archive: {0}")]
     Archive(String),
     /// This node has no intact copy of a file, and got none from a peer.
-    #[error("file {0} is damaged or missing, and no reachable node has an intact copy")]
+    #[error(
+        "file {0} is damaged or missing, and no reachable node has an intact copy: see `tandem runbook disk-rot`"
+    )]
     File(FileHash),
 }
 

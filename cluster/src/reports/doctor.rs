@@ -114,7 +114,7 @@ impl Node {
         found.extend(answers.iter().map(|(peer, answer)| reachability(peer, answer.as_ref())));
         let is_in_step = self.shared.now().0.abs_diff(wall_ms()) <= CLOCK_BAD_MS;
         found.push(clock(&clock_offsets(&answers), is_in_step));
-        found.push(cluster_time(self.shared.now().0, wall_ms()));
+        found.push(cluster_time(self.shared.now().0, wall_ms(), status.quorum));
         found.push(versions(&self.record.version, &answers, view.apply_version));
         found.push(self.lease_finding());
         found.extend(non_voting(&status.nodes));
@@ -195,7 +195,7 @@ fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool) -> Fin
             "quorum",
             Level::Failure,
             "no leader has a quorum: new calls and registrations are refused",
-            "start the nodes that are down, never on an empty data directory: deploy/runbooks/node-lost.md",
+            "start the nodes that are down, never on an empty data directory: deploy/runbooks/quorum-lost.md",
         ),
     }
 }
@@ -260,8 +260,10 @@ fn clock(peers: &[(String, i64)], is_in_step: bool) -> Finding {
     }
 }
 
-fn cluster_time(cluster_ms: u64, wall_ms: u64) -> Finding {
+fn cluster_time(cluster_ms: u64, wall_ms: u64, has_quorum: bool) -> Finding {
     match cluster_ms.abs_diff(wall_ms) {
+        // After a cold start, cluster time lacks the downtime until a leader adds it.
+        _ if !has_quorum => Finding::ok("cluster time", "not checked without a quorum"),
         ms if ms <= CLOCK_BAD_MS => Finding::ok("cluster time", format!("{ms} ms off this node's clock")),
         ms => Finding::bad(
             "cluster time",
@@ -553,6 +555,12 @@ mod tests {
             [Level::Ok, Level::Warning, Level::Failure]
         );
         assert_eq!(certificate(5, 1_000).level, Level::Failure);
+    }
+
+    #[test]
+    fn a_cold_start_without_a_quorum_is_no_reason_to_set_the_time() {
+        let findings = [false, true].map(|has_quorum| cluster_time(0, 60_000, has_quorum));
+        assert_eq!(levels(findings), [Level::Ok, Level::Warning]);
     }
 
     #[test]
