@@ -285,6 +285,14 @@ impl Relay {
         self.end(end).is_some_and(|end| end.uses_second_certificate)
     }
 
+    /// Whether this end's party may begin a DTLS handshake. A second one needs an ICE restart.
+    ///
+    /// Without that, the ClientHello is meant for the call's next owner: a browser sends it on the former path until ICE
+    /// has found the new one. An answer with this node's certificate would fail the browser's connection for good.
+    pub fn accepts_handshake(&self, end: EndId) -> bool {
+        self.end(end).is_some_and(|end| !end.has_handshake)
+    }
+
     /// Whether this end is latched onto `address`.
     pub fn is_latched_to(&self, end: EndId, address: SocketAddr) -> bool {
         self.end(end).is_some_and(|end| end.latch.latched() == Some(address))

@@ -180,7 +180,18 @@ fn a_page_that_is_reloaded_after_its_node_was_killed_resumes_its_call() {
 #[cfg(feature = "faults")]
 #[test]
 fn a_browser_call_survives_the_loss_of_its_owner_before_its_keys_are_replicated() {
-    crate::support::namespace::isolated(|| {
+    lose_owner_before_keys_are_replicated(true);
+}
+
+#[cfg(feature = "faults")]
+#[test]
+fn a_browser_call_survives_an_owner_that_is_cut_off_before_its_keys_are_replicated() {
+    lose_owner_before_keys_are_replicated(false);
+}
+
+#[cfg(feature = "faults")]
+fn lose_owner_before_keys_are_replicated(is_killed: bool) {
+    crate::support::namespace::isolated(move || {
         let nft =
             |rules: &str| assert!(std::process::Command::new("nft").arg(rules).status().unwrap().success());
         // Chromium gathers ICE candidates on the interface of the default route.
@@ -208,7 +219,9 @@ fn a_browser_call_survives_the_loss_of_its_owner_before_its_keys_are_replicated(
         eventually(SOON, "the handshake", || {
             talk.desk.received_audio().filter(|heard| heard.seconds_of_audio() > 0.0)
         });
-        talk.demo.kill(3);
+        if is_killed {
+            talk.demo.kill(3);
+        }
         eventually(SOON, "the takeover", || {
             talk.demo.items(1, "/v1/calls").pop().filter(|call| call["node"] != "n3")
         });

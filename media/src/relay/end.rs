@@ -56,6 +56,8 @@ pub(super) struct End {
     /// Set if this end uses ICE.
     pub(super) ice: Option<Box<Credentials>>,
     pub(super) uses_second_certificate: bool,
+    /// A DTLS handshake has yielded keys since the last ICE restart.
+    pub(super) has_handshake: bool,
     may_send: bool,
     may_receive: bool,
     /// The end has resumed from hold, so the next packet sent starts a new source.
@@ -98,6 +100,7 @@ impl End {
             srtp: None,
             ice: None,
             uses_second_certificate: false,
+            has_handshake: false,
             may_send: false,
             may_receive: false,
             resumed: false,
@@ -128,6 +131,9 @@ impl End {
         if self.latch.latched().is_none() {
             self.incoming.redirect();
         }
+        let has_new_keys =
+            plan.srtp.is_some_and(|keys| !self.srtp.as_ref().is_some_and(|srtp| srtp.has_keys(keys)));
+        self.has_handshake = self.ice.as_deref() == plan.ice.as_ref() && (self.has_handshake || has_new_keys);
         self.ice = plan.ice.clone().map(Box::new);
         self.uses_second_certificate = plan.uses_second_certificate;
         let payloads = Payloads::new(&plan.payloads);

@@ -397,3 +397,19 @@ fn rtcp_shows_whether_a_party_sends_rtp() {
     });
     assert_eq!(sends, [None, Some(true), Some(false), Some(false)]);
 }
+
+#[test]
+fn a_second_dtls_handshake_needs_an_ice_restart() {
+    use crate::srtp::{Keys, MasterKey, Suite};
+    let mut relay = session(2);
+    let steps = [("a", None), ("a", Some(1)), ("a", Some(1)), ("b", Some(1)), ("b", Some(2))];
+    let accepts = steps.map(|(ufrag, key): (&str, Option<u8>)| {
+        let (mut plan, key) = (plan(), key.map(|key| MasterKey([key; _])));
+        plan.ends[0].ice = Some(crate::ice::Credentials { ufrag: ufrag.into(), password: "secret".into() });
+        plan.ends[0].srtp =
+            key.map(|key| Keys { ours: key, theirs: key, suite: Suite::AesCm80, their_mki_len: 0 });
+        relay.apply(0, &plan);
+        relay.accepts_handshake(A)
+    });
+    assert_eq!(accepts, [true, false, false, true, false]);
+}

@@ -199,7 +199,7 @@ impl DtlsServer {
 }
 
 /// Whether this is a ClientHello: record type 22, epoch 0, handshake type 1 (RFC 6347 section 4.2.2).
-fn is_client_hello(datagram: &[u8]) -> bool {
+pub(super) fn is_client_hello(datagram: &[u8]) -> bool {
     datagram.first() == Some(&22) && datagram.get(3..5) == Some(&[0, 0]) && datagram.get(13) == Some(&1)
 }
 

@@ -30,6 +30,9 @@ export function newCallState(phase: CallState["phase"], number: string, name = "
   return { phase, target: number, number, name, digits: "", ...start, ...flags };
 }
 
+const isLost = ({ connectionState }: RTCPeerConnection): boolean =>
+  ["disconnected", "failed"].includes(connectionState);
+
 export class Call {
   session?: RTCSession;
   /** The far end is ringing and sends no early media. */
@@ -40,6 +43,8 @@ export class Call {
   private replaces?: string;
   /** The number of INVITEs sent to recover the call. Zero unless a recovery is in progress. */
   private recoveryAttempts = 0;
+  /** The session that gets no media. It stays up until its replacement is confirmed, because that may be refused. */
+  private stalled?: RTCSession;
   private isHangUpPending = false;
   private isEnded = false;
   private holdRetry?: ReturnType<typeof setTimeout>;
@@ -77,6 +82,14 @@ export class Call {
     void this.dial([`Replaces: ${replaces}`]);
   }
 
+  /** Replaces the dialog of a call that gets no media, which starts ICE and DTLS afresh. */
+  replaceStalled(): void {
+    const { session, replaces } = this;
+    if (!session?.isEstablished() || !replaces || this.isRecovering || session.isOnHold().remote) return;
+    this.stalled = session;
+    this.recover(replaces);
+  }
+
   /** If the microphone fails, the call keeps ringing, so that the user can fix that or answer at another phone. */
   async answer(): Promise<void> {
     if (this.state.phase !== "ringing" || this.state.isAnswering) return;
@@ -92,6 +105,10 @@ export class Call {
     if (this.isRecovering) this.isHangUpPending = true;
     else if (this.session && !this.session.isEnded()) this.session.terminate();
     else this.end();
+    if (this.stalled?.isEstablished()) {
+      this.stalled.terminate();
+      this.end();
+    }
   }
 
   /** JsSIP ignores hold and resume while a re-INVITE is in progress, so the latest request waits for it to end. */
@@ -122,7 +139,7 @@ export class Call {
     if (session.connection) this.listenTo(session.connection);
     session.on("peerconnection", ({ peerconnection }) => this.listenTo(peerconnection));
     awaitFirstCandidate(session, () => {
-      this.end(NO_NETWORK);
+      if (!this.stalled) this.end(NO_NETWORK);
       session.terminate();
     });
     onDialog(session, (replaces) => (this.replaces = replaces));
@@ -132,19 +149,24 @@ export class Call {
       this.update({});
     });
     session.on("confirmed", () => this.onConfirmed(session));
-    session.on("ended", (event) => this.end(describeEnd(event)));
+    session.on("ended", (event) => {
+      if (session === this.session && session !== this.stalled) this.end(describeEnd(event));
+    });
     session.on("failed", (event) => this.onFailed(event));
   }
 
   private listenTo(connection: RTCPeerConnection): void {
     connection.ontrack = ({ track }) => this.media.play(track);
-    connection.onconnectionstatechange = () =>
-      this.update({ isMediaLost: ["disconnected", "failed"].includes(connection.connectionState) });
+    connection.onconnectionstatechange = () => {
+      if (connection === this.session?.connection) this.update({ isMediaLost: isLost(connection) });
+    };
   }
 
   private onConfirmed(session: RTCSession): void {
     const isRecovered = this.isRecovering;
     this.recoveryAttempts = 0;
+    if (this.stalled?.isEstablished()) this.stalled.terminate();
+    this.stalled = undefined;
     if (this.isHangUpPending) return session.terminate();
     this.update({ phase: "connected", isAnswering: false, answeredAt: this.state.answeredAt ?? Date.now() });
     if (this.state.isMuted) this.setMuted(true);
@@ -152,13 +174,24 @@ export class Call {
   }
 
   private onFailed(event: EndEvent): void {
-    const { replaces } = this;
+    const { replaces, stalled } = this;
+    if (stalled) return this.returnTo(stalled);
     this.wasAnsweredElsewhere = /cause=(200|26)\b/.test(reasonOf(event));
     if (!this.isRecovering || !replaces) return this.end(describeEnd(event));
     // 481 means that the call ended while no page was open.
     if (statusOf(event) === 481 || this.recoveryAttempts === RECOVERY_ATTEMPTS) return this.end();
     this.session = undefined;
     setTimeout(() => this.isEnded || this.recover(replaces), RECOVERY_RETRY_MS);
+  }
+
+  /** Continues with the session whose replacement has failed. */
+  private returnTo(stalled: RTCSession): void {
+    this.session = stalled;
+    this.stalled = undefined;
+    this.recoveryAttempts = 0;
+    if (stalled.isEnded()) return this.end();
+    this.setMuted(this.state.isMuted);
+    this.update({ isMediaLost: isLost(stalled.connection) });
   }
 
   private update(change: Partial<CallState>): void {

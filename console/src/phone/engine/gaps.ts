@@ -2,6 +2,7 @@
 
 import type { AudioGap } from "../state";
 import { lastPacketAt } from "../storage";
+import { StallDetector } from "./stall";
 
 const POLL_MS = 100;
 const PACKET_MS = 20;
@@ -15,6 +16,7 @@ const SILENCE_REPORT_MS = 1_000;
 export class GapMeter {
   gap?: AudioGap;
   private connection?: RTCPeerConnection;
+  private stalls = new StallDetector();
   private packets = 0;
   private silenceReportedAt = 0;
   private timer?: ReturnType<typeof setInterval>;
@@ -22,6 +24,7 @@ export class GapMeter {
   constructor(
     private readonly onGap: () => void,
     private readonly onSilence: () => void,
+    private readonly onStall: () => void,
   ) {}
 
   /** Measures this connection. Without one, as during hold, the meter pauses and the silence does not count. */
@@ -31,6 +34,7 @@ export class GapMeter {
     clearInterval(this.timer);
     this.connection = connection;
     this.packets = 0;
+    this.stalls.restart();
     if (connection) this.timer = setInterval(() => void this.poll(connection), POLL_MS);
   }
 
@@ -38,6 +42,7 @@ export class GapMeter {
   reset(): void {
     this.watch();
     this.gap = undefined;
+    this.stalls = new StallDetector();
     lastPacketAt.set("");
   }
 
@@ -49,6 +54,7 @@ export class GapMeter {
         this.measure(stats.lastPacketReceivedTimestamp, stats.packetsReceived ?? 0);
       }
     });
+    if (report && this.stalls.isStalled(report)) this.onStall();
   }
 
   private measure(latest: number, packets: number): void {

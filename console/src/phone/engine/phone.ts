@@ -25,6 +25,7 @@ export class Phone {
   private readonly gaps = new GapMeter(
     () => this.publish(),
     () => void this.socket.checkNode(),
+    () => (this.consultation ?? this.call)?.replaceStalled(),
   );
   private call?: Call;
   private consultation?: Call;

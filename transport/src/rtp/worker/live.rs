@@ -162,6 +162,7 @@ impl WorkerSession {
                 None => resources.tally.dropped += 1,
             }
         } else if !self.relay.is_latched_to(end, from)
+            || (crate::rtp::dtls::is_client_hello(datagram) && !self.relay.accepts_handshake(end))
             || !resources.handshakes.push(
                 (self.shared.id, end),
                 from,
