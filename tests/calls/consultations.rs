@@ -51,13 +51,6 @@ impl Office {
         meanwhile(&mut self.carla);
         let response = self.ben.await_response(&mut consultation, status);
         assert_eq!(response.status(), Some(status), "{}", Phone::history());
-        // A 180 does not wait for a commit, and Ann's node finds the consultation only in the replicated state.
-        if status == 180 {
-            let is_ringing = |call: &Value| call["state"] == "ringing";
-            eventually(SOON, "Ann's node knows the consultation", || {
-                self.demo.items(1, "/v1/calls").iter().any(is_ringing).then_some(())
-            });
-        }
         self.transfer_to(&consultation, &response);
         consultation
     }

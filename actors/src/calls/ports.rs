@@ -239,6 +239,14 @@ impl CallPorts {
     fn resolve_after_catch_up(&self, slot: &Arc<Slot<Call>>, target_request: ResolveRequest) {
         let (calls, media, slot) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(slot));
         tokio::spawn(async move {
+            // A consultation rings before its creation is committed, so catching up alone may not find it.
+            let is_known = |leg| calls.node.cluster.view().call_of(leg).is_some();
+            let until = tokio::time::Instant::now() + CREATION_WAIT;
+            while target_request.replaces_leg.is_some_and(|(_, leg)| !is_known(leg))
+                && tokio::time::Instant::now() < until
+            {
+                calls.node.cluster.wait_applied(calls.node.cluster.applied() + 1, CREATION_WAIT / 10).await;
+            }
             if let Some(command) = linked_calls::join_interaction(&calls.node.cluster.view(), &target_request)
             {
                 // A refusal means that the consultation call has ended, which the resolution finds too.
@@ -357,6 +365,8 @@ const LINGER_POLL: std::time::Duration = std::time::Duration::from_millis(20);
 const IN_FLIGHT: std::time::Duration = std::time::Duration::from_millis(60);
 /// The time that a transfer waits for this node to catch up with the Raft log.
 const APPLIED_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
+/// The time that a transfer waits for an unknown consultation call. After that, the call counts as ended.
+const CREATION_WAIT: std::time::Duration = std::time::Duration::from_millis(500);
 /// The time that an ending call waits for its media statistics.
 const COUNTERS_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
 
