@@ -116,6 +116,11 @@ impl SnapshotFiles {
         Ok(Some(Snapshot { meta: file.meta()?, snapshot: file }))
     }
 
+    /// The file of this snapshot, if it is the newest one here.
+    pub(crate) fn stored(&self, meta: &SnapshotMeta) -> Option<SnapshotFile> {
+        self.newest().ok()?.filter(|own| own.meta == *meta).map(|own| own.snapshot)
+    }
+
     /// Checks that the newest snapshot covers the entries up to `last`, which the log no longer has.
     pub(crate) fn check_covers(&self, last: u64) -> Result<(), SegmentError> {
         if self.list()?.last().copied().unwrap_or_default() >= last {
@@ -206,7 +211,9 @@ mod tests {
             .unwrap()
             .snapshot;
         let files = SnapshotFiles::open(&system(), here.path()).unwrap();
+        assert!(files.stored(&meta(5)).is_none());
         let kept = files.store_received(&meta(5), &sent).unwrap().snapshot;
+        assert!(files.stored(&meta(5)).is_some() && files.stored(&meta(6)).is_none());
         assert!(sent.has_valid_checksum().unwrap() && kept.has_valid_checksum().unwrap());
         assert_eq!(kept.read().unwrap(), (meta(5), state(50)));
         let bytes = |file: &SnapshotFile| file.read_at(0, usize::MAX).unwrap();

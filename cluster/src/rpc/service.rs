@@ -373,6 +373,11 @@ impl Node {
         }
         let mut slot = self.incoming.lock().unwrap_or_else(PoisonError::into_inner);
         let meta = SnapshotMeta::from(part.meta.clone());
+        let is_offset_query = part.bytes.is_empty() && part.offset == 0 && part.total > 0;
+        // The connection broke during the installation, and the sender has missed the response.
+        if is_offset_query && let Some(file) = self.snapshots.stored(&meta) {
+            return Ok(PartResult::Complete(file));
+        }
         let known = slot.take().filter(|incoming| incoming.matches(&meta, part.total));
         let incoming = match known {
             Some(incoming) => incoming,
@@ -381,7 +386,6 @@ impl Node {
         let incoming = slot.insert(incoming);
         incoming.add(part.offset, &part.bytes).map_err(text)?;
         self.shared.set_join_progress(Some(Joining::at(JoinStep::State, incoming.received, part.total)));
-        let is_offset_query = part.bytes.is_empty() && part.offset == 0 && part.total > 0;
         match incoming.completed() {
             Some(file) if !is_offset_query => {
                 let file = file.map_err(text)?;
