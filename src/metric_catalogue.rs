@@ -646,7 +646,7 @@ const NODES: &[Metric] = &[
         "Nodes recently seen running another fork of this cluster, after separate forced recoveries from \
          quorum loss. Any value above 0 means split brain.",
     ),
-    gauge("tandem_alerts", "The cluster's present alerts of each kind, as this node sees them, except for tenants' own integrations.")
+    gauge("tandem_alerts", "The cluster's present alerts of each kind, without tenants' own integrations.")
         .by(&["kind"]),
     gauge("tandem_alerts_critical", "Like `tandem_alerts`, but only the critical alerts.").by(&["kind"]),
     gauge(

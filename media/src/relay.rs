@@ -287,8 +287,8 @@ impl Relay {
 
     /// Whether this end's party may begin a DTLS handshake. A second one needs an ICE restart.
     ///
-    /// Without that, the ClientHello is meant for the call's next owner: a browser sends it on the former path until ICE
-    /// has found the new one. An answer with this node's certificate would fail the browser's connection for good.
+    /// Without that, the ClientHello is meant for the call's next owner: a browser sends it on the former path until
+    /// ICE has found the new one. An answer with this node's certificate would fail the browser's connection for good.
     pub fn accepts_handshake(&self, end: EndId) -> bool {
         self.end(end).is_some_and(|end| !end.has_handshake)
     }

@@ -56,6 +56,8 @@ async fn supervise(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus
     let (mut signals, mut incidents) = (Signals::listen()?, logs::incidents::collect());
     let (own_end, worker_end) = UnixDatagram::pair().context("a socket to the worker")?;
     own_end.set_nonblocking(true)?;
+    // Tokio's `try_send` would refuse a line that is logged before its first poll of the socket.
+    let to_worker = own_end.try_clone()?;
     let own_end = tokio::net::UnixDatagram::from_std(own_end)?;
     let mut worker = start(config, log_json, worker_end).context("the node's worker")?;
     let (mut addresses, mut exit_notice) = (Addresses::new(config.service.as_ref()), None);
@@ -70,7 +72,7 @@ async fn supervise(config: &Config, log_json: bool) -> anyhow::Result<ExitStatus
                 }
             }
             // A full socket already has lines that raise the alert.
-            Some(incident) = incidents.recv() => drop(own_end.try_send(&incident_message(&incident))),
+            Some(incident) = incidents.recv() => drop(to_worker.send(&incident_message(&incident))),
             () = addresses.due() => addresses.on_tick().await,
         }
     };

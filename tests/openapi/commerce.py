@@ -21,7 +21,7 @@ def orders(api: Api) -> None:
     assert api.call("get_tenants_tenant_orders_id", TENANT, order)["state"] == "completed"
     assert number in [item["number"] for item in api.items("get_tenants_tenant_subscriptions", TENANT)]
     api.call("put_tenants_tenant_numbers_key", TENANT, number, body={"to": TO, "emergency_address": ADDRESS})
-    api.call("post_tenants_tenant_numbers_number_emergency_registration", TENANT, number)
+    api.call("post_tenants_tenant_numbers_number_emergency_registration", TENANT, number, body={"address": ADDRESS})
     did = api.call("get_tenants_tenant_numbers_key", TENANT, number)
     assert did["emergency_registration"]["status"] == "registered"
     api.call("post_tenants_tenant_orders_id_cancel", TENANT, order, undo=True)

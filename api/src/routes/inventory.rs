@@ -151,7 +151,9 @@ impl FromRequest<Api> for ConfirmationRequest {
 
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
         if !request.body().is_end_stream() {
-            return JsonRequest::from_request(request, api).await.map(ConfirmationRequest);
+            return JsonRequest::<AddressConfirmation>::from_request(request, api)
+                .await
+                .map(ConfirmationRequest);
         }
         let WriteRequest { session, key } = WriteRequest::from_request(request, api).await?;
         Ok(ConfirmationRequest(JsonRequest { session, key, body: AddressConfirmation::default() }))
@@ -161,10 +163,10 @@ impl FromRequest<Api> for ConfirmationRequest {
 /// Confirm the registration of an emergency address
 ///
 /// Records that you have registered the DID's present emergency address with its carrier. Its `emergency_registration`
-/// is then `registered` until the address changes. Tandem sends nothing to the carrier.
+/// is then `registered` until the address changes. Tandem sends nothing to the carrier. The body may be omitted.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/numbers/{number}/emergency-registration", tag = "inventory",
     params(("tenant" = String, Path), ("number" = String, Path, description = "The DID in E.164 form.")),
-    request_body = Option<AddressConfirmation>,
+    request_body = AddressConfirmation,
     responses((status = 204, description = "The address counts as registered")))]
 async fn confirm_emergency_address(
     api: Shared,

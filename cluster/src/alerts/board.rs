@@ -52,7 +52,7 @@ impl AlertBoard {
         self.raised.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What operators have been sent, by any node.
+    /// The alerts that any node has sent to operators.
     pub fn sent(&self) -> &SentAlerts {
         &self.sent
     }

@@ -139,8 +139,8 @@ impl SentAlerts {
 }
 
 impl Cluster {
-    /// Fetches what the nodes that have answered for this status have sent. Returns false if the nodes do not share that
-    /// yet, during an upgrade.
+    /// Fetches what the nodes that have answered for this status have sent. Returns false if the nodes do not share
+    /// that yet, during an upgrade.
     pub async fn fetch_sent_alerts(&self, status: &Status) -> bool {
         let (node, sent) = (self.node(), self.alert_board().sent());
         sent.expire(wall_ms());

@@ -404,7 +404,7 @@ fn a_second_dtls_handshake_needs_an_ice_restart() {
     let mut relay = session(2);
     let steps = [("a", None), ("a", Some(1)), ("a", Some(1)), ("b", Some(1)), ("b", Some(2))];
     let accepts = steps.map(|(ufrag, key): (&str, Option<u8>)| {
-        let (mut plan, key) = (plan(), key.map(|key| MasterKey([key; _])));
+        let (mut plan, key) = (plan(), key.map(|key| MasterKey(std::array::from_fn(|_| key))));
         plan.ends[0].ice = Some(crate::ice::Credentials { ufrag: ufrag.into(), password: "secret".into() });
         plan.ends[0].srtp =
             key.map(|key| Keys { ours: key, theirs: key, suite: Suite::AesCm80, their_mki_len: 0 });

@@ -323,6 +323,7 @@ fn an_emergency_call_without_a_trunk_is_unreachable() {
     apply(&mut harness.state, 2_000, Command::Configure { changes });
     let outputs = harness.calls("999");
     assert_eq!(status(&outputs), Some(503));
-    let is_reported = |output: &Output| matches!(output, Output::Emergency(call) if call.failure == Some(Cause::Unreachable));
+    let failure = Some(Cause::Unreachable);
+    let is_reported = |output: &Output| matches!(output, Output::Emergency(call) if call.failure == failure);
     assert!(outputs.iter().any(is_reported), "{outputs:?}");
 }
