@@ -90,7 +90,8 @@ const kindOf = ({ kind }: Alert) => KINDS[kind] ?? [humanize(kind), ofTenant()];
 
 export const titleOf = (alert: Alert) => kindOf(alert)[0];
 export const causePath = (alert: Alert) => kindOf(alert)[1](alert);
-export const keyOf = ({ kind, tenant, subject, resource }: Alert) => `${kind}/${tenant}/${subject}/${resource}`;
+export const keyOf = (alert: Alert) =>
+  [alert.kind, alert.tenant, alert.subject, "resource" in alert && alert.resource].join("/");
 
 export function Severity({ alert }: { alert: Alert }) {
   return <StatusBadge tone={alert.severity === "critical" ? "bad" : "warning"}>{humanize(alert.severity)}</StatusBadge>;

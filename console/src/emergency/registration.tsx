@@ -1,7 +1,7 @@
 // Whether the carrier has the emergency address of a DID or a location.
 
 import { Group, Stack, Text } from "@mantine/core";
-import { type Schemas, api, useAll, useGet, useMay, useTenant } from "../api";
+import { type Schemas, apiUrl, request, useAll, useGet, useMay, useTenant } from "../api";
 import { ConfirmButton, StatusBadge, type Tone, formatPhone, humanize } from "../kit";
 import { fullAddress } from "./address";
 
@@ -57,7 +57,7 @@ function ConfirmRegistration({ did, address }: { did: string; address: Schemas["
       title={`Have you registered this address for ${formatPhone(did)}?`}
       message={message}
       success="Address marked as registered"
-      onConfirm={() => api.post(CONFIRM, { path, body: { address } })}
+      onConfirm={() => request("POST", apiUrl(CONFIRM, { path }), { address })}
     >
       Mark as registered
     </ConfirmButton>
