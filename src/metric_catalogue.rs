@@ -196,7 +196,7 @@ const FAILOVER: &[Metric] = &[
     counter(
         "tandem_takeover_silent_total",
         "Calls with a party that had sent no RTP 10 s after the takeover, or when the call ended after 3 s \
-         or more. Calls on hold do not count.",
+         or more. Calls on hold do not count, nor does a party whose RTCP shows that it is muted.",
     ),
     counter(
         "tandem_takeover_untold_total",
@@ -597,7 +597,7 @@ const STORAGE: &[Metric] = &[
     counter(
         "tandem_files_single_copy_total",
         "Files that were confirmed with one copy, because a witness kept the quorum and no second full node was in \
-         service. The other full nodes fetch them when they return.",
+         service and had disk space. The other full nodes fetch them when they can.",
     ),
     gauge("tandem_object_store_files", "Recordings, voicemail messages and faxes in an object store.").by(&["store"]),
     gauge("tandem_object_store_bytes", "The total size of the files in an object store.").by(&["store"]),
@@ -646,7 +646,7 @@ const NODES: &[Metric] = &[
         "Nodes recently seen running another fork of this cluster, after separate forced recoveries from \
          quorum loss. Any value above 0 means split brain.",
     ),
-    gauge("tandem_alerts", "The cluster's present alerts of each kind, as this node sees them, except for tenants' own integrations.")
+    gauge("tandem_alerts", "The cluster's present alerts of each kind, without tenants' own integrations.")
         .by(&["kind"]),
     gauge("tandem_alerts_critical", "Like `tandem_alerts`, but only the critical alerts.").by(&["kind"]),
     gauge(

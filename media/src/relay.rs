@@ -121,6 +121,11 @@ pub struct EndCounters {
     pub evidence: Evidence,
     /// The party's last VoIP metrics (RFC 3611).
     pub voip_metrics: Option<crate::rtcp::VoipMetrics>,
+    /// Whether the party has sent an RTCP sender report.
+    pub has_sender_report: bool,
+    /// Whether the party sends RTP according to its RTCP, to whichever address. `None` until a receiver report or a
+    /// second sender report shows that.
+    pub reports_sending: Option<bool>,
 }
 
 impl Relay {
@@ -278,6 +283,14 @@ impl Relay {
     /// Whether this end's DTLS handshake presents the second certificate.
     pub fn uses_second_certificate(&self, end: EndId) -> bool {
         self.end(end).is_some_and(|end| end.uses_second_certificate)
+    }
+
+    /// Whether this end's party may begin a DTLS handshake. A second one needs an ICE restart.
+    ///
+    /// Without that, the ClientHello is meant for the call's next owner: a browser sends it on the former path until
+    /// ICE has found the new one. An answer with this node's certificate would fail the browser's connection for good.
+    pub fn accepts_handshake(&self, end: EndId) -> bool {
+        self.end(end).is_some_and(|end| !end.has_handshake)
     }
 
     /// Whether this end is latched onto `address`.

@@ -383,3 +383,33 @@ fn dtmf_in_a_bridged_call_is_reported_once_and_relayed() {
     let events: Vec<processor::Event> = std::iter::from_fn(|| relay.poll_event()).collect();
     assert_eq!(events, [1, 2].map(|_| processor::Event::Digit(A, '*')));
 }
+
+#[test]
+fn rtcp_shows_whether_a_party_sends_rtp() {
+    let (mut relay, mut out) = (session(2), [0; 256]);
+    let sends = [Some(50), Some(300), Some(300), None].map(|packets| {
+        let sender = packets.map(|packets| rtcp::SenderInfo { ntp: 0, timestamp: 0, packets, octets: 0 });
+        let report = rtcp::Report { ssrc: 5, sender, block: None, cname: 0 };
+        let len = rtcp::write_report(&report, &mut out).expect("room enough");
+        let datagram = out[..len].to_vec();
+        relay.handle_rtcp(0, 0, B, bob(), &datagram, &mut out);
+        relay.counters(0, B).expect("an end").reports_sending
+    });
+    assert_eq!(sends, [None, Some(true), Some(false), Some(false)]);
+}
+
+#[test]
+fn a_second_dtls_handshake_needs_an_ice_restart() {
+    use crate::srtp::{Keys, MasterKey, Suite};
+    let mut relay = session(2);
+    let steps = [("a", None), ("a", Some(1)), ("a", Some(1)), ("b", Some(1)), ("b", Some(2))];
+    let accepts = steps.map(|(ufrag, key): (&str, Option<u8>)| {
+        let (mut plan, key) = (plan(), key.map(|key| MasterKey(std::array::from_fn(|_| key))));
+        plan.ends[0].ice = Some(crate::ice::Credentials { ufrag: ufrag.into(), password: "secret".into() });
+        plan.ends[0].srtp =
+            key.map(|key| Keys { ours: key, theirs: key, suite: Suite::AesCm80, their_mki_len: 0 });
+        relay.apply(0, &plan);
+        relay.accepts_handshake(A)
+    });
+    assert_eq!(accepts, [true, false, false, true, false]);
+}
