@@ -15,7 +15,7 @@ use self::mono::{Mix, Mono};
 
 /// The most bytes of an uploaded audio file: twelve minutes of CD audio.
 pub const UPLOAD_MAX: u64 = 128 * 1024 * 1024;
-/// The longest audio that is converted. The result stays below [`FILE_MAX`].
+/// The longest audio. A converted file then stays below [`FILE_MAX`].
 const MINUTES_MAX: usize = 15;
 
 /// The magic numbers of TIFF, JPEG and PNG.
@@ -74,7 +74,12 @@ pub fn prepare(file: Vec<u8>) -> Result<Vec<u8>, FileError> {
     if IMAGE_MAGIC.iter().any(|magic| file.starts_with(magic)) {
         return Err(FileError::Image);
     }
-    let is_playable = is_storable(&file) && audio::decode_wav(&file).is_ok();
+    let samples =
+        is_storable(&file).then(|| audio::decode_wav(&file).ok()).flatten().map(|heard| heard.len());
+    if samples.is_some_and(|at_8_khz| at_8_khz > MINUTES_MAX * 60 * 8_000) {
+        return Err(FileError::TooLong);
+    }
+    let is_playable = samples.is_some();
     match read(&file, Mix::AllChannels) {
         Ok(mono) if mono.has_cancelled() => read(&file, Mix::FirstChannel)?.into_wav(),
         _ if is_playable => Ok(file),
@@ -191,6 +196,8 @@ mod tests {
     fn a_refusal_names_its_cause() {
         assert_eq!(prepare(b"II*\0 a scan".to_vec()), Err(FileError::Image));
         assert_eq!(prepare(b"a letter".to_vec()), Err(FileError::Unsupported));
+        let playable = wav(PCM, 16, (8_000, 1), &vec![0; (MINUTES_MAX * 60 + 1) * 16_000]);
+        assert_eq!(prepare(playable).err(), Some(FileError::TooLong));
         let long = vec![0.0; MINUTES_MAX * 60 * 4_000 + 1];
         assert_eq!(Mono::new(Mix::AllChannels).push(4_000, 1, &long), Err(FileError::TooLong));
         assert_eq!(Mono::new(Mix::AllChannels).into_wav(), Err(FileError::DamagedAudio));

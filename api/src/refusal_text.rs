@@ -27,7 +27,7 @@ const REWORDED: &[(&str, &str)] = &[
     ("`of` names the extension whose fax it is", "`of` must name the extension that receives the fax"),
     ("`of` names the extension whose voicemail it is", "`of` must name the mailbox's extension"),
     ("is no number to dial", "is not a dialable number"),
-    ("`url` is nothing like", "`url` must be an HTTP URL such as"),
+    ("`url` is nothing like", "`url` must be an HTTP URL of at most 500 characters, such as"),
     (
         "`url` has a password in it, which would be shown",
         "`url` must not contain a password, because the API shows it",
