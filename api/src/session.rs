@@ -21,6 +21,8 @@ use crate::token;
 #[derive(Debug, Clone)]
 pub(crate) struct Session {
     pub(crate) token_id: String,
+    /// Finds the token again in a later view. An ID can be given to another token.
+    pub(crate) token_hash: [u8; 32],
     pub(crate) identity: TokenIdentity,
     pub(crate) view: Arc<State>,
 }
@@ -195,11 +197,11 @@ impl FromRequestParts<Api> for Session {
                 identity.role
             )));
         }
-        let token_id = token.id.clone();
+        let (token_id, token_hash) = (token.id.clone(), token.hash);
         if let Some(connection) = parts.extensions.get::<ConnectionSlot>() {
             connection.authenticate(&token_id);
         }
-        Ok(Session { token_id, identity, view })
+        Ok(Session { token_id, token_hash, identity, view })
     }
 }
 

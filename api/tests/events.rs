@@ -2,6 +2,8 @@
 
 use crate::node::{Node, SseEvent};
 use serde_json::json;
+use tandem_state::config::{ConfigChange, Token};
+use tandem_state::{Command, Principal};
 
 async fn touch(node: &Node, tenant: &str, number: u32) {
     let path = format!("/v1/tenants/{tenant}/extensions/{number}");
@@ -74,4 +76,30 @@ async fn a_stream_ends_with_its_token_and_with_the_node() {
     assert!(own.next().await.is_some());
     node.stop().await;
     assert_eq!(own.next().await, None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stream_ends_when_its_user_is_demoted_or_its_token_expires() {
+    let node = Node::with_tenants().await;
+    let ann = "/v1/tenants/acme/users/ann@acme.example";
+    assert_eq!(node.send("PUT", ann, &node.operator, json!({"role": "tenant_admin"})).await.status, 200);
+    let own = node.send("POST", "/v1/tokens", &node.operator, json!({"user": "ann@acme.example"})).await;
+    let mut demoted = node.stream("/v1/tenants/acme/events", &own.field("token"), None).await;
+    assert_eq!(node.send("PUT", ann, &node.operator, json!({"role": "user"})).await.status, 200);
+    touch(&node, "acme", 500).await;
+    assert_eq!(demoted.next().await, None);
+
+    let until = node.cluster.view().time.plus_ms(60_000);
+    let (secret, token) = tandem_api::token::generate("brief".into(), until).unwrap();
+    let put = ConfigChange::put("acme", Token { until: Some(until), ..token });
+    let commit = async |command| {
+        let principal = Principal::Node(node.cluster.node_id());
+        node.cluster.propose(principal, None, command).await.unwrap().outcome.unwrap();
+    };
+    commit(Command::Configure { changes: vec![put] }).await;
+    let mut expired = node.stream("/v1/tenants/acme/events", &secret, None).await;
+    commit(Command::StepTime { to: until }).await;
+    touch(&node, "acme", 501).await;
+    assert_eq!(expired.next().await, None);
+    node.stop().await;
 }

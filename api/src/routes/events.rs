@@ -11,7 +11,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tandem_cluster::archive::EventsRead;
 use tandem_cluster::{Feed, FeedItem};
-use tandem_state::config::Kind;
+use tandem_state::config::UserRole;
 use tandem_state::{Event, EventId, EventKind, State, TenantId};
 use tokio::sync::mpsc;
 use utoipa::IntoParams;
@@ -113,9 +113,9 @@ pub(super) fn open_scoped(
         Scope::OwnChat => api.chat_streams.acquire(session.identity.owner.to_string(), Arc::default()),
     };
     let (sender, receiver) = mpsc::channel(BUFFERED_MAX);
-    let (token_id, identity) = (session.token_id, session.identity);
+    let (token_hash, identity) = (session.token_hash, session.identity);
     let forwarder =
-        EventForwarder { api: api.clone(), token_id, identity, tenant, scope, sent: after, sender };
+        EventForwarder { api: api.clone(), token_hash, identity, tenant, scope, sent: after, sender };
     let feed = api.cluster.feed();
     tokio::spawn(async move {
         tokio::select! {
@@ -134,7 +134,7 @@ pub(super) fn open_scoped(
 /// `Last-Event-ID`.
 struct EventForwarder {
     api: Api,
-    token_id: String,
+    token_hash: [u8; 32],
     identity: TokenIdentity,
     tenant: Option<TenantId>,
     scope: Scope,
@@ -156,7 +156,8 @@ impl EventForwarder {
             let item = tokio::select! {
                 item = feed.next() => item.map_err(|_| StreamClosed)?,
                 () = tokio::time::sleep(self.api.limits.heartbeat) => {
-                    self.may_read(&self.api.cluster.view())?;
+                    let view = self.api.cluster.view();
+                    self.may_read(&view)?;
                     continue;
                 }
                 () = self.api.stopped() => return Err(StreamClosed),
@@ -205,7 +206,7 @@ impl EventForwarder {
                     view.is_own_chat_event(*owner, extension, kind)
                 }
                 EventKind::Queue(news) => self.identity.can_see_queue(&news.queue),
-                EventKind::Sms(_) => self.identity.role >= tandem_state::config::UserRole::TenantAdmin,
+                EventKind::Sms(_) => self.identity.role >= UserRole::TenantAdmin,
                 _ => true,
             };
             if is_visible && (self.tenant.is_none() || self.tenant == event.tenant) {
@@ -215,13 +216,22 @@ impl EventForwarder {
         Ok(())
     }
 
-    /// Ends the stream if its token has been removed.
-    fn may_read(&self, view: &State) -> Result<(), StreamClosed> {
-        if view.index.claims.contains_key(&(Kind::Token, self.token_id.clone())) {
-            Ok(())
-        } else {
-            Err(StreamClosed)
+    /// Ends the stream if its token is revoked or has expired, has another role, or can no longer see the tenant. A
+    /// client that reconnects is then authorised like any new request.
+    fn may_read(&mut self, view: &State) -> Result<(), StreamClosed> {
+        let token = view.token_by_hash(&self.token_hash).filter(|(_, token)| token.is_unexpired(view.time));
+        let (owner, token) = token.ok_or(StreamClosed)?;
+        let now = TokenIdentity::of(view, owner, token);
+        let is_foreign = |tenant: TenantId| {
+            tenant != now.owner && view.tenant(tenant).is_some() && view.reseller(tenant) != Some(now.owner)
+        };
+        if (now.role, now.owner) != (self.identity.role, self.identity.owner)
+            || (now.role != UserRole::Operator && self.tenant.is_some_and(is_foreign))
+        {
+            return Err(StreamClosed);
         }
+        self.identity = now;
+        Ok(())
     }
 
     async fn send(&self, message: Message) -> Result<(), StreamClosed> {
