@@ -138,7 +138,7 @@ pub(crate) enum ThrottleKey {
     Account(String),
     /// A browser that has logged in to this account before.
     TrustedBrowser(String),
-    /// The invitations to one e-mail address.
+    /// One tenant's invitations to one e-mail address.
     Recipient(String),
     /// The invitations from one tenant.
     Sender(TenantId),

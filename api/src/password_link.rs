@@ -74,25 +74,37 @@ impl Purpose {
         tokens.filter(|token| token.is_unexpired(view.time)).collect()
     }
 
-    fn subject_and_text(self, service: &str, email: &str, url: &str) -> (String, String) {
+    fn subject_and_text(self, service: &str, account: &str, email: &str, url: &str) -> (String, String) {
         match self {
             Purpose::Invitation => (
                 format!("Your invitation to {service}"),
                 format!(
-                    "You have an account at {service}, with the login {email}.\n\nOpen this link to choose your \
-                     password:\n\n{url}\n\nThe link works once, within a week.\n"
+                    "You are invited to {service}, with the login {email}.\n\n{account}Open this link to choose your \
+                     password:\n\n{url}\n\nThe link works once, within a week. If you did not expect this e-mail, \
+                     ignore it.\n"
                 ),
             ),
             Purpose::Reset => (
                 format!("Reset your {service} password"),
                 format!(
-                    "Somebody asked to reset the password of {email} at {service}.\n\nOpen this link to choose a new \
-                     password:\n\n{url}\n\nThe link works once, within an hour. If you did not ask for it, ignore \
-                     this e-mail. Your password stays the same.\n"
+                    "Somebody asked to reset the password of {email} at {service}.\n\n{account}Open this link to \
+                     choose a new password:\n\n{url}\n\nThe link works once, within an hour. If you did not ask for \
+                     it, ignore this e-mail. Your password stays the same.\n"
                 ),
             ),
         }
     }
+}
+
+/// A paragraph that names the tenant into which a login leads. Empty for the provider's users.
+pub(crate) fn account_paragraph(view: &State, owner: TenantId) -> String {
+    view.tenant(owner).map_or_else(String::new, |tenant| {
+        format!(
+            "This login belongs to the account \"{}\", whose administrators can see and change everything that you set \
+             up there. If you do not know that account, do not use the login.\n\n",
+            tenant.name
+        )
+    })
 }
 
 /// A new link, which works once its token is committed.
@@ -119,7 +131,8 @@ impl PasswordLink {
         let url = format!("{}/#reset={secret}", node.api_url);
         let brand = TokenIdentity::of(view, owner, &token).brand(view);
         let sender = brand.map_or(PRODUCT, |Brand { name, .. }| name).to_owned();
-        let (subject, text) = purpose.subject_and_text(&sender, &user.email, &url);
+        let (subject, text) =
+            purpose.subject_and_text(&sender, &account_paragraph(view, owner), &user.email, &url);
         Ok(PasswordLink { token, url, mail: LinkMail { id, sender, to: user.email.clone(), subject, text } })
     }
 

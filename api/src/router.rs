@@ -13,6 +13,7 @@ use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use crate::api::Api;
 use crate::console;
+use crate::guards::reauthentication::PASSWORD;
 use crate::problem::Problem;
 use crate::route_table::{RouteTable, routes};
 use crate::routes::phone_failover;
@@ -56,7 +57,13 @@ fn cors_layer(api: &Api) -> CorsLayer {
     CorsLayer::new()
         .allow_origin(AllowOrigin::predicate(is_node))
         .allow_methods([Method::GET, Method::PUT, Method::POST, Method::DELETE])
-        .allow_headers([header::AUTHORIZATION, header::CONTENT_TYPE, IDEMPOTENCY_KEY, LAST_EVENT_ID])
+        .allow_headers([
+            header::AUTHORIZATION,
+            header::CONTENT_TYPE,
+            IDEMPOTENCY_KEY,
+            LAST_EVENT_ID,
+            PASSWORD,
+        ])
         .expose_headers([crate::warnings::WARNING])
         .max_age(Duration::from_secs(600))
 }

@@ -6,12 +6,13 @@ use std::sync::Arc;
 use axum::extract::{FromRequestParts, MatchedPath};
 use axum::http::header;
 use axum::http::request::Parts;
-use tandem_state::config::{Brand, Queue, Tenant, Token, User, UserRole};
+use tandem_state::config::{Brand, PlainPassword, Queue, Tenant, Token, User, UserRole};
 use tandem_state::{Principal, State, TenantId};
 
 use crate::api::{Api, Limits};
 use crate::connections::ConnectionSlot;
 use crate::freshness::ReadConsistency;
+use crate::guards::{freeze, reauthentication};
 use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::rights;
@@ -24,6 +25,8 @@ pub(crate) struct Session {
     /// Finds the token again in a later view. An ID can be given to another token.
     pub(crate) token_hash: [u8; 32],
     pub(crate) identity: TokenIdentity,
+    /// The user's password, if the request has it. See [`crate::guards::reauthentication`].
+    pub(crate) password: PlainPassword,
     pub(crate) view: Arc<State>,
 }
 
@@ -197,11 +200,13 @@ impl FromRequestParts<Api> for Session {
                 identity.role
             )));
         }
+        freeze::check(&view, &identity, &parts.method, route)?;
+        let password = reauthentication::password_in(&parts.headers);
         let (token_id, token_hash) = (token.id.clone(), token.hash);
         if let Some(connection) = parts.extensions.get::<ConnectionSlot>() {
             connection.authenticate(&token_id);
         }
-        Ok(Session { token_id, token_hash, identity, view })
+        Ok(Session { token_id, token_hash, identity, password, view })
     }
 }
 

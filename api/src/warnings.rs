@@ -75,7 +75,8 @@ pub(crate) async fn configure(
     let done = execute(api, session, key, Command::Configure { changes: changes.clone() }).await;
     let done = done.map_err(|problem| with_all_references(session, &changes, problem))?;
     let after = api.cluster.view();
-    let warnings = report(session, &after).warnings(&session.view, changes.iter());
+    let mut warnings = report(session, &after).warnings(&session.view, changes.iter());
+    warnings.extend(crate::guards::warnings(session, changes.iter()));
     Ok(Warned { value: done.position, warnings })
 }
 

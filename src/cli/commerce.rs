@@ -276,12 +276,18 @@ pub(crate) enum CustomerCommand {
     /// Refuse all of the customer's calls and orders, except emergency calls
     #[command(after_help = "Example:\n  tandem customer suspend acme --reason 'fraud review'")]
     Suspend(HoldArgs),
-    /// Suspend the customer, release its numbers, and end its plans and add-ons
+    /// Suspend and freeze the customer, release its numbers, and end its plans and add-ons
     #[command(after_help = "Example:\n  tandem customer terminate acme --reason 'contract ended'")]
     Terminate(HoldArgs),
     /// Lift a restriction, suspension or termination by staff
     #[command(after_help = "Example:\n  tandem customer resume acme")]
     Resume(OfTenant),
+    /// Leave the customer's users and tokens only reading and paying. Calls go on
+    #[command(after_help = "Example:\n  tandem customer freeze acme --reason 'abuse report'")]
+    Freeze(HoldArgs),
+    /// Lift a freeze
+    #[command(after_help = "Example:\n  tandem customer unfreeze acme")]
+    Unfreeze(OfTenant),
     /// Lift the restrictions on a customer that has signed up recently
     #[command(after_help = "Example:\n  tandem customer lift-probation acme")]
     LiftProbation(OfTenant),

@@ -53,7 +53,7 @@ const ONE_PORT: Layout = Layout(
 const ONE_PAYMENT: Layout = Layout(PAYMENT, &[("refunds", &["amount", "state", "reason"])]);
 const PAYMENT_LINK: Layout = Layout(&["id", "state", "amount", "currency", "checkout_url"], &[]);
 const STANDING: Layout =
-    Layout(&["standing", "hold", "dunning", "dunning_postponed_until", "probation"], &[]);
+    Layout(&["standing", "hold", "frozen", "freeze", "dunning", "dunning_postponed_until", "probation"], &[]);
 
 pub(super) fn run(command: CommerceCommand) -> anyhow::Result<()> {
     match command {
@@ -170,6 +170,8 @@ fn customer(command: CustomerCommand) -> anyhow::Result<()> {
         CustomerCommand::Suspend(HoldArgs { of, reason }) => (of, "suspend", json!({"reason": reason})),
         CustomerCommand::Terminate(HoldArgs { of, reason }) => (of, "terminate", json!({"reason": reason})),
         CustomerCommand::Resume(of) => (of, "resume", json!({})),
+        CustomerCommand::Freeze(HoldArgs { of, reason }) => (of, "freeze", json!({"reason": reason})),
+        CustomerCommand::Unfreeze(of) => (of, "unfreeze", json!({})),
         CustomerCommand::LiftProbation(of) => (of, "lift-probation", json!({})),
         CustomerCommand::PostponeDunning { of, until } => (of, "postpone-dunning", json!({"until": until})),
     };

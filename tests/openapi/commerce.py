@@ -113,6 +113,8 @@ def customer(api: Api) -> None:
     assert api.call("get_tenants_tenant_standing", tenant)["probation"]
     assert not api.call("post_tenants_tenant_standing_lift_probation", tenant)["probation"]
     api.call("post_tenants_tenant_standing_postpone_dunning", tenant, body={"until": "2099-01-15"})
+    assert api.call("post_tenants_tenant_standing_freeze", tenant, body=reason)["frozen"]
+    assert not api.call("post_tenants_tenant_standing_unfreeze", tenant)["frozen"]
     api.call("post_tenants_tenant_standing_restrict", tenant, body=reason)
     api.call("post_tenants_tenant_standing_suspend", tenant, body=reason)
     assert api.call("post_tenants_tenant_standing_resume", tenant)["standing"] == "active"

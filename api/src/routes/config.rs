@@ -89,7 +89,8 @@ pub(crate) struct ExportOptions {
 
 /// Export the configuration
 ///
-/// Returns the configuration as an apply file, with digests in place of SIP passwords.
+/// Returns the configuration as an apply file, with digests in place of SIP passwords. It has password hashes and
+/// conference PINs also without `with_secrets`, so keep it private.
 #[utoipa::path(get, path = "/v1/config", tag = "config", params(ExportOptions, ReadConsistency),
     responses((status = 200, body = ApplyFile)))]
 pub(crate) async fn export(
@@ -116,7 +117,8 @@ pub(crate) async fn apply(
     session.require_operator()?;
     let view = Arc::clone(&session.view);
     let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune)).await;
-    let ApplyPlan { lines, warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
+    let ApplyPlan { lines, mut warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
+    warnings.extend(crate::guards::warnings(&session, parts.iter().flatten()));
     super::crm::check_changes(&session.view, parts.iter().flatten())?;
     for changes in &parts {
         references::check_changes(&api, &session.view, changes).await?;

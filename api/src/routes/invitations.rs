@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use serde::Serialize;
+use tandem_state::commerce::Allowance;
 use tandem_state::config::{ConfigChange, Resource, Token, User};
 use tandem_state::{Command, TenantId};
 use utoipa::ToSchema;
@@ -10,6 +11,7 @@ use utoipa::ToSchema;
 use super::Shared;
 use crate::api::Api;
 use crate::change::{WriteRequest, execute};
+use crate::guards::{allowance, users};
 use crate::login::ThrottleKey;
 use crate::password_link::{PasswordLink, Purpose, has_mail_relay};
 use crate::problem::Problem;
@@ -21,7 +23,8 @@ use crate::token::{self, owner_name};
 /// An invitation for a user. Its link appears only in this response and in the e-mail.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct UserInvitationView {
-    /// Link. The address at which the user chooses a password. It works once, within a week. The example is shortened.
+    /// Link. The address at which the user chooses a password. It works once, within a week. Empty for an unconfirmed
+    /// user of a tenant on probation, who gets it only by e-mail. The example is shortened.
     /// Example: `"https://n1.example.com:8080/#reset=tandem_5f0c1d2e3a4b"`.
     link: String,
     /// Mailed. A mail relay has accepted the e-mail with the link.
@@ -73,7 +76,7 @@ async fn invite(
     if earlier.is_empty() {
         token::check_quota(&session, owner)?;
     }
-    throttle(api, &session, &user.email)?;
+    throttle(api, &session, owner, &user.email)?;
     let link = PasswordLink::new(api, view, (owner, user), Purpose::Invitation)?;
     let revoked = earlier.iter().map(|old| ConfigChange::remove::<Token>(owner_name(view, owner), &old.id));
     let changes = revoked.chain([link.put(view, owner)]).collect();
@@ -84,14 +87,19 @@ async fn invite(
             "an earlier request with this Idempotency-Key sent the invitation; to get a new link, use a new key",
         ));
     }
-    let mail_error = send(api, &session, &link).await.err();
-    let view = UserInvitationView { link: link.url, mailed: mail_error.is_none(), mail_error };
+    let mail_error = send(api, &session, owner, &link).await.err();
+    // Whoever opens the link confirms the address.
+    let is_shown = !user.unconfirmed || users::may_vouch(&session, owner);
+    let link = if is_shown { link.url } else { String::new() };
+    let view = UserInvitationView { link, mailed: mail_error.is_none(), mail_error };
     Ok(JsonResponse::created(done.position, view))
 }
 
 /// Keeps tenants from sending bulk mail through the provider's relays.
-fn throttle(api: &Api, session: &Session, email: &str) -> Result<(), Problem> {
-    let keys = [ThrottleKey::Recipient(email.to_owned()), ThrottleKey::Sender(session.identity.owner)];
+fn throttle(api: &Api, session: &Session, owner: TenantId, email: &str) -> Result<(), Problem> {
+    // Several tenants can have an unconfirmed user with this address, and must not delay each other.
+    let keys =
+        [ThrottleKey::Recipient(format!("{owner} {email}")), ThrottleKey::Sender(session.identity.owner)];
     if session.is_operator() || api.link_limits.throttle.admit(&keys, Instant::now()) {
         return Ok(());
     }
@@ -101,10 +109,11 @@ fn throttle(api: &Api, session: &Session, email: &str) -> Result<(), Problem> {
 }
 
 /// Only operators get the relay's error, because it names the provider's servers.
-async fn send(api: &Api, session: &Session, link: &PasswordLink) -> Result<(), String> {
+async fn send(api: &Api, session: &Session, owner: TenantId, link: &PasswordLink) -> Result<(), String> {
     if !has_mail_relay(&session.view) {
         return Err("no mail relay is configured".to_owned());
     }
+    allowance::take(api, session, owner, Allowance::Mails).await.map_err(|problem| problem.detail)?;
     let hidden = || "the provider's mail relay did not accept the e-mail".to_owned();
     link.send(api).await.map_err(|why| if session.is_operator() { why } else { hidden() })
 }

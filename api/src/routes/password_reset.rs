@@ -110,8 +110,9 @@ pub(crate) struct NewPasswordBody {
 
 /// Set a password with a link
 ///
-/// Sets the password, and ends all of the user's sessions, tokens and links. The user then logs in, with the second
-/// factor if there is one. An expired or used link gets 401. A refused password does not use up the link.
+/// Sets the password, confirms the address, and ends all of the user's sessions, tokens and links. The user then logs
+/// in, with the second factor if there is one.
+/// An expired or used link gets 401. A refused password does not use up the link.
 /// The header `X-Tandem-User` has the user's e-mail address, percent-encoded.
 #[utoipa::path(post, path = "/v1/session/password-reset/confirm", tag = "session", security(()),
     request_body = NewPasswordBody, responses((status = 204, description = "The password is set; log in")))]
@@ -122,7 +123,7 @@ pub(crate) async fn confirm(
     let view = api.consistent_view().await?;
     let (owner, link) = password_link::find(&view, &body.token).ok_or_else(link_used)?;
     let user = view.find::<User>(owner, &link.user).ok_or_else(link_used)?;
-    let mut user = User { password: PlainPassword(Some(body.password)), ..user.clone() };
+    let mut user = User { password: PlainPassword(Some(body.password)), unconfirmed: false, ..user.clone() };
     // Without the former version the hash gets a new salt, so the sessions end even if the password is the same.
     user.complete(None, "", &HostEnv)?;
     let (name, principal) = (owner_name(&view, owner), Principal::Token(user.email.clone()));
@@ -132,6 +133,10 @@ pub(crate) async fn confirm(
         Ok(_) => Ok((StatusCode::NO_CONTENT, login)),
         // A concurrent request has used the link first.
         Err(Refusal::NoSuch(_)) => Err(link_used()),
+        // Only the address's owner has the link of an unconfirmed user, and may therefore learn this.
+        Err(Refusal::Taken { .. }) => Err(Problem::conflict(
+            "your e-mail address is already the login of another account; ask for an invitation to another address",
+        )),
         Err(refusal) => Err(refusal.into()),
     }
 }

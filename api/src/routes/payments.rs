@@ -193,7 +193,12 @@ pub(crate) async fn await_gateway(api: &Api, tenant: TenantId, id: u64) -> Arc<S
     wait_until(api, tenant, id, is_ready).await
 }
 
-async fn wait_until(api: &Api, tenant: TenantId, id: u64, is_ready: impl Fn(&Payment) -> bool) -> Arc<State> {
+pub(super) async fn wait_until(
+    api: &Api,
+    tenant: TenantId,
+    id: u64,
+    is_ready: impl Fn(&Payment) -> bool,
+) -> Arc<State> {
     let deadline = Instant::now() + GATEWAY_WAIT;
     loop {
         let (view, left) = (api.cluster.view(), deadline.saturating_duration_since(Instant::now()));

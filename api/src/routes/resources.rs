@@ -176,6 +176,10 @@ pub(super) async fn store<T: ResourceTable>(
     let known = owner(session, &tenant).ok();
     let existing = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
     let domain = known.map_or("", |(_, domain)| domain);
+    if let (Some((id, _)), Some(user)) = (known, (&mut one as &mut dyn std::any::Any).downcast_mut::<User>())
+    {
+        crate::guards::users::set_confirmation(session, id, user);
+    }
     one.complete(existing, domain, &HostEnv)?;
     let mut changes = Vec::from_iter(before);
     changes.push(ConfigChange::put(tenant.clone(), one.clone()));
@@ -231,6 +235,9 @@ pub(super) async fn remove<T: ResourceTable>(
         || known.is_some_and(|known| known.needs_operator(None))
     {
         session.require_operator()?;
+    }
+    if T::IS_TENANT {
+        super::signup::abandon::cancel_unpaid(api, &session, &key).await?;
     }
     let changes = vec![ConfigChange::remove::<T>(tenant, T::normalize_key(&key))];
     let done = configure(api, &session, idempotency_key, changes).await?;

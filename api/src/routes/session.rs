@@ -191,7 +191,7 @@ fn link_used() -> Problem {
 }
 
 /// Fails with 429 during the back-off after failed logins.
-pub(super) fn check_backoff(api: &Api, throttle_keys: &[ThrottleKey]) -> Result<(), Problem> {
+pub(crate) fn check_backoff(api: &Api, throttle_keys: &[ThrottleKey]) -> Result<(), Problem> {
     let wait = api.login_throttle.backoff(throttle_keys, Instant::now());
     if wait > Duration::ZERO { Err(login::backoff_problem(wait)) } else { Ok(()) }
 }

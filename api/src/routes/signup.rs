@@ -2,6 +2,7 @@
 //!
 //! A request only sends a signed link by e-mail. The account is created when the link is confirmed with a password.
 
+pub(super) mod abandon;
 mod account;
 mod details;
 mod limits;

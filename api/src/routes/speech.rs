@@ -154,6 +154,7 @@ async fn speak(api: &Api, session: &Session, tenant: &str, text: &str) -> Result
     let off = || Problem::conflict("the tenant has no speech service with text-to-speech; select one first");
     let client = client.ok_or_else(off)?;
     let _permit = REQUESTS.try_acquire().map_err(|_| Problem::too_many("the speech service is busy", 5))?;
+    crate::guards::allowance::take(api, session, id, tandem_state::commerce::Allowance::Speech).await?;
     client.speak(text).await.map_err(|error| Problem::conflict(error.text))
 }
 

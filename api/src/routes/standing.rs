@@ -1,4 +1,4 @@
-//! A customer's standing: restricting, suspending, resuming and terminating it, its probation and its dunning.
+//! A customer's standing: restricting, suspending, resuming, terminating and freezing it, its probation and its dunning.
 
 use axum::body::HttpBody as _;
 use axum::extract::{FromRequest, Request};
@@ -25,6 +25,8 @@ pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
         .routes(routes!(suspend))
         .routes(routes!(resume))
         .routes(routes!(terminate))
+        .routes(routes!(freeze))
+        .routes(routes!(unfreeze))
         .routes(routes!(lift_probation))
         .routes(routes!(postpone_dunning))
 }
@@ -108,17 +110,47 @@ async fn resume(api: Shared, Path(tenant): Path<String>, request: WriteRequest) 
 
 /// Terminate a tenant
 ///
-/// Suspends the tenant, cancels its pending orders, releases its DIDs, and ends its plans and add-ons. Its other
-/// configuration, records and invoices stay. Fails while a port order is in progress.
+/// Suspends and freezes the tenant, cancels its pending orders, releases its DIDs, and ends its plans and add-ons. Its
+/// other configuration, records and invoices stay. Fails while a port order is in progress.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/standing/terminate", tag = "standing",
     params(("tenant" = String, Path)), request_body = StandingBody, responses((status = 200, body = StandingView)))]
 async fn terminate(api: Shared, Path(tenant): Path<String>, request: Reasoned) -> StandingResponse {
     set(&api, &tenant, request, Standing::Terminated).await
 }
 
+async fn set_frozen(
+    api: &Api,
+    tenant: &str,
+    Reasoned(request, reason): Reasoned,
+    frozen: bool,
+) -> StandingResponse {
+    let action = TenantAction::SetFrozen { frozen, reason, by_operator: request.session.is_operator() };
+    change(api, request, tenant, Ok(action)).await
+}
+
+/// Freeze a tenant
+///
+/// Leaves the tenant's users and tokens only logging in, reading, paying and revoking tokens. Calls go on; suspend the
+/// tenant to refuse them.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/standing/freeze", tag = "standing",
+    params(("tenant" = String, Path)), request_body = StandingBody, responses((status = 200, body = StandingView)))]
+async fn freeze(api: Shared, Path(tenant): Path<String>, request: Reasoned) -> StandingResponse {
+    set_frozen(&api, &tenant, request, true).await
+}
+
+/// Unfreeze a tenant
+///
+/// Lifts a freeze. A terminated tenant stays frozen until staff resume it. A reseller cannot lift the provider's freeze.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/standing/unfreeze", tag = "standing",
+    params(("tenant" = String, Path)), responses((status = 200, body = StandingView)))]
+async fn unfreeze(api: Shared, Path(tenant): Path<String>, request: WriteRequest) -> StandingResponse {
+    set_frozen(&api, &tenant, Reasoned(request, String::new()), false).await
+}
+
 /// Lift a tenant's probation
 ///
-/// Removes the spend cap and the limits on destinations and numbers that a new account gets at its sign-up.
+/// Removes the spend cap and the limits on destinations, numbers, e-mail and speech that a new account gets at its
+/// sign-up.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/standing/lift-probation", tag = "standing",
     params(("tenant" = String, Path)), responses((status = 200, body = StandingView)))]
 async fn lift_probation(api: Shared, Path(tenant): Path<String>, request: WriteRequest) -> StandingResponse {

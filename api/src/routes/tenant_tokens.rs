@@ -4,7 +4,7 @@
 //! neither collide with another tenant's ID nor reveal one. These routes show and accept it without the prefix.
 
 use tandem_state::bounds::NAME_MAX;
-use tandem_state::config::{ConfigChange, Token, UserRole};
+use tandem_state::config::{ConfigChange, Token, User, UserRole};
 use tandem_state::{Command, TenantId};
 
 use super::Shared;
@@ -37,6 +37,7 @@ pub(crate) async fn list(
     let (found, next_cursor) = page.paginate(following, |token| token.id.clone())?;
     let view = |token: &Token| TokenView {
         id: short_id(&tenant, &token.id).to_owned(),
+        creator: shown_creator(&session, owner, token),
         ..TokenView::of(&session.view, owner, token)
     };
     Ok(session.respond(List { items: found.into_iter().map(view).collect(), next_cursor }))
@@ -45,7 +46,8 @@ pub(crate) async fn list(
 /// Create a tenant's API token
 ///
 /// Also creates login links and provisioning URLs. The body may omit `tenant`. The token cannot have more rights than
-/// you have, and you cannot create a login link for yourself. The secret appears only in this response.
+/// you have, and you cannot create a login link for yourself. The secret appears only in this response. In a
+/// console session, send your password in base 64 as `X-Tandem-Password`.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/tokens", tag = "tokens", params(("tenant" = String, Path)),
     request_body = TokenBody, responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
@@ -105,6 +107,13 @@ fn check_rights(session: &Session, owner: TenantId, body: &TokenBody) -> Result<
         return Err(Problem::forbidden("a token cannot have more rights than you have"));
     }
     body.user.as_deref().filter(|_| body.once).map_or(Ok(()), |email| session.require_other_user(email))
+}
+
+/// A tenant does not learn the logins of staff.
+fn shown_creator(session: &Session, owner: TenantId, token: &Token) -> Option<String> {
+    let is_staff = session.view.find::<User>(TenantId::PROVIDER, &token.creator).is_some();
+    let is_hidden = token.creator.is_empty() || (is_staff && !session.sells_to(owner));
+    (!is_hidden).then(|| token.creator.clone())
 }
 
 /// Whether the session may see and revoke the token. Console sessions are not managed here.

@@ -62,6 +62,9 @@ impl TokenBody {
         match self.subject() {
             None => self.tenant = Some(name.to_owned()),
             Some((field, kind, key)) => {
+                if view.find::<User>(owner, &key).is_some_and(|user| user.unconfirmed) {
+                    return Err(Problem::invalid(field, format!("{key} has not yet accepted an invitation")));
+                }
                 if view.index.claims.get(&(kind, key.clone())).is_none_or(|(of, _)| *of != owner) {
                     return Err(Problem::invalid(field, format!("no {field} {key}")));
                 }
@@ -163,7 +166,8 @@ pub(crate) async fn list(
 /// Create an API token
 ///
 /// Also creates one-time login links and provisioning URLs. The secret appears only in this response. Repeating the
-/// request with the same `Idempotency-Key` does not return it again.
+/// request with the same `Idempotency-Key` does not return it again. In a console session, send your password in
+/// base 64 as `X-Tandem-Password`.
 #[utoipa::path(post, path = "/v1/tokens", tag = "tokens", request_body = TokenBody,
     responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
@@ -195,6 +199,7 @@ pub(super) async fn issue(
         once: body.once || body.device.is_some(),
         until: (body.once || body.device.is_some()).then(|| now.plus_ms(ONE_TIME_TTL_MS)),
         provisioning: body.provisioning,
+        creator: creator(session),
         ..token
     };
     let put = ConfigChange::put(token::owner_name(&session.view, owner), token.clone());
@@ -210,6 +215,13 @@ pub(super) async fn issue(
         done.position,
         NewTokenView::of(&view, api.cluster.node_id(), owner, &token, secret),
     ))
+}
+
+/// The user behind a session or behind its token. Empty before the state can store it.
+fn creator(session: &Session) -> String {
+    let own = session.view.token_by_hash(&session.token_hash).filter(|_| session.view.apply_version >= 5);
+    own.map(|(_, own)| if own.user.is_empty() { own.creator.clone() } else { own.user.clone() })
+        .unwrap_or_default()
 }
 
 /// Revoke an API token

@@ -15,6 +15,11 @@ pub struct StandingView {
     pub standing: Standing,
     /// Hold. The restriction, suspension or termination by staff, which a payment does not lift.
     pub hold: Option<HoldView>,
+    /// Frozen. The tenant's users and tokens can only read and pay, because of a freeze or a termination.
+    #[serde(default)]
+    pub frozen: bool,
+    /// Freeze. The freeze by staff.
+    pub freeze: Option<FreezeView>,
     /// Dunning step. The most severe step taken for overdue invoices. Their payment undoes it.
     pub dunning: Option<DunningAction>,
     /// Dunning postponed until. No dunning step applies before this time.
@@ -38,6 +43,18 @@ pub struct HoldView {
     #[schema(format = DateTime)]
     pub since: String,
     /// Set by the provider. The tenant's reseller cannot lift the hold.
+    pub by_operator: bool,
+}
+
+/// A freeze by staff. It has no effect on calls.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FreezeView {
+    /// Reason. The text that staff gave. The tenant's admins can read it. Example: `"Abuse report"`.
+    pub reason: Option<String>,
+    /// Since. When the freeze began.
+    #[schema(format = DateTime)]
+    pub since: String,
+    /// Set by the provider. The tenant's reseller cannot lift the freeze.
     pub by_operator: bool,
 }
 
@@ -82,6 +99,12 @@ impl StandingView {
                 reason: non_empty(&hold.reason),
                 since: rfc3339(hold.since),
                 by_operator: hold.by_operator,
+            }),
+            frozen: customer.is_frozen(),
+            freeze: customer.freeze.as_ref().map(|freeze| FreezeView {
+                reason: non_empty(&freeze.reason),
+                since: rfc3339(freeze.since),
+                by_operator: freeze.by_operator,
             }),
             dunning: customer.dunning.action,
             dunning_postponed_until: customer

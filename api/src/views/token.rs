@@ -34,6 +34,10 @@ pub struct TokenView {
     /// Provisioning link. The token is a tenant's provisioning link, which has no rights in the API. Omitted if not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub provisioning: bool,
+    /// Creator. The user who created the token, directly or with another token. Omitted if it is not known.
+    /// Example: `"ann@example.com"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub creator: Option<String>,
 }
 
 /// A new API token. Its secret appears only in this response.
@@ -68,6 +72,7 @@ impl TokenView {
             created,
             until,
             provisioning: token.provisioning,
+            creator: non_empty(&token.creator),
         }
     }
 }

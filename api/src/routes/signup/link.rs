@@ -13,7 +13,7 @@ use super::offer::brand;
 use super::{has_user, off};
 use crate::api::Api;
 use crate::mailer::LinkMail;
-use crate::password_link::PRODUCT;
+use crate::password_link::{PRODUCT, account_paragraph};
 use crate::problem::Problem;
 use crate::routes::payments::console_url;
 use crate::token::{self, hex};
@@ -80,8 +80,8 @@ pub(super) fn mail(
     let id = format!("signup-{}", token::random_id().map_err(|_| Problem::internal())?);
     let sender = brand(view, page).map_or(PRODUCT, |brand| &brand.name).to_owned();
     let (console, to) = (console_url(api, Some(page)), request.email.clone());
-    let (subject, text) = if has_user(view, &to) {
-        account_exists(&sender, &console)
+    let (subject, text) = if let Some((owner, _)) = view.user_in_reach(TenantId::PROVIDER, &to) {
+        account_exists(&sender, &account_paragraph(view, owner), &console)
     } else {
         let claims = Claims { page: page.name.clone(), until: view.time.plus_ms(DAY_MS), request };
         confirmation(&sender, &format!("{console}/signup#confirm={}", sign(&api.cluster, &claims)))
@@ -97,11 +97,11 @@ fn confirmation(service: &str, url: &str) -> (String, String) {
     (format!("Confirm your e-mail address for {service}"), text)
 }
 
-fn account_exists(service: &str, console: &str) -> (String, String) {
+fn account_exists(service: &str, account: &str, console: &str) -> (String, String) {
     let text = format!(
-        "Somebody tried to sign up at {service} with this e-mail address, which already has an account.\n\nLog in \
-         here, or reset your password on the same page:\n\n{console}/\n\nTo open a second account, sign up with \
-         another address. If this was not you, ignore this e-mail. Nothing has changed.\n"
+        "Somebody tried to sign up at {service} with this e-mail address, which already has an account.\n\n\
+         {account}Log in here, or reset your password on the same page:\n\n{console}/\n\nTo open a second account, \
+         sign up with another address. If this was not you, ignore this e-mail. Nothing has changed.\n"
     );
     (format!("You already have an account at {service}"), text)
 }

@@ -1,0 +1,88 @@
+//! Rules beyond roles that protect tenants from each other, and strangers and the provider from a tenant.
+//!
+//! They depend on who asks, which `apply` does not know. [`check_changes`] therefore sees every change of the
+//! configuration that a token proposes, whichever route has built it.
+
+pub(crate) mod allowance;
+pub(crate) mod freeze;
+pub(crate) mod reauthentication;
+pub(crate) mod users;
+
+use tandem_state::TenantId;
+use tandem_state::commerce::recipients;
+use tandem_state::config::{AnyResource, ConfigChange, Device, Handset, Kind};
+
+use crate::api::Api;
+use crate::problem::Problem;
+use crate::session::Session;
+
+/// Refuses changes that the session may not make although its role allows the route.
+pub(crate) async fn check_changes(
+    api: &Api,
+    session: &Session,
+    changes: &[ConfigChange],
+) -> Result<(), Problem> {
+    changes.iter().filter(|_| !session.is_operator()).try_for_each(|change| check_change(session, change))?;
+    reauthentication::check(api, session, changes).await
+}
+
+fn check_change(session: &Session, change: &ConfigChange) -> Result<(), Problem> {
+    let Some(owner) = owner_of(session, change) else { return Ok(()) };
+    match change {
+        ConfigChange::Put { resource: AnyResource::Device(device), .. } => {
+            check_stock(session, owner, &device.mac)
+        }
+        ConfigChange::Put { resource: AnyResource::User(user), .. } => {
+            users::keep_an_admin(session, owner, &user.email, Some(user.role))
+        }
+        ConfigChange::Remove { kind: Kind::User, key, .. } => users::keep_an_admin(session, owner, key, None),
+        _ => Ok(()),
+    }
+}
+
+/// The owner of the changed resource. `None` if the tenant does not exist yet.
+fn owner_of(session: &Session, change: &ConfigChange) -> Option<TenantId> {
+    let (ConfigChange::Put { tenant, .. } | ConfigChange::Remove { tenant, .. }) = change;
+    if tenant.is_empty() {
+        return Some(TenantId::PROVIDER);
+    }
+    session.view.tenant_by_name(tenant).map(|(id, _)| id)
+}
+
+/// A new device takes the handset with its MAC address from the stock, so the tenant must have ordered it.
+fn check_stock(session: &Session, tenant: TenantId, mac: &str) -> Result<(), Problem> {
+    let Some(handset) = session.view.find::<Handset>(TenantId::PROVIDER, mac) else { return Ok(()) };
+    let is_ordered = handset.order.is_some_and(|(buyer, _)| buyer == tenant);
+    if is_ordered || session.view.find::<Device>(tenant, mac).is_some() {
+        return Ok(());
+    }
+    Err(Problem::conflict(format!(
+        "device {mac} is one of the provider's handsets; order one, or ask your provider"
+    )))
+}
+
+/// The consequences of changes that their author could overlook.
+pub(crate) fn warnings<'a>(
+    session: &Session,
+    changes: impl Iterator<Item = &'a ConfigChange>,
+) -> Vec<String> {
+    changes.filter_map(|change| warning(session, change)).collect()
+}
+
+fn warning(session: &Session, change: &ConfigChange) -> Option<String> {
+    let owner = owner_of(session, change)?;
+    let is_withheld = |to: &&String| !to.is_empty() && !recipients::is_allowed(&session.view, owner, to);
+    let (to, effect) = match change {
+        ConfigChange::Remove { kind: Kind::User, key, .. } => {
+            return users::remaining_tokens(session, owner, key);
+        }
+        ConfigChange::Put { resource: AnyResource::Extension(one), .. } => {
+            (Some(&one.email).filter(is_withheld)?, "no voicemail or faxes by e-mail")
+        }
+        ConfigChange::Put { resource: AnyResource::Location(one), .. } => {
+            (one.notify.iter().find(is_withheld)?, "emergency notifications without names and addresses")
+        }
+        _ => return None,
+    };
+    Some(format!("during probation, {to} gets {effect} until it has accepted an invitation as a user"))
+}
