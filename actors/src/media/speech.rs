@@ -8,6 +8,7 @@ use std::time::Duration;
 use tandem_integrations::speech::SpeechClient;
 use tandem_media::audio::Audio;
 use tandem_media::plan::MediaPlan;
+use tandem_state::commerce::{Action, Allowance, TenantAction};
 use tandem_state::config::{ConfigChange, Kind, Object, Reference};
 use tandem_state::{Command, State, TenantId};
 use tandem_switching::call::{PRIVATE_SPEECH_SOURCE_PREFIX, SPEECH_SOURCE_PREFIX};
@@ -76,7 +77,7 @@ async fn audio_of(calls: &Arc<Calls>, tenant: TenantId, source: &str) -> Option<
     let client = Some(client).filter(|client| client.service.speaks())?;
     let audio = async {
         match source.strip_prefix(PRIVATE_SPEECH_SOURCE_PREFIX) {
-            Some(text) => Audio::from_wav(&client.speak(text).await.ok()?).ok(),
+            Some(text) => Audio::from_wav(&speak(calls, &client, tenant, text).await?).ok(),
             None => fixed_text(calls, &client, tenant, source.strip_prefix(SPEECH_SOURCE_PREFIX)?).await,
         }
     };
@@ -85,6 +86,21 @@ async fn audio_of(calls: &Arc<Calls>, tenant: TenantId, source: &str) -> Option<
         client.report(Some(&format!("text-to-speech for a call took longer than {limit_ms} ms")));
         None
     })
+}
+
+/// Asks the service, unless the tenant has reached its daily limit.
+async fn speak(calls: &Calls, client: &SpeechClient, tenant: TenantId, text: &str) -> Option<Vec<u8>> {
+    let cluster = &calls.node.cluster;
+    if Allowance::Speech.limit(&cluster.view(), tenant).is_some() {
+        let take = Action::Tenant(tenant, TenantAction::Take(Allowance::Speech));
+        cluster
+            .propose(tandem_state::Principal::Node(cluster.node_id()), None, take.into())
+            .await
+            .ok()?
+            .outcome
+            .ok()?;
+    }
+    client.speak(text).await.ok()
 }
 
 /// The request outlives the call's timeout, so that even a slow server's audio is cached for the next call.
@@ -114,7 +130,7 @@ async fn fetch_once(
     key: (TenantId, String),
     text: String,
 ) -> Option<Audio> {
-    let wav = client.speak(&text).await.ok();
+    let wav = speak(&calls, &client, key.0, &text).await;
     let audio = wav.as_ref().and_then(|wav| Audio::from_wav(wav).ok());
     tokio::spawn(async move {
         if let Some(wav) = wav {
