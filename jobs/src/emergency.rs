@@ -109,7 +109,8 @@ impl Job for Reports {
         let Some(to) = &task.to else {
             return crate::commit(&self.cluster, Command::Emergency(Box::new(call))).await;
         };
-        mail(&self.cluster.view(), &call, to).send(&self.cluster).await?;
+        let view = self.cluster.view();
+        mail(&view, &shown_to(&view, &call, to), to).send(&self.cluster).await?;
         self.sent().insert(sent_mail(&call, to));
         Ok(())
     }
@@ -133,6 +134,15 @@ fn contacts(view: &State, call: &EmergencyCall) -> BTreeSet<String> {
     let administrators =
         view.all_of::<User>(call.tenant).chain(top_level).filter(|user| user.role == UserRole::TenantAdmin);
     administrators.take(10).map(|user| user.email.clone()).collect()
+}
+
+/// The call as a recipient learns of it. Probation withholds no notification, only the text that the tenant has written.
+fn shown_to(view: &State, call: &EmergencyCall, to: &str) -> EmergencyCall {
+    let mut call = call.clone();
+    if !tandem_state::commerce::recipients::is_allowed(view, call.tenant, to) {
+        (call.from.name, call.location, call.address) = Default::default();
+    }
+    call
 }
 
 fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {

@@ -11,7 +11,7 @@ mod reader;
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_state::commerce::{PortDocument, Topic, Work};
+use tandem_state::commerce::{PortDocument, Topic, Work, recipients};
 use tandem_state::config::{Issuer, NumberSupplier};
 use tandem_state::{State, TenantId};
 use tandem_transport::smtp::Attachment;
@@ -99,7 +99,9 @@ fn recipient<'a>(reader: &Reader<'a>, topic: &Topic) -> Option<&'a str> {
             given(&view.find::<NumberSupplier>(TenantId::PROVIDER, supplier)?.email)
         }
         Topic::PortChanged(id, _) | Topic::PortComment(id, _) => {
-            given(&view.port_order(reader.id, id)?.holder.email).or_else(|| reader.address())
+            given(&view.port_order(reader.id, id)?.holder.email)
+                .filter(|to| recipients::is_allowed(view, reader.id, to))
+                .or_else(|| reader.address())
         }
         _ => reader.address(),
     }

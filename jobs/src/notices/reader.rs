@@ -3,7 +3,8 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use tandem_state::billing::money::Money;
-use tandem_state::config::{Tenant, User, UserRole};
+use tandem_state::commerce::recipients;
+use tandem_state::config::Tenant;
 use tandem_state::{ClusterTime, State, TenantId};
 
 /// The sender's name for tenants without a brand.
@@ -45,12 +46,11 @@ impl<'a> Reader<'a> {
         self.view.seller_brand(self.id).map_or(PRODUCT, |brand| &brand.name)
     }
 
-    /// The address for invoices, or else that of the first tenant admin.
+    /// The address for invoices unless probation bars it, or else that of the first tenant admin.
     pub(super) fn address(&self) -> Option<&'a str> {
         let invoices = self.tenant.account.as_ref().and_then(|account| account.invoices.as_ref());
         let billing = invoices.map(|settings| settings.email.as_str()).filter(|email| !email.is_empty());
-        let admin = self.view.all_of::<User>(self.id).find(|user| user.role == UserRole::TenantAdmin);
-        billing.or(admin.map(|user| user.email.as_str()))
+        recipients::or_admin(self.view, self.id, billing)
     }
 
     /// A paragraph with a link to one of the tenant's console pages.
