@@ -8,6 +8,7 @@ mod chat;
 mod commerce;
 mod crm;
 mod events;
+mod guards;
 mod http;
 mod imports;
 mod isolation;

@@ -8,7 +8,7 @@ const PASSWORD: &str = "a-long-one-please";
 const NUMBERS: [&str; 2] = ["+442079460100", "+442079460101"];
 
 /// A page whose customers have a credit limit, so that they need no payment gateway.
-fn page(name: &str) -> Value {
+pub(crate) fn page(name: &str) -> Value {
     let invoices = json!({"issuer": "provider", "tax_percent": "20", "pricing": "net"});
     json!({"name": name, "sip_domain": "sip.provider.example", "currency": "GBP", "first_credit": "10",
         "dial_rules": {"country": "44", "emergency": ["999"]}, "terms_url": "https://provider.example/terms",
@@ -30,7 +30,7 @@ async fn with_catalogue() -> Node {
     node
 }
 
-async fn with_page() -> Node {
+pub(crate) async fn with_page() -> Node {
     let node = with_catalogue().await;
     node.apply(json!({"signup_pages": [page("main")]})).await;
     node

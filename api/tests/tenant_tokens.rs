@@ -31,7 +31,7 @@ async fn revoke(node: &Node, id: &str, token: &str) -> u16 {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_administrator_creates_lists_and_revokes_an_api_token() {
     let (node, ann) = with_ann().await;
-    let created = node.send("POST", TOKENS, &ann, json!({"id": "crm"})).await;
+    let created = node.send_with_password("POST", TOKENS, (&ann, PASSWORD), json!({"id": "crm"})).await;
     assert_eq!([created.field("id"), created.field("role")], ["crm", "tenant_admin"]);
     let crm = created.field("token");
     assert_eq!(get(&node, "/v1/tenants/acme/users", &crm).await.status, 200);
@@ -62,7 +62,10 @@ async fn token_ids_of_other_owners_neither_collide_nor_are_reachable() {
         assert_eq!(revoke(&node, id, &ann).await, 404, "{id}");
     }
     for id in ["admin", "crm", "globex-admin"] {
-        assert_eq!(node.send("POST", TOKENS, &ann, json!({"id": id})).await.field("id"), id);
+        assert_eq!(
+            node.send_with_password("POST", TOKENS, (&ann, PASSWORD), json!({"id": id})).await.field("id"),
+            id
+        );
     }
     assert_eq!(get(&node, TOKENS, &ann).await.column("id"), ["admin", "crm", "globex-admin"]);
     assert_eq!(revoke(&node, "crm", &ann).await, 204);
@@ -73,7 +76,7 @@ async fn token_ids_of_other_owners_neither_collide_nor_are_reachable() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_token_never_has_more_rights_than_its_creator() {
     let (node, ann) = with_ann().await;
-    let create = async |body: Value| node.send("POST", TOKENS, &ann, body).await;
+    let create = async |body: Value| node.send_with_password("POST", TOKENS, (&ann, PASSWORD), body).await;
     for (body, status) in [
         (json!({"role": "operator"}), 403),
         (json!({"role": "reseller"}), 403),

@@ -172,3 +172,25 @@ fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
     let id = format!("{kind}.{}.{}", call.id, to.replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
     TextMail { id, sender: view.tenant_name(call.tenant), to: to.to_owned(), subject, text }
 }
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::commerce::Probation;
+
+    use super::*;
+
+    #[test]
+    fn an_unconfirmed_contact_is_notified_without_the_tenants_text() {
+        let mut view = State::default();
+        view.apply_version = 5;
+        let mut call =
+            EmergencyCall { tenant: TenantId(1), location: "pay-here".into(), ..Default::default() };
+        (call.from.number, call.from.name) = ("101".into(), "Pay here".into());
+        assert_eq!(shown_to(&view, &call, "desk@acme.example"), call);
+        let probation = Probation { until: None, daily_spend: Default::default(), numbers: 0 };
+        view.commerce.customers.entry(call.tenant).or_default().probation = Some(probation);
+        let sent = mail(&view, &shown_to(&view, &call, "desk@acme.example"), "desk@acme.example");
+        let all = (sent.subject + &sent.text).to_lowercase();
+        assert!(all.contains("extension 101") && !all.contains("pay"), "{all}");
+    }
+}

@@ -97,7 +97,16 @@ async fn staff_suspend_resume_and_terminate_a_customer() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reseller_is_staff_for_its_customers_but_not_for_its_own_tenant() {
     let shop = Shop::open().await;
-    for verb in ["restrict", "suspend", "resume", "terminate", "lift-probation", "postpone-dunning"] {
+    for verb in [
+        "restrict",
+        "suspend",
+        "resume",
+        "terminate",
+        "freeze",
+        "unfreeze",
+        "lift-probation",
+        "postpone-dunning",
+    ] {
         for (tenant, status) in [("globex", 403), ("acme", 404), ("kiosk", 200)] {
             let reply = shop.send("POST", &shop.rita, &format!("{tenant}/standing/{verb}"), json!({})).await;
             assert_eq!(reply.status, status, "{verb} {tenant}: {}", reply.text);

@@ -159,6 +159,18 @@ impl Node {
         self.request(method, path, token, Some(&body), &[]).await
     }
 
+    /// Like [`Node::send`], with the password of the session's user.
+    pub async fn send_with_password(
+        &self,
+        method: &str,
+        path: &str,
+        (token, password): (&str, &str),
+        body: Value,
+    ) -> Reply {
+        let password = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, password);
+        self.request(method, path, token, Some(&body), &[("x-tandem-password", &password)]).await
+    }
+
     /// Applies an apply file.
     pub async fn apply(&self, file: Value) {
         let reply = self.send("POST", "/v1/config", &self.operator, file).await;
