@@ -1,6 +1,7 @@
 // Sends each request to a node that responds.
 
 import { ApiError, toApiError } from "./error";
+import { encodePassword, needsPassword, withPassword } from "./password";
 
 /** How long a node may take before the request goes to the next node. */
 const TIMEOUT_MS = 5_000;
@@ -41,10 +42,13 @@ export interface SendOptions {
   body?: unknown;
   /** The response is a file, which may take longer. */
   slow?: boolean;
+  /** The user's password, for a change that grants access. */
+  password?: string;
 }
 
-function prepare({ method = "GET", body }: SendOptions): RequestInit {
+function prepare({ method = "GET", body, password }: SendOptions): RequestInit {
   const headers = new Headers(authorization());
+  if (password) headers.set("x-tandem-password", encodePassword(password));
   const file = body instanceof Blob ? body : undefined;
   if (file) headers.set("content-type", file.type || "application/octet-stream");
   else if (body !== undefined) headers.set("content-type", "application/json");
@@ -64,6 +68,9 @@ export async function send(url: string, options: SendOptions = {}): Promise<Resp
     if (!response) continue;
     if (response.ok) return response;
     const error = await toApiError(response);
+    if (needsPassword(error) && !options.password) {
+      return withPassword((password) => send(url, { ...options, password }), error);
+    }
     const isLogin = url.startsWith("/v1/session/");
     if (error.status === 401 && token && !isLogin) connection.dispatchEvent(new Event("expired"));
     throw error;

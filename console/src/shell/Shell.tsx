@@ -17,6 +17,7 @@ import { TenantSwitcher } from "./TenantSwitcher";
 import { UserMenu } from "./UserMenu";
 
 const SIDEBAR_WIDTH = 232;
+const PasswordPrompt = lazy(() => import("../auth/PasswordPrompt"));
 const ScreenPops = lazy(() => import("../crm/calling/ScreenPops"));
 
 function Layout() {
@@ -90,6 +91,9 @@ export function Shell({ onExpired }: { onExpired: () => void }) {
   return (
     <GuardedRouter>
       <Layout />
+      <Suspense>
+        <PasswordPrompt />
+      </Suspense>
     </GuardedRouter>
   );
 }

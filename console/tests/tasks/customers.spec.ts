@@ -229,3 +229,30 @@ test("an operator downloads an invoice", async ({ page, logIn }) => {
   await page.getByRole("row", { name: invoice?.number }).getByRole("button", { name: "Download PDF" }).click();
   expect(await readFile(await (await download).path(), "latin1")).toMatch(/^%PDF-/);
 });
+
+test("a token needs the password of an administrator who has one", async ({ page, makeTenant, logIn }) => {
+  const [tenant, password] = [await makeTenant(), "pl\u00fcm-kettle-4711"];
+  await logIn("tenant_admin", { tenant, user: { password } });
+  await page.getByRole("link", { name: "API tokens" }).click();
+  await press(page, "Add token");
+  await page.getByRole("dialog").getByRole("textbox", { name: "Name" }).fill("crm");
+  await press(page, "Create token");
+  const prompt = page.getByRole("dialog", { name: "Confirm your password" });
+  await prompt.getByLabel("Your password").fill("wrong");
+  await prompt.getByRole("button", { name: "Confirm" }).click();
+  await expect(prompt).toContainText("password is wrong");
+  await prompt.getByLabel("Your password").fill(password);
+  await prompt.getByRole("button", { name: "Confirm" }).click();
+  await expect(field(page, "API token")).toHaveValue(/^tandem_/);
+});
+
+test("an operator freezes and unfreezes a customer", async ({ page, makeTenant, logIn }) => {
+  const tenant = await makeTenant({ currency: "GBP", account: { rate_deck: await makeDeck() } });
+  await logIn("operator", { path: `/t/${tenant}` });
+  for (const verb of ["Freeze", "Unfreeze"]) {
+    await press(page, verb);
+    await page.getByRole("dialog").getByRole("button", { name: verb }).click();
+    await expect(page.getByText("The account is frozen")).toHaveCount(verb === "Freeze" ? 1 : 0);
+    await expect(page.getByRole("dialog")).toHaveCount(0);
+  }
+});

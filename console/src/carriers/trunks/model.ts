@@ -41,6 +41,8 @@ export function toBody(trunk: Trunk, isNew = false): Trunk {
   return {
     ...trunk,
     teams: undefined,
+    // The server keeps an omitted number.
+    emergency_caller_id: trunk.emergency_caller_id ?? "",
     auth: trunk.auth?.username ? trunk.auth : undefined,
     hours: hasHours ? trunk.hours : undefined,
   };

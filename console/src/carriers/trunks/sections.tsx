@@ -106,6 +106,12 @@ export function EmergencySection() {
         checked={location.value === "pidf_lo"}
         onChange={(event) => location.onChange(event.currentTarget.checked ? "pidf_lo" : "none")}
       />
+      <TextField
+        name="emergency_caller_id"
+        label="Fallback number"
+        description="Your own number, for emergency calls of customers without a DID. Otherwise they are anonymous."
+        placeholder="+442079460999"
+      />
     </Section>
   );
 }

@@ -146,6 +146,18 @@ export const LimitsSection = () => (
       <NumberField name="limits.registrations" label="Registered phones" {...NO_LIMIT} />
       <NumberField name="limits.storage_mb" label="Storage in MB" {...NO_LIMIT} />
       <NumberField name="limits.sms_per_day" label="SMS parts per day" {...NO_LIMIT} />
+      <NumberField
+        name="limits.mails_per_day"
+        label="E-mails a day"
+        placeholder="10,000, or 200 on probation"
+        disabled={useSession().role !== "operator"}
+      />
+      <NumberField
+        name="limits.speech_per_day"
+        label="Speech requests a day"
+        placeholder="No limit, or 100 on probation"
+        disabled={useSession().role !== "operator"}
+      />
     </FieldRow>
   </Section>
 );

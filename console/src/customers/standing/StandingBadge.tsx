@@ -12,6 +12,8 @@ export const EFFECTS: Record<Exclude<Standing, "active">, string> = {
   terminated: "All calls but emergency calls are refused, and the account's numbers, plans and add-ons have ended.",
 };
 
+export const FROZEN = "Its users and API tokens can only read and pay.";
+
 export const useStanding = (tenant: string) => useGet("/v1/tenants/{tenant}/standing", { path: { tenant } }).data;
 
 export const StandingBadge = ({ standing }: { standing: Standing }) => (

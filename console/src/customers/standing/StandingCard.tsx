@@ -60,6 +60,39 @@ function HoldButtons({ tenant, view: { hold } }: Props) {
   );
 }
 
+function Freeze({ tenant, view: { freeze, frozen } }: Props) {
+  const [isOpen, setOpen] = useState(false);
+  const mayLift = useSession().role === "operator" || !freeze?.by_operator;
+  if (!freeze) {
+    return (
+      <Line text={frozen ? "Frozen by the termination" : "Allowed"}>
+        {!frozen && (
+          <Button {...SMALL} onClick={() => setOpen(true)}>
+            Freeze
+          </Button>
+        )}
+        {isOpen && <HoldDialog tenant={tenant} action="freeze" onClose={() => setOpen(false)} />}
+      </Line>
+    );
+  }
+  return (
+    <Line text={`Frozen on ${formatDate(freeze.since)}${freeze.reason ? `: ${freeze.reason}` : ""}`}>
+      {mayLift && (
+        <ConfirmButton
+          size="xs"
+          danger={false}
+          title={`Unfreeze ${tenant}?`}
+          message="The customer can change its settings again, unless it is terminated."
+          success="Customer unfrozen"
+          onConfirm={() => api.post("/v1/tenants/{tenant}/standing/unfreeze", { path: { tenant } })}
+        >
+          Unfreeze
+        </ConfirmButton>
+      )}
+    </Line>
+  );
+}
+
 function Dunning({ tenant, view: { dunning, dunning_postponed_until: until } }: Props) {
   const [isOpen, setOpen] = useState(false);
   const step = dunning ? STEPS[dunning] : "No step has been taken";
@@ -121,6 +154,7 @@ export function StandingCard({ isInvoiced, ...props }: Props & { isInvoiced: boo
         items={[
           { label: "Status", value: <StandingBadge standing={standing} /> },
           !!hold && { label: "Set by staff", value: holdText },
+          { label: "Own changes", value: <Freeze key={String(!props.view.freeze)} {...props} /> },
           (isInvoiced || !!dunning) && { label: "Dunning", value: <Dunning {...props} /> },
           !!probation && { label: "Probation", value: <Probation {...props} /> },
           !!signedUp && { label: "Signed up", value: formatDate(signedUp) },

@@ -3,7 +3,7 @@
 import { Alert } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
 import { TextLink, formatAmount, formatDate, tenantPath } from "../../kit";
-import { EFFECTS, type StandingView } from "./StandingBadge";
+import { EFFECTS, FROZEN, type StandingView } from "./StandingBadge";
 
 function Cause({ tenant, view: { hold, dunning } }: { tenant: string; view: StandingView }) {
   const isDunned = dunning === "restrict" || dunning === "suspend";
@@ -22,18 +22,23 @@ function Cause({ tenant, view: { hold, dunning } }: { tenant: string; view: Stan
 }
 
 export function StandingNotice({ tenant, view }: { tenant: string; view: StandingView }) {
-  const { standing, dunning, probation } = view;
+  const { standing, dunning, probation, frozen, freeze } = view;
   const icon = <TriangleAlert size={18} />;
   if (standing !== "active") {
     return (
       <Alert color="yellow" role="status" icon={icon} title={`The account is ${standing}`}>
-        {EFFECTS[standing]}
+        {EFFECTS[standing]} {frozen && FROZEN}
         <Cause tenant={tenant} view={view} />
       </Alert>
     );
   }
   return (
     <>
+      {freeze && (
+        <Alert color="yellow" role="status" icon={icon} title="The account is frozen">
+          {FROZEN} {freeze.reason && `Reason: ${freeze.reason}`}
+        </Alert>
+      )}
       {dunning && (
         <Alert color="yellow" role="status" icon={icon} title="An invoice is overdue">
           Calls may be restricted unless it is paid.{" "}
@@ -43,7 +48,8 @@ export function StandingNotice({ tenant, view }: { tenant: string; view: Standin
       {probation && (
         <Alert role="status" icon={<Info size={18} />} title="New accounts have limits">
           Until {probation.until ? formatDate(probation.until) : "the provider lifts the limits"}, this account can make
-          only domestic calls, for up to {formatAmount(probation.daily_spend, probation.currency)} a day.
+          only domestic calls, for up to {formatAmount(probation.daily_spend, probation.currency)} a day. Voicemail
+          and faxes go by e-mail only to users who have accepted an invitation.
         </Alert>
       )}
     </>

@@ -3,17 +3,18 @@
 import { Text } from "@mantine/core";
 import { api } from "../../api";
 import { FormDialog, TextField, useForm } from "../../kit";
-import { EFFECTS } from "./StandingBadge";
+import { EFFECTS, FROZEN } from "./StandingBadge";
 
 export const HOLDS = {
   restrict: { verb: "Restrict", done: "restricted", effect: `${EFFECTS.restricted} A payment does not lift this.` },
   suspend: { verb: "Suspend", done: "suspended", effect: `${EFFECTS.suspended} Monthly fees continue.` },
+  freeze: { verb: "Freeze", done: "frozen", effect: `${FROZEN} Calls go on, unless you also suspend the customer.` },
   terminate: {
     verb: "Terminate",
     done: "terminated",
     effect:
       "The customer's phone numbers are released, its plans and add-ons end, and only emergency calls work. " +
-      "Resuming the account does not bring them back. Its invoices and call records stay.",
+      `Resuming the account does not bring them back. Its invoices and call records stay. ${FROZEN}`,
   },
 };
 

@@ -52,6 +52,7 @@ export default function Tokens() {
           { header: "Name", sort: "id", cell: (token) => token.id },
           { header: "Access", sort: "role", cell: accessOf },
           { header: "Created", sort: "created", cell: (token) => formatDate(token.created) },
+          { header: "Created by", secondary: true, cell: (token) => token.creator },
           { header: "Expires", secondary: true, cell: (token) => (token.until ? formatDate(token.until) : "Never") },
           { header: "", cell: (token) => <Revoke tenant={tenant} id={token.id} /> },
         ]}

@@ -1,6 +1,6 @@
 // How an administrator helps another user to log in.
 
-import { Button, Group, Text } from "@mantine/core";
+import { Alert, Button, Group, Text } from "@mantine/core";
 import { useState } from "react";
 import { api, useTenant } from "../../api";
 import { ConfirmButton, DescriptionList, FormDialog, SecretField, Section, useAction, useForm } from "../../kit";
@@ -29,6 +29,9 @@ export function Access({ user }: { user: User }) {
   const [isSetting, setSetting] = useState(false);
   return (
     <Section title="Login">
+      {user.unconfirmed && (
+        <Alert color="yellow">The address is unconfirmed. The user can log in after accepting an invitation.</Alert>
+      )}
       <DescriptionList
         items={[
           { label: "Two-factor authentication", value: user.second_factors ? "On" : "Off" },

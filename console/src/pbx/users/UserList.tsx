@@ -27,7 +27,11 @@ export default function UserList() {
         ]}
         csv={["email", "name", "role", "extension"]}
         columns={[
-          { header: "E-mail address", sort: "email", cell: ({ email }) => email },
+          {
+            header: "E-mail address",
+            sort: "email",
+            cell: ({ email, unconfirmed }) => (unconfirmed ? `${email} (unconfirmed)` : email),
+          },
           { header: "Name", sort: "name", cell: ({ name }) => name },
           { header: "Role", sort: "role", cell: ({ role = "user" }) => ROLE_LABELS[role] },
           { header: "Extension", sort: "extension", secondary: true, cell: ({ extension }) => extension },

@@ -57,10 +57,10 @@ export function InvitationResult({ email, invitation }: { email: string; invitat
         <Alert color="green">The invitation was sent to {email}.</Alert>
       ) : (
         <Alert color="yellow" title="No e-mail was sent">
-          {mail_error && errorText(mail_error)} Give the link to the user yourself.
+          {mail_error && errorText(mail_error)} {link && "Give the link to the user yourself."}
         </Alert>
       )}
-      <CopyField label="Invitation link" value={link} description="The user opens it to choose a password." />
+      {link && <CopyField label="Invitation link" value={link} description="The user opens it to choose a password." />}
     </>
   );
 }

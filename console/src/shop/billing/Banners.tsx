@@ -68,6 +68,12 @@ export function Banners(props: Props) {
   return (
     <>
       {standing && <Restriction standing={standing} />}
+      {standing?.frozen && (
+        <Notice tone="bad" title="The account is frozen">
+          You can only read and pay. {standing.freeze?.reason && `Reason: ${errorText(standing.freeze.reason)} `}
+          Contact your provider.
+        </Notice>
+      )}
       <Overdue {...props} />
       {paused && (
         <Notice tone="warning" title="Automatic payments are paused">

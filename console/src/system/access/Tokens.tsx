@@ -89,6 +89,7 @@ export default function Tokens() {
           },
           { header: "Scope", sort: "tenant", cell: scope },
           { header: "Created", sort: "created", secondary: true, cell: (token) => formatDate(token.created) },
+          { header: "Created by", secondary: true, cell: (token) => token.creator },
           showsAll && {
             header: "Expires",
             sort: "until",
