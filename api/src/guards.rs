@@ -1,4 +1,4 @@
-//! Rules beyond roles that protect tenants from each other, and strangers and the provider from a tenant.
+//! Rules beyond roles that protect tenants from each other, and third parties and the provider from a tenant.
 //!
 //! They depend on who asks, which `apply` does not know. [`check_changes`] therefore sees every change of the
 //! configuration that a token proposes, whichever route has built it.

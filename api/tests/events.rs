@@ -92,7 +92,7 @@ async fn a_stream_ends_when_its_user_is_demoted_or_its_token_expires() {
     let until = node.cluster.view().time.plus_ms(60_000);
     let (secret, token) = tandem_api::token::generate("brief".into(), until).unwrap();
     let put = ConfigChange::put("acme", Token { until: Some(until), ..token });
-    let commit = async |command| {
+    let commit = async |command: Command| {
         let principal = Principal::Node(node.cluster.node_id());
         node.cluster.propose(principal, None, command).await.unwrap().outcome.unwrap();
     };

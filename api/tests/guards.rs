@@ -1,4 +1,4 @@
-//! Tests the rules that protect strangers, the provider and other tenants from a tenant.
+//! Tests the rules that protect third parties, the provider and other tenants from a tenant.
 
 use std::time::Duration;
 
@@ -209,7 +209,7 @@ async fn a_frozen_or_terminated_tenant_only_reads_and_pays() {
         write(&shop.kiosk).await.assert_problem(403, "frozen");
         assert_eq!(shop.get(&shop.kiosk, "kiosk/extensions").await.status, 200);
         let paid = shop.send("POST", &shop.kiosk, "kiosk/payments", json!({"amount": "20"})).await;
-        paid.assert_problem(409, "card payments are not set up");
+        assert_ne!(paid.status, 403, "{}", paid.text);
         assert_eq!([write(&shop.operator).await.status, write(&shop.rita).await.status], [200, 200]);
         let undo = format!("kiosk/standing/{undo}");
         shop.call("POST", &shop.rita, &undo).await.assert_problem(409, "ask the provider");

@@ -136,7 +136,7 @@ fn contacts(view: &State, call: &EmergencyCall) -> BTreeSet<String> {
     administrators.take(10).map(|user| user.email.clone()).collect()
 }
 
-/// The call as a recipient learns of it. Probation withholds no notification, only the text that the tenant has written.
+/// The call as a recipient learns of it. Probation withholds no notification, only the tenant's own text.
 fn shown_to(view: &State, call: &EmergencyCall, to: &str) -> EmergencyCall {
     let mut call = call.clone();
     if !tandem_state::commerce::recipients::is_allowed(view, call.tenant, to) {
@@ -181,8 +181,7 @@ mod tests {
 
     #[test]
     fn an_unconfirmed_contact_is_notified_without_the_tenants_text() {
-        let mut view = State::default();
-        view.apply_version = 5;
+        let mut view = State { apply_version: 5, ..State::default() };
         let mut call =
             EmergencyCall { tenant: TenantId(1), location: "pay-here".into(), ..Default::default() };
         (call.from.number, call.from.name) = ("101".into(), "Pay here".into());

@@ -12,7 +12,7 @@ pub(crate) fn may_vouch(session: &Session, owner: TenantId) -> bool {
     session.sells_to(owner) || !recipients::needs_confirmation(&session.view, owner)
 }
 
-/// Decides whether a submitted user is unconfirmed. Whoever may vouch confirms a user by setting a password.
+/// Decides whether a submitted user is unconfirmed. A session that may vouch confirms one by setting a password.
 pub(crate) fn set_confirmation(session: &Session, owner: TenantId, user: &mut User) {
     let has_password = !(user.password.is_none() && user.password_hash.is_none());
     user.unconfirmed = match session.view.find::<User>(owner, &user.email) {

@@ -88,7 +88,7 @@ async fn invite(
         ));
     }
     let mail_error = send(api, &session, owner, &link).await.err();
-    // Whoever opens the link confirms the address.
+    // Opening the link confirms the address.
     let is_shown = !user.unconfirmed || users::may_vouch(&session, owner);
     let link = if is_shown { link.url } else { String::new() };
     let view = UserInvitationView { link, mailed: mail_error.is_none(), mail_error };

@@ -1,4 +1,4 @@
-//! A customer's standing: restricting, suspending, resuming, terminating and freezing it, its probation and its dunning.
+//! A customer's standing: restricting, suspending, resuming, terminating and freezing it, its probation and dunning.
 
 use axum::body::HttpBody as _;
 use axum::extract::{FromRequest, Request};
@@ -140,7 +140,8 @@ async fn freeze(api: Shared, Path(tenant): Path<String>, request: Reasoned) -> S
 
 /// Unfreeze a tenant
 ///
-/// Lifts a freeze. A terminated tenant stays frozen until staff resume it. A reseller cannot lift the provider's freeze.
+/// Lifts a freeze. A terminated tenant stays frozen until staff resume it. A reseller cannot lift a freeze by
+/// the provider.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/standing/unfreeze", tag = "standing",
     params(("tenant" = String, Path)), responses((status = 200, body = StandingView)))]
 async fn unfreeze(api: Shared, Path(tenant): Path<String>, request: WriteRequest) -> StandingResponse {

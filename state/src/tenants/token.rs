@@ -59,8 +59,8 @@ pub struct Token {
     #[n(11, since = 3)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub provisioning: bool,
-    /// Creator. The user who created the token, directly or with another token; or else the ID of the creating token.
-    /// Empty if it is not known. Example: `"ann@example.com"`.
+    /// Creator. The user who created the token, directly or with another token. Empty if it is not known.
+    /// Example: `"ann@example.com"`.
     #[n(12, since = 5)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub creator: String,

@@ -30,8 +30,14 @@ pub(crate) async fn cancel_unpaid(api: &Api, session: &Session, name: &str) -> R
     for action in actions {
         execute(api, session, None, Action::Tenant(tenant, action).into()).await?;
     }
-    let has_ended = |payment: &Payment| payment.state != PaymentState::Pending;
-    let ended = payments.into_iter().map(|id| wait_until(api, tenant, id, has_ended));
-    futures_util::future::join_all(ended).await;
+    for id in payments {
+        if !wait_until(api, tenant, id, has_ended).await.payment(tenant, id).is_none_or(has_ended) {
+            break;
+        }
+    }
     Ok(())
+}
+
+fn has_ended(payment: &Payment) -> bool {
+    payment.state != PaymentState::Pending
 }
