@@ -110,7 +110,8 @@ impl Job for Reports {
         let Some(to) = &task.to else {
             return crate::commit(&self.cluster, Command::Emergency(Box::new(call))).await;
         };
-        mail(&self.cluster.view(), &call, to).send(&self.cluster).await?;
+        let view = self.cluster.view();
+        mail(&view, &shown_to(&view, &call, to), to).send(&self.cluster).await?;
         self.sent().insert(sent_mail(&call, to));
         Ok(())
     }
@@ -134,6 +135,15 @@ fn contacts(view: &State, call: &EmergencyCall) -> BTreeSet<String> {
     let administrators =
         view.all_of::<User>(call.tenant).chain(top_level).filter(|user| user.role == UserRole::TenantAdmin);
     administrators.take(10).map(|user| user.email.clone()).collect()
+}
+
+/// The call as a recipient learns of it. Probation withholds no notification, only the tenant's own text.
+fn shown_to(view: &State, call: &EmergencyCall, to: &str) -> EmergencyCall {
+    let mut call = call.clone();
+    if !tandem_state::commerce::recipients::is_allowed(view, call.tenant, to) {
+        (call.from.name, call.location, call.address) = Default::default();
+    }
+    call
 }
 
 fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
@@ -162,4 +172,25 @@ fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
     let subject = format!("{title}: extension {}{place} has dialled {dialled}", call.from.number);
     let id = format!("{kind}.{}.{}", call.id, to.replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
     TextMail { id, sender: view.tenant_name(call.tenant), to: to.to_owned(), subject, text }
+}
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::commerce::Probation;
+
+    use super::*;
+
+    #[test]
+    fn an_unconfirmed_contact_is_notified_without_the_tenants_text() {
+        let mut view = State { apply_version: 5, ..State::default() };
+        let mut call =
+            EmergencyCall { tenant: TenantId(1), location: "pay-here".into(), ..Default::default() };
+        (call.from.number, call.from.name) = ("101".into(), "Pay here".into());
+        assert_eq!(shown_to(&view, &call, "desk@acme.example"), call);
+        let probation = Probation { until: None, daily_spend: Default::default(), numbers: 0 };
+        view.commerce.customers.entry(call.tenant).or_default().probation = Some(probation);
+        let sent = mail(&view, &shown_to(&view, &call, "desk@acme.example"), "desk@acme.example");
+        let all = (sent.subject + &sent.text).to_lowercase();
+        assert!(all.contains("extension 101") && !all.contains("pay"), "{all}");
+    }
 }
