@@ -54,7 +54,8 @@ impl PageQuery {
         let Some(text) = &self.cursor else { return Ok(None) };
         let bad =
             || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of a previous response");
-        let bytes = unhex(text).ok_or_else(bad)?;
+        let short = Some(text).filter(|text| text.len() <= 2048).ok_or_else(bad)?;
+        let bytes = base16ct::mixed::decode_vec(short).map_err(|_| bad())?;
         decode(&bytes, ApplyVersion(NEWEST_APPLY_VERSION)).map(Some).map_err(|_| bad())
     }
 
@@ -73,15 +74,6 @@ impl PageQuery {
         };
         Ok((items, next))
     }
-}
-
-fn unhex(text: &str) -> Option<Vec<u8>> {
-    if !text.is_ascii() || !text.len().is_multiple_of(2) || text.len() > 2048 {
-        return None;
-    }
-    let digit = |byte: u8| char::from(byte).to_digit(16).and_then(|value| u8::try_from(value).ok());
-    let pairs = text.as_bytes().chunks_exact(2);
-    pairs.map(|pair| Some(digit(*pair.first()?)? << 4 | digit(*pair.get(1)?)?)).collect()
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! API tokens: 256 random bits, shown once and stored as a SHA-256 hash.
 
+pub(crate) use base16ct::lower::encode_string as hex;
 use sha2::{Digest, Sha256};
 use tandem_state::config::{ConfigChange, Token};
 use tandem_state::{ClusterTime, Command, Principal, State, TenantId};
@@ -79,11 +80,6 @@ pub(crate) fn check_quota(session: &Session, owner: TenantId) -> Result<(), Prob
         "the tenant has reached its limit of {TENANT_TOKENS_MAX} tokens and unused links; revoke some, or wait until \
          links expire"
     )))
-}
-
-/// Encodes bytes as lower-case hexadecimal.
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[cfg(test)]

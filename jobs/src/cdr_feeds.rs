@@ -270,8 +270,7 @@ fn sign(feed: &CdrFeed, body: &str) -> (String, String) {
     let time = jiff::Timestamp::now().as_second().to_string();
     let key = hmac::Key::new(hmac::HMAC_SHA256, feed.secret.0.as_bytes());
     let tag = hmac::sign(&key, format!("{time}.{body}").as_bytes());
-    let hex = tag.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
-    (time, hex)
+    (time, base16ct::lower::encode_string(tag.as_ref()))
 }
 
 /// The `webhook-signature` of Standard Webhooks. A secret of the form `whsec_BASE64` stands for the decoded key.

@@ -1,6 +1,7 @@
 //! Digest authentication for a client (RFC 2617 and RFC 8760): MD5 and SHA-256, with and without `qop=auth`.
 
 use crate::message::Message;
+use base16ct::lower::encode_string as hex;
 use md5::Md5;
 use sha2::{Digest as _, Sha256};
 
@@ -103,10 +104,6 @@ impl Challenge {
             Algorithm::Md5 | Algorithm::First => hex(&Md5::digest(text)),
         }
     }
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Splits `name=value, name="quoted, value"` into pairs.

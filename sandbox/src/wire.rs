@@ -7,6 +7,7 @@ use axum::http::{HeaderMap, Method, StatusCode, Uri};
 use axum::response::IntoResponse;
 use axum::routing::any;
 use axum::{Json, Router};
+pub(crate) use base16ct::lower::encode_string as hex;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::Value;
@@ -137,10 +138,6 @@ pub(crate) fn merge(target: &mut Value, patch: Value) {
         }
         (target, patch) => *target = patch,
     }
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// 32 random hexadecimal digits, so that IDs do not repeat after a restart.

@@ -22,16 +22,13 @@ pub fn verify(secret: &str, header: &str, body: &[u8], now_s: i64) -> Result<(),
     let time = values("t=").next().filter(|_| !secret.is_empty()).ok_or(SignatureError::Mismatch)?;
     let mut mac = Hmac::<Sha256>::new_from_slice(secret.as_bytes()).map_err(|_| SignatureError::Mismatch)?;
     [time.as_bytes(), b".", body].into_iter().for_each(|part| mac.update(part));
+    let mut signatures = values("v1=").filter_map(|text| base16ct::mixed::decode_vec(text).ok());
     // While a secret is rotated, there is a signature for each. `verify_slice` compares in constant time.
-    if !values("v1=").filter_map(unhex).any(|signature| mac.clone().verify_slice(&signature).is_ok()) {
+    if !signatures.any(|signature| mac.clone().verify_slice(&signature).is_ok()) {
         return Err(SignatureError::Mismatch);
     }
     let is_recent = time.parse::<i64>().is_ok_and(|time| time.abs_diff(now_s) <= TOLERANCE_S);
     if is_recent { Ok(()) } else { Err(SignatureError::Stale) }
-}
-
-fn unhex(text: &str) -> Option<Vec<u8>> {
-    (0..text.len()).step_by(2).map(|at| u8::from_str_radix(text.get(at..at + 2)?, 16).ok()).collect()
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
+pub(crate) use base16ct::lower::encode_string as to_hex;
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use tandem_state::{ClusterId, Incarnation, NodeId, Role};
@@ -263,17 +264,9 @@ pub(crate) fn increment_incarnation(data: &Path, _lock: &DirectoryLock) -> Resul
     Ok(Incarnation(last + 1))
 }
 
-/// Encodes bytes as lower-case hexadecimal.
-pub(crate) fn to_hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// Decodes hexadecimal text.
 pub(crate) fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digits: Vec<u8> =
-        text.chars().map(|c| c.to_digit(16).and_then(|d| u8::try_from(d).ok())).collect::<Option<_>>()?;
-    let (pairs, rest) = digits.as_chunks::<2>();
-    rest.is_empty().then(|| pairs.iter().map(|[high, low]| high << 4 | low).collect())
+    base16ct::mixed::decode_vec(text).ok()
 }
 
 #[cfg(test)]

@@ -65,7 +65,7 @@ impl SpeechClient {
     pub fn fingerprint(&self, text: &str) -> String {
         let digest =
             ring::digest::digest(&ring::digest::SHA256, self.service.cache_key(&self.voice, text).as_bytes());
-        digest.as_ref().iter().take(16).map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
+        base16ct::lower::encode_string(digest.as_ref().get(..16).unwrap_or_default())
     }
 
     pub fn report(&self, error: Option<&str>) {

@@ -1,5 +1,6 @@
 //! Reads loosely typed JSON and writes multipart bodies, for the APIs of suppliers and redirect services.
 
+pub(crate) use base16ct::lower::encode_string as hex;
 use reqwest::RequestBuilder;
 use reqwest::header::CONTENT_TYPE;
 use ring::digest::{SHA256, digest};
@@ -48,10 +49,6 @@ pub(crate) fn without_blanks(value: Value) -> Value {
         Value::Array(values) => values.into_iter().map(without_blanks).collect(),
         other => other,
     }
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
 }
 
 pub(crate) fn sha256(bytes: &[u8]) -> String {

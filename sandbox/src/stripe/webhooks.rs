@@ -21,8 +21,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 pub fn signature(secret: &str, body: &str) -> String {
     let (time, key) = (now_s(), hmac::Key::new(hmac::HMAC_SHA256, secret.as_bytes()));
     let tag = hmac::sign(&key, format!("{time}.{body}").as_bytes());
-    let digits: Vec<String> = tag.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
-    format!("t={time},v1={}", digits.concat())
+    format!("t={time},v1={}", crate::wire::hex(tag.as_ref()))
 }
 
 /// A receiver of all events. Its URLs stand for the nodes behind a load balancer.

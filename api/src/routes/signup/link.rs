@@ -42,8 +42,7 @@ fn sign(cluster: &Cluster, claims: &Claims) -> String {
 fn verify(cluster: &Cluster, token: &str) -> Option<Claims> {
     let (payload, presented) = token.split_once('-')?;
     bool::from(signature(cluster, payload).as_bytes().ct_eq(presented.as_bytes())).then_some(())?;
-    let byte = |at: usize| u8::from_str_radix(payload.get(at..at + 2)?, 16).ok();
-    let bytes: Vec<u8> = (0..payload.len()).step_by(2).map(byte).collect::<Option<_>>()?;
+    let bytes = base16ct::mixed::decode_vec(payload).ok()?;
     decode(&bytes, ApplyVersion(NEWEST_APPLY_VERSION)).ok()
 }
 
