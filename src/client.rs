@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::Context;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -312,8 +313,9 @@ fn token() -> anyhow::Result<String> {
 
 /// Percent-encodes text as one path segment.
 pub(crate) fn segment(text: &str) -> String {
-    let plain = |b: &u8| b.is_ascii_alphanumeric() || b"-_.~+".contains(b);
-    text.bytes().map(|b| if plain(&b) { char::from(b).to_string() } else { format!("%{b:02X}") }).collect()
+    const ESCAPED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~').remove(b'+');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 #[cfg(test)]

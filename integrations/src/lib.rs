@@ -11,6 +11,7 @@ pub mod hep;
 pub mod mail_token;
 pub mod oidc;
 mod outside;
+mod percent;
 pub mod push;
 pub mod sms;
 pub mod speech;

@@ -19,6 +19,7 @@ use tandem_state::TenantId;
 use tandem_state::config::IdentityProvider;
 use tandem_state::integrations::Counterpart;
 
+use crate::percent::percent_encode;
 use crate::{Outside, Response};
 use discovery::Endpoints;
 pub use person::Person;
@@ -128,7 +129,8 @@ impl Client<'_> {
         if secret.is_empty() {
             form.push(("client_id", id));
         } else if endpoints.takes_basic_auth {
-            request = request.basic_auth(form_encoded(id), Some(form_encoded(secret)));
+            // RFC 6749 section 2.3.1.
+            request = request.basic_auth(percent_encode(id), Some(percent_encode(secret)));
         } else {
             form.extend([("client_id", id), ("client_secret", secret)]);
         }
@@ -181,14 +183,6 @@ fn text<'a>(object: &'a Value, name: &str) -> &'a str {
 
 fn quoted(text: &str) -> String {
     format!("{:?}", text.chars().take(QUOTED_CHARS_MAX).collect::<String>())
-}
-
-/// Basic authentication carries the client's ID and secret percent-encoded (RFC 6749 section 2.3.1).
-fn form_encoded(text: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-    text.bytes()
-        .map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") })
-        .collect()
 }
 
 fn is_same_issuer(one: &str, other: &str) -> bool {

@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use axum::Extension;
 use axum::http::StatusCode;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use tandem_state::bounds::NAME_MAX;
 use tandem_state::config::{ConfigChange, Kind, PlainPassword, Resource, Token, User};
@@ -137,10 +138,8 @@ pub(crate) async fn confirm(
 }
 
 fn percent_encoded(text: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"@.-_".contains(&byte);
-    text.bytes()
-        .map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") })
-        .collect()
+    const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'@').remove(b'.').remove(b'-').remove(b'_');
+    utf8_percent_encode(text, ESCAPED).to_string()
 }
 
 fn link_used() -> Problem {

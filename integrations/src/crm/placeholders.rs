@@ -9,6 +9,8 @@ use serde_json::Value;
 
 use super::{Variables, value};
 
+pub(super) use crate::percent::percent_encode;
+
 /// Replaces the placeholders of a text.
 pub(super) fn fill(text: &str, variables: &Variables) -> Result<String, String> {
     fill_with(text, &mut |placeholder| evaluate(placeholder, variables))
@@ -140,14 +142,6 @@ fn time(text: &str, format: &str) -> Result<String, String> {
 fn backslash(text: &str, special: &str) -> String {
     let escape = |c: char| [special.contains(c).then_some('\\'), Some(if c.is_control() { ' ' } else { c })];
     text.chars().flat_map(escape).flatten().collect()
-}
-
-pub(super) fn percent_encode(text: &str) -> String {
-    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    text.bytes().map(encode).collect()
 }
 
 #[cfg(test)]
