@@ -1,5 +1,6 @@
 //! Writes JSON values as CSV (RFC 4180).
 
+use csv::{Terminator, WriterBuilder};
 use serde_json::Value;
 use tandem_state::escape::{escape_controls, escape_formula};
 
@@ -11,7 +12,13 @@ pub fn header(columns: &[impl AsRef<str>]) -> String {
 
 /// One line. A missing value gives an empty field.
 pub fn line<'a>(values: impl Iterator<Item = Option<&'a Value>>) -> String {
-    values.map(field).collect::<Vec<_>>().join(",") + "\r\n"
+    let mut writer =
+        WriterBuilder::new().terminator(Terminator::CRLF).buffer_capacity(256).from_writer(Vec::new());
+    // Writing to memory cannot fail.
+    let bytes = writer.write_record(values.map(field)).ok().and_then(|()| writer.into_inner().ok());
+    // `csv` quotes a lone empty field.
+    let line = bytes.and_then(|bytes| String::from_utf8(bytes).ok()).filter(|line| line != "\"\"\r\n");
+    line.unwrap_or_else(|| "\r\n".to_owned())
 }
 
 /// The value at a dotted path, such as `quality.mos_x100`.
@@ -19,7 +26,7 @@ pub fn at_path<'a>(item: &'a Value, path: &str) -> Option<&'a Value> {
     path.split('.').try_fold(item, |value, name| value.get(name))
 }
 
-/// Formats a value as a CSV field (RFC 4180), always on one line. Text that a spreadsheet would run as a formula is
+/// The text of a field, always on one line. Text that a spreadsheet would run as a formula is
 /// escaped (CSV injection).
 fn field(value: Option<&Value>) -> String {
     let text = match value {
@@ -27,8 +34,7 @@ fn field(value: Option<&Value>) -> String {
         Some(Value::String(text)) => escape_controls(text),
         Some(other) => other.to_string(),
     };
-    let text = escape_formula(&text);
-    if text.contains(['"', ',']) { format!("\"{}\"", text.replace('"', "\"\"")) } else { text }
+    escape_formula(&text)
 }
 
 #[cfg(test)]
@@ -37,11 +43,18 @@ mod tests {
 
     #[test]
     fn fields_are_quoted_and_formulas_are_escaped() {
-        let of = |text: &str| field(Some(&text.into()));
+        let of = |text: &str| line([Some(&text.into())].into_iter()).replace("\r\n", "");
         assert_eq!(of("Doe, \"John\""), "\"Doe, \"\"John\"\"\"");
         assert_eq!(of("=cmd()"), "'=cmd()");
         assert_eq!(of("0\r\nforged,row"), "\"0\\r\\nforged,row\"");
         assert_eq!(of("+442075866660"), "+442075866660");
-        assert_eq!(field(None), "");
+    }
+
+    #[test]
+    fn lines_end_with_crlf_and_missing_values_are_empty() {
+        let values = [Value::Null, serde_json::json!([1, 2]), "a; b".into(), "é".repeat(300).into()];
+        assert_eq!(line(values.iter().map(Some)), format!(",\"[1,2]\",a; b,{}\r\n", "é".repeat(300)));
+        assert_eq!(line([None, None].into_iter()), ",\r\n");
+        assert_eq!(line([None].into_iter()), "\r\n");
     }
 }

@@ -6,7 +6,6 @@ use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Queue;
-use tandem_state::escape::escape_formula;
 use tandem_state::{ClusterTime, QueueStats, StatsSubject, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
@@ -245,24 +244,22 @@ fn csv(rows: &[(ClusterTime, StatsSubject, QueueStats)]) -> Response {
             StatsSubject::Agent(number) => ("", number.as_str()),
         };
         let all = StatsView::from(*one);
-        let percent = |share: Option<u64>| share.map_or_else(String::new, |share| share.to_string());
-        let cells = [
-            rfc3339(*hour),
-            escape_formula(queue),
-            agent.to_owned(),
-            all.offered.to_string(),
-            all.answered.to_string(),
-            all.abandoned.to_string(),
-            all.overflowed.to_string(),
-            percent(all.service_level_percent.map(u64::from)),
-            all.answer_speed_s.to_string(),
-            all.longest_wait_s.to_string(),
-            all.talk_s.to_string(),
-            all.wrap_up_s.to_string(),
-            percent(all.occupancy_percent),
+        let cells: [serde_json::Value; 13] = [
+            rfc3339(*hour).into(),
+            queue.into(),
+            agent.into(),
+            all.offered.into(),
+            all.answered.into(),
+            all.abandoned.into(),
+            all.overflowed.into(),
+            all.service_level_percent.into(),
+            all.answer_speed_s.into(),
+            all.longest_wait_s.into(),
+            all.talk_s.into(),
+            all.wrap_up_s.into(),
+            all.occupancy_percent.into(),
         ];
-        text.push_str(&cells.join(","));
-        text.push_str("\r\n");
+        text += &tandem_billing::csv::line(cells.iter().map(Some));
     }
     ([(axum::http::header::CONTENT_TYPE, "text/csv; charset=utf-8")], text).into_response()
 }

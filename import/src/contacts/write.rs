@@ -1,5 +1,6 @@
 //! Writes a phone book as CSV with Outlook's headers, or as vCards of version 3.0.
 
+use csv::{Terminator, WriterBuilder};
 use tandem_state::config::Contact;
 use tandem_state::escape::escape_formula;
 use tandem_state::integrations::crm::PhoneLabel;
@@ -42,10 +43,11 @@ pub fn to_csv(contacts: &[&Contact]) -> String {
 }
 
 fn row<'a>(cells: impl Iterator<Item = &'a str>) -> String {
-    let quoted = |cell: String| {
-        if cell.contains(['"', ',', ';']) { format!("\"{}\"", cell.replace('"', "\"\"")) } else { cell }
-    };
-    cells.map(escape_formula).map(quoted).collect::<Vec<_>>().join(",") + "\r\n"
+    // A cell with the comment character is quoted. Some spreadsheets split rows at semicolons.
+    let mut writer =
+        WriterBuilder::new().terminator(Terminator::CRLF).comment(Some(b';')).from_writer(Vec::new());
+    let bytes = writer.write_record(cells.map(escape_formula)).ok().and_then(|()| writer.into_inner().ok());
+    bytes.and_then(|bytes| String::from_utf8(bytes).ok()).unwrap_or_default()
 }
 
 pub fn to_vcards(contacts: &[&Contact]) -> String {
@@ -79,4 +81,13 @@ fn folded(line: &str) -> String {
         bytes += c.len_utf8();
     }
     text + "\r\n"
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn cells_with_quotes_or_either_separator_are_quoted() {
+        let row = super::row(["a;b", "a,b", "a\"b", "=1", "", "+44"].into_iter());
+        assert_eq!(row, "\"a;b\",\"a,b\",\"a\"\"b\",'=1,,+44\r\n");
+    }
 }
