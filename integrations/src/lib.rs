@@ -6,6 +6,7 @@
 mod access_token;
 pub mod buckets;
 pub mod crm;
+mod der;
 pub mod graph;
 pub mod hep;
 pub mod mail_token;

@@ -3,7 +3,6 @@
 mod cache;
 mod certificate;
 mod crl;
-mod der;
 mod fetch;
 mod profile;
 mod sign;

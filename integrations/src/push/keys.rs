@@ -1,13 +1,15 @@
 //! The private keys of push services, and the JSON Web Tokens (RFC 7519) that they sign.
 
 use base64::Engine as _;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::rand::SystemRandom;
 use ring::signature::{
     ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RSA_PKCS1_SHA256, RsaKeyPair,
 };
 use serde_json::Value;
 use tandem_state::config::{PushKeys, PushKind, Secret};
+
+use crate::der::{pem_block, pem_blocks};
 
 const NO_RANDOMNESS: &str = "the system gives no random numbers";
 
@@ -25,15 +27,13 @@ pub fn prepare_keys(kind: PushKind, private_key: &Secret) -> Result<PushKeys, St
 
 fn generate() -> Result<Secret, String> {
     let der = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &SystemRandom::new());
-    let text = STANDARD.encode(der.map_err(|_| NO_RANDOMNESS)?);
-    let lines: Vec<_> = text.as_bytes().chunks(64).map(String::from_utf8_lossy).collect();
-    Ok(Secret(format!("-----BEGIN PRIVATE KEY-----\n{}\n-----END PRIVATE KEY-----\n", lines.join("\n"))))
+    Ok(Secret(pem_block(der.map_err(|_| NO_RANDOMNESS)?.as_ref(), "PRIVATE KEY")))
 }
 
 /// Decodes PEM. A key that was pasted from a JSON file may have `\n` in place of its line breaks.
 fn der(pem: &Secret) -> Vec<u8> {
-    let body = pem.0.split("-----").nth(2).unwrap_or_default().replace("\\n", "");
-    STANDARD.decode(body.split_whitespace().collect::<String>()).unwrap_or_default()
+    let blocks = pem_blocks(&pem.0.replace("\\n", "\n"), "PRIVATE KEY");
+    blocks.into_iter().flatten().next().unwrap_or_default()
 }
 
 fn p256(pem: &Secret) -> Result<EcdsaKeyPair, String> {

@@ -6,7 +6,7 @@ use rustls_pki_types::{CertificateDer, UnixTime};
 use webpki::{EndEntityCert, ExtendedKeyUsageValidator, KeyPurposeIdIter, anchor_from_trusted_cert};
 use x509_parser::certificate::X509Certificate;
 
-use super::der::{content, elements, pem_blocks};
+use crate::der::{content, elements, pem_blocks};
 
 /// 1.3.6.1.5.5.7.1.26
 const TN_AUTH_LIST: &[u8] = &[0x2b, 6, 1, 5, 5, 7, 1, 26];

@@ -8,7 +8,7 @@ use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::{CRLDistributionPoint, DistributionPointName, GeneralName, ParsedExtension};
 use x509_parser::parse_x509_crl;
 
-use super::der::{content, pem_blocks};
+use crate::der::{content, pem_blocks};
 
 /// 2.5.29.29. The extension names the issuer of its entry, and of those that follow.
 const CERTIFICATE_ISSUER: &[u8] = &[0x55, 29, 29];

@@ -7,9 +7,9 @@ use tandem_state::config::{StirShaken, ValidationError};
 use x509_parser::certificate::X509Certificate;
 
 use super::certificate::{self, Certificates, parse};
-use super::der::{pem_block, pem_blocks};
 use super::fetch::check_x5u;
 use super::sign::key_pair;
+use crate::der::{pem_block, pem_blocks};
 
 /// A new certificate may start this far in the future, because the CA's clock differs from the node's.
 const CLOCK_SKEW_MS: u64 = 60_000;

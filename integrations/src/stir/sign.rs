@@ -11,7 +11,7 @@ use tandem_state::config::StirShaken;
 use tandem_state::integrations::stir::Attestation;
 
 use super::certificate::{self, parse};
-use super::der::{content, elements, pem_blocks};
+use crate::der::{content, elements, pem_blocks};
 
 /// A profile's key, with the URL of its certificate. Its methods take numbers without `+`, and return the value of an
 /// `Identity` header.

@@ -9,9 +9,9 @@ use tandem_state::integrations::stir::{Chain, Passport, Verification, Verificati
 use super::cache::Cache;
 use super::certificate::{self, Certificates, parse};
 use super::crl::{self, Crl};
-use super::der::pem_blocks;
 use super::fetch::{self, Document, Source};
 use crate::Outside;
+use crate::der::pem_blocks;
 
 /// The largest difference between the clock and the `iat` of a call's last PASSporT.
 const FRESH_S: u64 = 60;

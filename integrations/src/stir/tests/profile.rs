@@ -18,12 +18,14 @@ fn a_chain_is_published_in_strict_pem_however_it_was_given() {
     for certificate in [
         format!("\u{feff}{}", pem.replace('\n', "\r\n")),
         pem.replace('\n', " "),
+        pem.replace('\n', "\n\n"),
         pem.replace("-----\n-----", "----------"),
         format!("subject=CN=SHAKEN 1234\n{pem}"),
     ] {
         assert_eq!(read_pem(&certificate), read_pem(pem));
         assert_eq!(published_chain(&StirShaken { certificate, ..good.clone() }), *pem);
     }
+    assert_eq!(read_pem(&format!("{pem}{}", &pem[..100])), None, "the last block has no end");
 }
 
 #[test]
