@@ -2,17 +2,14 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use ring::signature::{
-    ECDSA_P256_SHA256_FIXED, RSA_PKCS1_2048_8192_SHA256, RSA_PSS_2048_8192_SHA256, RsaParameters,
-    RsaPublicKeyComponents, UnparsedPublicKey,
-};
+use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use serde_json::Value;
 
 use super::{quoted, text};
 
 /// The tolerated difference between the clocks.
 const LEEWAY_S: f64 = 60.0;
-const ALGORITHMS: [&str; 3] = ["RS256", "PS256", "ES256"];
+const ALGORITHMS: [Algorithm; 3] = [Algorithm::RS256, Algorithm::PS256, Algorithm::ES256];
 /// Bounds the signature checks for one token.
 const KEYS_TRIED_MAX: usize = 16;
 
@@ -25,12 +22,7 @@ pub(super) struct Expected<'a> {
 
 /// Returns the claims of a valid token. `keys` is the issuer's JWK set.
 pub(super) fn verify(token: &str, keys: &Value, expected: &Expected<'_>) -> Result<Value, String> {
-    let malformed = || "the server sent no valid ID token".to_owned();
-    let (signed, signature) = token.rsplit_once('.').ok_or_else(malformed)?;
-    let (header, claims) = signed.split_once('.').ok_or_else(malformed)?;
-    let json = |part: &str| serde_json::from_slice::<Value>(&decode(part)?).ok();
-    let (header, claims) = json(header).zip(json(claims)).ok_or_else(malformed)?;
-    check_signature(&header, keys, signed.as_bytes(), &decode(signature).ok_or_else(malformed)?)?;
+    let claims = signed_claims(token, keys)?;
     match wrong_claim(&claims, expected) {
         Some(why) => Err(format!("the ID token {why}")),
         None => Ok(claims),
@@ -46,7 +38,7 @@ pub(super) fn check_keys(keys: &Value) -> Result<(), String> {
 }
 
 fn decode(part: &str) -> Option<Vec<u8>> {
-    URL_SAFE_NO_PAD.decode(part.trim_end_matches('=')).ok()
+    URL_SAFE_NO_PAD.decode(part).ok()
 }
 
 fn signing_keys(keys: &Value) -> impl Iterator<Item = &Value> {
@@ -54,37 +46,36 @@ fn signing_keys(keys: &Value) -> impl Iterator<Item = &Value> {
     all.filter(|key| ["", "sig"].contains(&text(key, "use")))
 }
 
-fn check_signature(header: &Value, keys: &Value, signed: &[u8], signature: &[u8]) -> Result<(), String> {
-    let (algorithm, id) = (text(header, "alg"), text(header, "kid"));
-    if !ALGORITHMS.contains(&algorithm) || header.get("crit").is_some() {
-        return Err(format!(
-            "the ID token is signed with {}; choose RS256, PS256 or ES256",
-            quoted(algorithm)
-        ));
-    }
-    let fits =
-        |key: &&Value| ["", text(key, "kid")].contains(&id) && ["", algorithm].contains(&text(key, "alg"));
-    let mut candidates = signing_keys(keys).filter(fits).take(KEYS_TRIED_MAX);
-    if candidates.any(|key| verify_with(key, algorithm, signed, signature).is_some()) {
-        return Ok(());
-    }
-    Err("the ID token's signature matches none of the server's keys".to_owned())
+/// The claims of a token that one of the keys has signed.
+fn signed_claims(token: &str, keys: &Value) -> Result<Value, String> {
+    // The library's header type drops `crit`, and cannot name an unknown algorithm.
+    let header = token.split_once('.').and_then(|(part, _)| serde_json::from_slice(&decode(part)?).ok());
+    let header: Value = header.ok_or("the server sent no valid ID token")?;
+    let (name, id) = (text(&header, "alg"), text(&header, "kid"));
+    let algorithm =
+        name.parse::<Algorithm>().ok().filter(|one| ALGORITHMS.contains(one) && header.get("crit").is_none());
+    let algorithm = algorithm.ok_or_else(|| {
+        format!("the ID token is signed with {}; choose RS256, PS256 or ES256", quoted(name))
+    })?;
+    // `wrong_claim` checks the claims, more strictly than the library does.
+    let mut validation = Validation::new(algorithm);
+    (validation.validate_exp, validation.validate_aud) = (false, false);
+    validation.required_spec_claims.clear();
+    let fits = |key: &&Value| ["", text(key, "kid")].contains(&id) && ["", name].contains(&text(key, "alg"));
+    let mut candidates = signing_keys(keys).filter(fits).take(KEYS_TRIED_MAX).filter_map(public_key);
+    let verified = candidates.find_map(|key| jsonwebtoken::decode::<Value>(token, &key, &validation).ok());
+    Ok(verified.ok_or("the ID token's signature matches none of the server's keys")?.claims)
 }
 
-fn verify_with(key: &Value, algorithm: &str, signed: &[u8], signature: &[u8]) -> Option<()> {
-    let part = |name: &str| decode(text(key, name));
-    let rsa = |parameters: &RsaParameters| {
-        // Some servers write a leading zero, which `ring` refuses.
-        let n: Vec<u8> = part("n")?.into_iter().skip_while(|byte| *byte == 0).collect();
-        RsaPublicKeyComponents { n, e: part("e")? }.verify(parameters, signed, signature).ok()
-    };
-    match (algorithm, text(key, "kty")) {
-        ("RS256", "RSA") => rsa(&RSA_PKCS1_2048_8192_SHA256),
-        ("PS256", "RSA") => rsa(&RSA_PSS_2048_8192_SHA256),
-        ("ES256", "EC") => {
-            let point = [vec![4], part("x")?, part("y")?].concat();
-            UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, point).verify(signed, signature).ok()
+fn public_key(key: &Value) -> Option<DecodingKey> {
+    let part = |name: &str| text(key, name).trim_end_matches('=');
+    match text(key, "kty") {
+        "RSA" => {
+            // Some servers write a leading zero, which `ring` refuses.
+            let n: Vec<u8> = decode(part("n"))?.into_iter().skip_while(|byte| *byte == 0).collect();
+            Some(DecodingKey::from_rsa_raw_components(&n, &decode(part("e"))?))
         }
+        "EC" => DecodingKey::from_ec_components(part("x"), part("y")).ok(),
         _ => None,
     }
 }
@@ -172,6 +163,12 @@ mod tests {
         );
         assert!(
             error(&own, "none").contains("choose RS256") && error(&own, "HS256").contains("choose RS256")
+        );
+        let rsa = json!({"keys": [{"kty": "RSA", "n": "AQAB", "e": "AQAB"}]});
+        assert!(
+            verify(&token(&own, "ES256", ("name", json!("Ann"))), &rsa, &EXPECTED)
+                .unwrap_err()
+                .contains("matches none")
         );
         assert!(verify("garbage", &published(&own), &EXPECTED).is_err());
         assert!(check_keys(&published(&own)).is_ok() && check_keys(&json!({"keys": []})).is_err());

@@ -41,7 +41,9 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
 }
 
 fn sign(push: &Push<'_>) -> Result<AccessToken, String> {
-    let header = json!({"alg": "ES256", "kid": push.service.key_id});
     let claims = json!({"iss": push.service.team_id, "iat": push.now_s()});
-    Ok(AccessToken::new(keys::es256(&push.service.private_key, &header, &claims)?, TOKEN_LIFETIME))
+    Ok(AccessToken::new(
+        keys::es256(&push.service.private_key, Some(&push.service.key_id), &claims)?,
+        TOKEN_LIFETIME,
+    ))
 }

@@ -48,7 +48,7 @@ async fn log_in(push: &Push<'_>) -> Result<AccessToken, String> {
     let url = if service.token_url.is_empty() { TOKEN_URL } else { &service.token_url };
     let claims =
         json!({"iss": service.email, "scope": SCOPE, "aud": url, "iat": now_s, "exp": now_s + 3_600});
-    let assertion = keys::rs256(&service.private_key, &json!({"alg": "RS256", "typ": "JWT"}), &claims)?;
+    let assertion = keys::rs256(&service.private_key, &claims)?;
     let form =
         [("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"), ("assertion", assertion.as_str())];
     let request = push.outside.request(TenantId::PROVIDER, Method::POST, url)?.form(&form);

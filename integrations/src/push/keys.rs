@@ -2,14 +2,13 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use ring::rand::SystemRandom;
-use ring::signature::{
-    ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RSA_PKCS1_SHA256, RsaKeyPair,
-};
+use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as _, RsaKeyPair};
 use serde_json::Value;
 use tandem_state::config::{PushKeys, PushKind, Secret};
 
-use crate::der::{pem_block, pem_blocks};
+use crate::der::{content, elements, pem_block, pem_blocks};
 
 const NO_RANDOMNESS: &str = "the system gives no random numbers";
 
@@ -48,22 +47,22 @@ fn rsa(pem: &Secret) -> Result<RsaKeyPair, String> {
     })
 }
 
-fn signing_input(header: &Value, claims: &Value) -> String {
-    [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".")
+/// With a `key_id`, the header has the form that APNs documents, without `typ`.
+pub(super) fn es256(key: &Secret, key_id: Option<&str>, claims: &Value) -> Result<String, String> {
+    let (kid, typ) = (key_id.map(str::to_owned), key_id.is_none().then(|| "JWT".to_owned()));
+    sign(&EncodingKey::from_ec_der(&der(key)), &Header { kid, typ, ..Header::new(Algorithm::ES256) }, claims)
 }
 
-pub(super) fn es256(key: &Secret, header: &Value, claims: &Value) -> Result<String, String> {
-    let input = signing_input(header, claims);
-    let signature = p256(key)?.sign(&SystemRandom::new(), input.as_bytes()).map_err(|_| NO_RANDOMNESS)?;
-    Ok(format!("{input}.{}", URL_SAFE_NO_PAD.encode(signature)))
+pub(super) fn rs256(key: &Secret, claims: &Value) -> Result<String, String> {
+    // The library takes PKCS #1, which is the third element of PKCS #8.
+    let pkcs8 = der(key);
+    let (_, pkcs1) = elements(content(&pkcs8)).nth(2).unwrap_or_default();
+    sign(&EncodingKey::from_rsa_der(pkcs1), &Header::new(Algorithm::RS256), claims)
 }
 
-pub(super) fn rs256(key: &Secret, header: &Value, claims: &Value) -> Result<String, String> {
-    let (input, key) = (signing_input(header, claims), rsa(key)?);
-    let mut signature = vec![0; key.public().modulus_len()];
-    key.sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), input.as_bytes(), &mut signature)
-        .map_err(|_| NO_RANDOMNESS)?;
-    Ok(format!("{input}.{}", URL_SAFE_NO_PAD.encode(signature)))
+fn sign(key: &EncodingKey, header: &Header, claims: &Value) -> Result<String, String> {
+    jsonwebtoken::encode(header, claims, key)
+        .map_err(|error| format!("cannot sign with the private key: {error}"))
 }
 
 #[cfg(test)]
@@ -77,7 +76,7 @@ mod tests {
     fn a_generated_key_is_kept_and_signs_tokens_that_its_public_key_verifies() {
         let (private, public) = prepare_keys(PushKind::Webpush, &Secret::default()).unwrap();
         assert_eq!(prepare_keys(PushKind::Webpush, &private).unwrap().1, public);
-        let token = es256(&private, &json!({"alg": "ES256"}), &json!({"iss": "a"})).unwrap();
+        let token = es256(&private, None, &json!({"iss": "a"})).unwrap();
         let (input, signature) = token.rsplit_once('.').unwrap();
         let verifier =
             UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, URL_SAFE_NO_PAD.decode(public).unwrap());

@@ -38,7 +38,7 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
 fn authorization(push: &Push<'_>) -> Result<String, String> {
     let origin = Url::parse(&push.address.token).map_err(|_| "a subscription's URL is invalid")?.origin();
     let claims = json!({"aud": origin.ascii_serialization(), "exp": push.now_s() + VAPID_LIFETIME_S, "sub": contact(push)});
-    let token = keys::es256(&push.service.private_key, &json!({"typ": "JWT", "alg": "ES256"}), &claims)?;
+    let token = keys::es256(&push.service.private_key, None, &claims)?;
     Ok(format!("vapid t={token}, k={}", push.service.public_key))
 }
 
