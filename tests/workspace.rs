@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 21] = [
+const EDGES: [(&str, &[&str]); 22] = [
     ("base2histogram", &[]),
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
@@ -23,12 +23,13 @@ const EDGES: [(&str, &[&str]); 21] = [
     ("tandem-state", &["tandem-callflow", "tandem-fair-slots", "tandem-encoding"]),
     ("tandem-billing", &["tandem-state"]),
     ("tandem-import", &["tandem-state"]),
+    ("tandem-reports", &["tandem-fair-slots", "tandem-encoding", "tandem-state"]),
     (
         "tandem-switching",
         &["tandem-callflow", "tandem-fair-slots", "tandem-sip", "tandem-media", "tandem-state"],
     ),
     ("tandem-transport", &["tandem-fair-slots", "tandem-sip", "tandem-media"]),
-    ("tandem-cluster", &["tandem-fair-slots", "tandem-encoding", "tandem-state"]),
+    ("tandem-cluster", &["tandem-fair-slots", "tandem-encoding", "tandem-reports", "tandem-state"]),
     (
         "tandem-integrations",
         &["tandem-callflow", "tandem-cluster", "tandem-media", "tandem-state", "tandem-transport"],

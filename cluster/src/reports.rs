@@ -1,6 +1,5 @@
 //! Reports for operators: cluster status, state hashes, `doctor` and ledger reconciliation.
 
-pub(crate) mod call_metrics;
 pub(crate) mod doctor;
 mod object_stores;
 pub(crate) mod reconciliation;

@@ -26,7 +26,7 @@ pub(crate) struct Shared {
     pub(crate) applied: watch::Sender<u64>,
     pub(crate) feed: broadcast::Sender<FeedItem>,
     pub(crate) pending: Pending,
-    pub(crate) call_metrics: crate::reports::call_metrics::CallMetrics,
+    pub(crate) call_metrics: tandem_reports::call_metrics::CallMetrics,
     pub(crate) leases: Arc<Leases>,
     pub(crate) alerts: crate::AlertBoard,
     pub(crate) emergency_outbox: crate::EmergencyOutbox,

@@ -38,12 +38,12 @@ use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, Tenant
 use self::index::Index as _;
 use crate::storage::segment::SegmentError;
 pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
-pub use endpoints::EndpointFilter;
-pub use quality::{QualityDimension, QualityGroup, QualityReport, QualityTotals};
 pub(crate) use read::SegmentId;
 pub(crate) use scrub::StreamScrub;
 pub use search::CdrFilter;
-pub use traffic::{Dimension, Group, Totals, Traffic};
+pub use tandem_reports::endpoints::EndpointFilter;
+pub use tandem_reports::quality::{QualityDimension, QualityGroup, QualityReport, QualityTotals};
+pub use tandem_reports::traffic::{Dimension, Group, Totals, Traffic};
 pub(crate) use verify::STILL_VERIFYING;
 
 /// A read handle. Its methods block briefly on file reads. They see every record that was applied before the call.

@@ -4,18 +4,20 @@
 //! writer does not maintain them: a background job and each query call [`Archive::update_catalog`]. One atomic batch
 //! adds the rows of some CDRs and moves the position, so each CDR counts once.
 //!
-//! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`super::traffic`]); `P` -> the next CDR to add.
+//! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`traffic`]); `P` -> the next CDR to add.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 
 use tandem_encoding::encode;
+use tandem_reports::endpoints::is_impaired;
+use tandem_reports::quality::QualityRollups;
+use tandem_reports::traffic::{self, Totals};
 use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::{Cause, Cdr};
 
 use super::index::Index;
 use super::sled_index::SledIndex;
-use super::traffic::{self, Totals};
 use super::{Archive, ArchiveError};
 use crate::version::read_stored;
 
@@ -66,7 +68,7 @@ fn terms(cdr: &Cdr) -> impl Iterator<Item = Term<'_>> {
     let trunk = (!cdr.trunk.is_empty()).then_some(Term::Trunk(&cdr.trunk));
     let numbers = [Term::Number(&cdr.from.number), Term::Number(&cdr.to.number)];
     let faults = cdr.faults.iter().flat_map(|fault| [fault.finding.code(), super::CdrFilter::ANY_FAULT]);
-    let impaired = super::endpoints::is_impaired(cdr).then_some(Term::Impaired);
+    let impaired = is_impaired(cdr).then_some(Term::Impaired);
     numbers
         .into_iter()
         .chain(impaired)
@@ -103,7 +105,7 @@ impl Archive {
         }
         let stored = self.shared.stored_from(Stream::Cdrs, first, BATCH_BYTES)?;
         let (mut rows, mut rollups, mut next) = (Vec::new(), BTreeMap::<Vec<u8>, Totals>::new(), first);
-        let mut quality = super::quality::QualityRollups::default();
+        let mut quality = QualityRollups::default();
         for (seq, stored) in (first..end).zip(stored).take(BATCH_CDRS) {
             if let ArchivePayload::Cdr(cdr) = stored.decode()?.payload {
                 let key = |term: Term<'_>| {
@@ -122,7 +124,7 @@ impl Archive {
             totals.add(&index.get(&key)?.map(|bytes| read_totals(&bytes)).transpose()?.unwrap_or_default());
             rows.push((key, encode(&totals)));
         }
-        quality.write(index, &mut rows)?;
+        super::quality::write_rollups(quality, index, &mut rows)?;
         rows.push((POSITION_KEY.to_vec(), next.to_be_bytes().to_vec()));
         index.insert_all(rows)?;
         Ok(end - next)

@@ -24,7 +24,7 @@ const OUTBOUND: &str = "outbound";
 
 /// This process's call metrics.
 #[derive(Default)]
-pub(crate) struct CallMetrics {
+pub struct CallMetrics {
     labels: Mutex<Labels>,
     counters: Mutex<Counters>,
 }
@@ -82,7 +82,7 @@ impl TenantCounters {
 
 impl CallMetrics {
     /// Counts those calls of an applied entry that are this process's to count.
-    pub(crate) fn count(&self, own: (NodeId, Incarnation), state: &State, batch: &Batch, applied: &Applied) {
+    pub fn count(&self, own: (NodeId, Incarnation), state: &State, batch: &Batch, applied: &Applied) {
         let origins = || batch.proposals.iter().map(|proposal| &proposal.origin);
         if !origins().any(|origin| (origin.node, origin.incarnation) == own) {
             return;
@@ -97,7 +97,7 @@ impl CallMetrics {
 
     /// Sets the gauges to the calls that `owner` has, or to zero without one. Also creates each counter, because
     /// Prometheus misses the first increment of a series that it has not seen at zero.
-    pub(crate) fn refresh(&self, state: &State, owner: Option<NodeId>) {
+    pub fn refresh(&self, state: &State, owner: Option<NodeId>) {
         // The lock is not held during the scan, because `count` runs in the state machine.
         let labels = self.labels().follow(state).clone();
         let mut tenants: BTreeMap<&str, u32> = labels.tenants.all().map(|name| (name, 0)).collect();

@@ -1,0 +1,10 @@
+//! What Tandem derives from CDRs: the [`traffic`] and [`quality`] reports, and the [`call_metrics`].
+//!
+//! This crate decides what a CDR adds to which row. The archive in `tandem-cluster` stores and reads the rows. Start
+//! reading at [`traffic`].
+
+pub mod call_metrics;
+pub mod endpoints;
+pub mod periods;
+pub mod quality;
+pub mod traffic;
