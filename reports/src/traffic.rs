@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use tandem_encoding::{Record, encode};
-use tandem_state::{CallDirection, CarrierResponse, Cdr, ClusterTime, TenantId, country};
+use tandem_state::{CallDirection, CarrierResponse, Cdr, TenantId, country};
 
 use crate::periods::{DAY_MS, HOUR_MS, period_key};
 
