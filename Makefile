@@ -8,10 +8,6 @@ PREFIX ?= /usr/local
 RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
 FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
-PGO ?= no
-ifneq ($(PGO),no)
-WITH_PGO = RUSTC_WORKSPACE_WRAPPER=$(CURDIR)/deploy/pgo-rustc.sh TANDEM_PGO_PROFILE=$(abspath $(RELEASE))/pgo/profile
-endif
 
 .PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos fuzz bench screenshots fmt lint
 .DEFAULT_GOAL := help
@@ -35,21 +31,10 @@ demo-build:
 	@$(FAST_CARGO) build --features dev --bin tandem
 	@fax/build.sh $(DEBUG)
 
-build: ## the release binary, with the console in it (BOLT=no: not reordered; PGO=yes: compiled twice, with a profile)
+build: ## the release binary, with the console in it
 	@deploy/install/build.sh
 	@console/build.sh
-ifneq ($(PGO),no)
-	@deploy/install/pgo.sh
-	@$(WITH_PGO) CARGO='$(CARGO)' deploy/pgo.sh $(RELEASE)
-endif
-ifeq ($(BOLT),no)
-	$(WITH_PGO) $(CARGO) build --release --bin tandem
-else
-	@deploy/install/bolt.sh
-	$(WITH_PGO) $(CARGO) rustc --release --bin tandem -- -C link-arg=-Wl,--emit-relocs
-	$(WITH_PGO) $(CARGO) build --release -p tandem -p tandem-phones --bin tandem-phones
-	@deploy/bolt.sh $(RELEASE)
-endif
+	$(CARGO) build --release --bin tandem
 	@fax/build.sh $(RELEASE)
 
 # Under sudo it installs what `make build` left, because root usually has no Rust toolchain.
@@ -105,10 +90,10 @@ fuzz: ## fuzz the SIP, SDP, RTCP and UDPTL parsers (FUZZ_SECONDS=60 for each)
 bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
 	@deploy/install/bench.sh
 	@deploy/install/browser.sh
-	$(WITH_PGO) $(CARGO) build --release -p tandem -p tandem-phones --bin tandem-phones
+	$(CARGO) build --release -p tandem -p tandem-phones --bin tandem-phones
 	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --features tandem-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions --example streams
 	$(CARGO) build --release -p tandem-api --example reports
-	@PGO=$(PGO) bench/run.sh
+	@bench/run.sh
 
 screenshots: demo-build ## regenerate the manual's pictures from a demo with sample data
 	@deploy/install/browser.sh

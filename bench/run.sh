@@ -700,8 +700,6 @@ section() { # section PART
     {
         printf '### `%s`\n\n`%sBENCH_ONLY=%s make bench`: ' "$1" "${BENCH_QUICK:+BENCH_QUICK=1 }" "$1"
         if [ "$rounds" = 1 ]; then echo "one short run."; else echo "full run."; fi
-        readelf --section-headers --wide "$bin/tandem" | grep -F .bolt.org.text >/dev/null || echo "The binary was not reordered by BOLT."
-        [ "${PGO:-no}" = no ] || [ ! -s "$bin/pgo/profile" ] || echo "The binary was built with PGO=yes."
         echo "$(nproc) cores ($(sed -n 's/^model name\s*: //p' /proc/cpuinfo | head -1)), $(uname -sr)."
         echo "Kamailio $(kamailio -v | awk 'NR==1 {print $3}'), rtpengine $(rtpengine --version 2>&1 | awk 'NR==1 {print $2}')," \
             "etcd $(etcd --version | awk 'NR==1 {print $3}')."

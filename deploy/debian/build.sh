@@ -15,8 +15,7 @@ version=${version/-/\~}
 
 put() { install -D -m "$1" "$2" "$root/$3"; }
 put 755 "$program" usr/bin/tandem
-# GNU strip corrupts a binary that BOLT has reordered. That one has no debug information anyway.
-readelf --section-headers --wide "$program" | grep -F .bolt.org.text >/dev/null || strip "$root/usr/bin/tandem"
+strip "$root/usr/bin/tandem"
 ../../fax/build.sh "$work/fax"
 put 755 "$work/fax/tandem-fax" usr/bin/tandem-fax
 strip "$root/usr/bin/tandem-fax"
