@@ -55,6 +55,7 @@ test-fast: ## the tests that need no external programs
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
 	@deploy/install/lint.sh
+	@deploy/install/deny.sh
 	@console/build.sh
 	@tests/run fast
 
@@ -103,6 +104,7 @@ fmt: ## format the code
 	$(CARGO) fmt --all
 	$(CARGO) fmt --manifest-path fuzz/Cargo.toml
 
-lint: ## format, Clippy for every feature set, and the linters of the other languages
+lint: ## format, Clippy for every feature set, cargo-deny, and the linters of the other languages
 	@deploy/install/lint.sh
+	@deploy/install/deny.sh
 	@tests/run lint
