@@ -265,3 +265,30 @@ fn a_workbook_is_read_as_other_programs_write_it() {
     assert_eq!(price(&with(cells).unwrap()), "0.25");
     assert!(with(&cells.replace("</x:sheetData></x:worksheet>", "")).unwrap_err().contains("truncated"));
 }
+
+#[test]
+fn a_row_may_follow_the_highest_row_number() {
+    let sheet = one_rate("31", "0.5").replacen("<row>", &format!(r#"<row r="{}">"#, usize::MAX), 1);
+    assert_eq!(price(&read(&workbook(&[("Rates", sheet)]), "").unwrap()), "0.50");
+}
+
+#[test]
+fn a_workbook_cannot_multiply_its_parts_or_formats() {
+    let refusal = |second_sheet: &str, styles: &str| {
+        let link = |id| format!(r#"<Relationship Id="{id}" Type="x/worksheet" Target="a.xml"/>"#);
+        let parts = [
+            ("xl/workbook.xml", format!(r#"<sheets><sheet name="A" id="a"/>{second_sheet}</sheets>"#)),
+            ("xl/_rels/workbook.xml.rels", link("a") + &link("b")),
+            ("xl/styles.xml", styles.to_owned()),
+            ("xl/a.xml", one_rate("31", "0.5")),
+        ];
+        read(&zip(&parts), "").unwrap_err()
+    };
+    assert!(refusal(r#"<sheet name="B" id="b"/>"#, "").contains("a sheet twice"));
+    let code = format!(r#"<numFmt numFmtId="164" formatCode="[${}]0"/>"#, "a".repeat(2_000));
+    assert!(refusal("", &code).contains("1024 bytes for a number format"));
+    assert!(
+        refusal("", &format!("<cellXfs>{}</cellXfs>", "<xf/>".repeat(100_001)))
+            .contains("100000 cell styles")
+    );
+}

@@ -5,7 +5,7 @@ mod marks;
 mod styles;
 mod xml;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 
 use self::marks::Marks;
@@ -23,9 +23,6 @@ impl Reader<'_> {
         let mut workbook = Workbook::open(bytes)?;
         let sheets =
             Parts { noun: "sheet", names: workbook.sheets.iter().map(|(name, _)| name.clone()).collect() };
-        if sheets.names.len() > SHEETS_MAX {
-            return Err(format!("the workbook exceeds the limit of {SHEETS_MAX} sheets"));
-        }
         let fits = |name: &str| Ok((self.fit)(&workbook.read_sheet(name, SAMPLE_ROWS)?.0) > 0);
         let name = sheets.select(self.mapping, fits)?;
         let (mut table, marks) = workbook.read_sheet(name, rows_max)?;
@@ -62,20 +59,18 @@ struct Cell {
 impl<'a> Workbook<'a> {
     fn open(bytes: &'a [u8]) -> Result<Workbook<'a>, String> {
         let mut archive = archive::open(bytes)?;
-        let parts = worksheet_parts(&mut archive)?;
+        let mut parts = worksheet_parts(&mut archive)?;
         let (mut sheets, mut is_1904) = (Vec::new(), false);
         xml::read(&mut archive, "xl/workbook.xml", |node| match node {
             Node::Open("sheet", sheet) if sheet.get("state").is_none_or(|state| state == "visible") => {
-                sheets.extend(sheet.get("name").zip(sheet.get("id").and_then(|id| parts.get(&id).cloned())));
+                sheets.extend(sheet.get("name").zip(sheet.get("id").and_then(|id| parts.remove(&id))));
             }
             Node::Open("workbookPr", properties) => {
                 is_1904 |= properties.is_set("date1904");
             }
             _ => {}
         })?;
-        if sheets.is_empty() {
-            return Err(unreadable("it has no visible worksheet"));
-        }
+        check_sheets(&sheets)?;
         let values =
             Values { strings: shared_strings(&mut archive)?, styles: styles::read(&mut archive)?, is_1904 };
         Ok(Workbook { archive, sheets, values })
@@ -85,14 +80,14 @@ impl<'a> Workbook<'a> {
         let part = self.sheets.iter().find(|(other, _)| other == name).map_or("", |(_, part)| part);
         let (mut table, mut text) = (Table::default(), CellText::default());
         // A row or a cell without a reference follows the previous one.
-        let (mut line, mut next_column, mut cell) = (0, 0, Cell::default());
+        let (mut line, mut next_column, mut cell) = (0_usize, 0, Cell::default());
         let (mut marks, mut is_hidden, mut is_struck) = (Marks::default(), false, false);
         let exists = xml::scan(&mut self.archive, part, |node| {
             text.follow(&node);
             match node {
                 Node::Open("row", _) if table.rows.len() >= rows_max => return Ok(ControlFlow::Break(())),
                 Node::Open("row", row) => {
-                    (line, next_column) = (row.number("r").unwrap_or(line + 1), 0);
+                    (line, next_column) = (row.number("r").unwrap_or(line.saturating_add(1)), 0);
                     (is_hidden, is_struck) = (row.is_set("hidden"), false);
                 }
                 Node::Open("col", columns) => marks.see_columns(&columns),
@@ -153,6 +148,18 @@ impl Values {
     }
 }
 
+/// Each sheet needs a name and a part of its own, or one large part would be read once for each.
+fn check_sheets(sheets: &[(String, String)]) -> Result<(), String> {
+    let names: BTreeSet<_> = sheets.iter().map(|(name, _)| name).collect();
+    let parts: BTreeSet<_> = sheets.iter().map(|(_, part)| part.to_ascii_lowercase()).collect();
+    match sheets.len() {
+        0 => Err(unreadable("it has no visible worksheet")),
+        count if count > SHEETS_MAX => Err(format!("the workbook exceeds the limit of {SHEETS_MAX} sheets")),
+        count if count > names.len().min(parts.len()) => Err(unreadable("it lists a sheet twice")),
+        _ => Ok(()),
+    }
+}
+
 /// The part of each worksheet, by the ID of its relationship.
 fn worksheet_parts(archive: &mut Archive<'_>) -> Result<BTreeMap<String, String>, String> {
     let mut parts = BTreeMap::new();
@@ -174,7 +181,8 @@ fn shared_strings(archive: &mut Archive<'_>) -> Result<(String, Vec<usize>), Str
     xml::read(archive, "xl/sharedStrings.xml", |node| {
         text.follow(&node);
         if matches!(node, Node::Close("si")) {
-            strings.push_str(&text.take());
+            // Blanks count towards no limit of the table, so each cell could copy any number of them.
+            strings.push_str(text.take().trim());
             ends.push(strings.len());
         }
     })?;

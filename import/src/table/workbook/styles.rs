@@ -9,6 +9,10 @@ use super::xml::{self, Node};
 use crate::rates::{is_hundredth, is_money};
 use crate::table::archive::Archive;
 
+/// Each style evaluates its format code, and may copy it. Excel's own limits are lower.
+const STYLES_MAX: usize = 100_000;
+const CODE_BYTES_MAX: usize = 1_024;
+
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(super) enum Format {
     #[default]
@@ -33,9 +37,12 @@ pub(super) struct Style {
 pub(super) fn read(archive: &mut Archive<'_>) -> Result<Vec<Style>, String> {
     let (mut codes, mut formats, mut is_in_cell_styles) = (BTreeMap::new(), Vec::new(), false);
     let mut struck_fonts = Vec::new();
-    let mut is_in_fonts = false;
+    let (mut is_in_fonts, mut is_too_large) = (false, false);
     xml::read(archive, "xl/styles.xml", |node| match node {
-        Node::Open("numFmt", format) => codes.extend(format.number("numFmtId").zip(format.get("formatCode"))),
+        Node::Open("numFmt", format) => match format.get("formatCode") {
+            Some(code) if code.len() > CODE_BYTES_MAX => is_too_large = true,
+            code => codes.extend(format.number("numFmtId").zip(code)),
+        },
         Node::Open("fonts", _) => is_in_fonts = true,
         Node::Close("fonts") => is_in_fonts = false,
         Node::Open("font", _) if is_in_fonts => struck_fonts.push(false),
@@ -45,6 +52,7 @@ pub(super) fn read(archive: &mut Archive<'_>) -> Result<Vec<Style>, String> {
         }
         Node::Open("cellXfs", _) => is_in_cell_styles = true,
         Node::Close("cellXfs") => is_in_cell_styles = false,
+        Node::Open("xf", _) if formats.len() >= STYLES_MAX => is_too_large |= is_in_cell_styles,
         Node::Open("xf", style) if is_in_cell_styles => {
             let id = style.number("numFmtId").unwrap_or(0);
             let is_struck = struck_fonts.get(style.number("fontId").unwrap_or(0)) == Some(&true);
@@ -52,6 +60,11 @@ pub(super) fn read(archive: &mut Archive<'_>) -> Result<Vec<Style>, String> {
         }
         _ => {}
     })?;
+    if is_too_large {
+        return Err(format!(
+            "the workbook exceeds the limit of {STYLES_MAX} cell styles, or {CODE_BYTES_MAX} bytes for a number format"
+        ));
+    }
     Ok(formats)
 }
 
