@@ -44,7 +44,7 @@ struct Entry {
 pub fn read(bytes: &[u8]) -> Result<ContactList, ImportError> {
     let text = decode_text(bytes).ok().filter(|text| vcard::is_vcard(text));
     let (entries, notes) = match text {
-        Some(text) => (vcard::read(&text), Vec::new()),
+        Some(text) => (vcard::read(&text)?, Vec::new()),
         None => columns::read(bytes)?,
     };
     let (mut omissions, count) = (Omissions::default(), entries.len());
@@ -86,6 +86,8 @@ impl Omissions {
             return None;
         }
         for (label, cell) in &entry.numbers {
+            // Each number is compared with all that are kept. One beyond the limit shows the surplus.
+            contact.numbers.truncate(NUMBERS_PER_CONTACT_MAX + 1);
             for written in numbers::split(cell) {
                 let number = self
                     .number(&name, written)

@@ -1,16 +1,20 @@
 //! Reads vCards of the versions 2.1 (Android, Outlook), 3.0 (RFC 2426; Apple, Google) and 4.0 (RFC 6350).
 
 use encoding_rs::{Encoding, UTF_8};
+use tandem_state::bounds::truncate;
 
 use super::{Entry, label_of};
 
 const QUOTED_PRINTABLE: &str = "quoted-printable";
+const CARDS_MAX: usize = 100_000;
+/// Far more than a contact keeps of a name, an address or a number.
+const VALUE_BYTES_MAX: usize = 4_096;
 
 pub(super) fn is_vcard(text: &str) -> bool {
     text.trim_start().get(..11).is_some_and(|start| start.eq_ignore_ascii_case("BEGIN:VCARD"))
 }
 
-pub(super) fn read(text: &str) -> Vec<Entry> {
+pub(super) fn read(text: &str) -> Result<Vec<Entry>, String> {
     let mut entries: Vec<Entry> = Vec::new();
     for line in unfolded(text) {
         let Some((head, value)) = line.split_once(':') else { continue };
@@ -20,12 +24,15 @@ pub(super) fn read(text: &str) -> Vec<Entry> {
         match (name.rsplit('.').next().unwrap_or(name).trim_start_matches('\u{feff}'), entries.last_mut()) {
             ("begin", _) => entries.push(Entry::default()),
             (name @ ("fn" | "n" | "nickname" | "org" | "email" | "tel"), Some(entry)) => {
-                set(entry, name, parameters, &decoded(value, parameters));
+                set(entry, name, parameters, &decoded(truncate(value, VALUE_BYTES_MAX), parameters));
             }
             _ => {}
         }
+        if entries.len() > CARDS_MAX {
+            return Err(format!("the file exceeds the limit of {CARDS_MAX} vCards"));
+        }
     }
-    entries
+    Ok(entries)
 }
 
 fn set(entry: &mut Entry, name: &str, parameters: &str, value: &str) {
@@ -46,26 +53,25 @@ fn set(entry: &mut Entry, name: &str, parameters: &str, value: &str) {
 }
 
 /// Joins folded lines, and the lines that quoted-printable breaks with `=`.
-fn unfolded(text: &str) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    let mut is_quoted = false;
-    for line in text.split(['\r', '\n']).filter(|line| !line.is_empty()) {
-        match (lines.last_mut(), line.strip_prefix([' ', '\t'])) {
-            (Some(last), _)
-                if is_quoted && last.ends_with('=') && !line.eq_ignore_ascii_case("END:VCARD") =>
-            {
-                last.pop();
-                last.push_str(line);
+fn unfolded(text: &str) -> impl Iterator<Item = String> {
+    let mut lines = text.split(['\r', '\n']).filter(|line| !line.is_empty()).peekable();
+    std::iter::from_fn(move || {
+        let mut line = lines.next()?.to_owned();
+        let is_quoted =
+            line.split(':').next().is_some_and(|head| head.to_lowercase().contains(QUOTED_PRINTABLE));
+        while let Some(&next) = lines.peek() {
+            if is_quoted && line.ends_with('=') && !next.eq_ignore_ascii_case("END:VCARD") {
+                line.pop();
+                line.push_str(next);
+            } else if let Some(rest) = next.strip_prefix([' ', '\t']) {
+                line.push_str(rest);
+            } else {
+                break;
             }
-            (Some(last), Some(rest)) => last.push_str(rest),
-            _ => {
-                is_quoted =
-                    line.split(':').next().is_some_and(|head| head.to_lowercase().contains(QUOTED_PRINTABLE));
-                lines.push(line.to_owned());
-            }
+            lines.next();
         }
-    }
-    lines
+        Some(line)
+    })
 }
 
 fn decoded(value: &str, parameters: &str) -> String {
