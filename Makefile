@@ -83,7 +83,7 @@ chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEE
 	@console/build.sh
 	@tests/run chaos
 
-fuzz: ## fuzz the SIP, SDP, RTCP and UDPTL parsers (FUZZ_SECONDS=60 for each)
+fuzz: ## fuzz the SIP, SDP, RTCP, UDPTL, SMPP, vCard and XLSX parsers (FUZZ_SECONDS=60 for each)
 	@deploy/install/build.sh
 	@deploy/install/fuzz.sh
 	@fuzz/run

@@ -1,6 +1,8 @@
 //! An SMPP 3.4 session as a transceiver: binds, submits, and commits each `deliver_sm` before it acknowledges it.
 
 mod deliver;
+#[cfg(test)]
+mod fuzz;
 mod link;
 mod pdu;
 
