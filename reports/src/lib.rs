@@ -1,4 +1,4 @@
-//! What Tandem derives from CDRs: the [`traffic`] and [`quality`] reports, and the [`call_metrics`].
+//! Derives the [`traffic`] and [`quality`] reports, and the [`call_metrics`], from CDRs.
 //!
 //! This crate decides what a CDR adds to which row. The archive in `tandem-cluster` stores and reads the rows. Start
 //! reading at [`traffic`].
