@@ -6,11 +6,13 @@
 mod access_token;
 pub mod buckets;
 pub mod crm;
+mod der;
 pub mod graph;
 pub mod hep;
 pub mod mail_token;
 pub mod oidc;
 mod outside;
+mod percent;
 pub mod push;
 pub mod sms;
 pub mod speech;
