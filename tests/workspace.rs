@@ -31,7 +31,14 @@ const EDGES: [(&str, &[&str]); 21] = [
     ("tandem-cluster", &["tandem-fair-slots", "tandem-encoding", "tandem-state"]),
     (
         "tandem-integrations",
-        &["tandem-callflow", "tandem-cluster", "tandem-media", "tandem-state", "tandem-transport"],
+        &[
+            "tandem-billing",
+            "tandem-callflow",
+            "tandem-cluster",
+            "tandem-media",
+            "tandem-state",
+            "tandem-transport",
+        ],
     ),
     (
         "tandem-actors",

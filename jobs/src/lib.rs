@@ -14,7 +14,6 @@ mod cdr_feeds;
 mod cdr_files;
 mod crm;
 mod emergency;
-mod http;
 mod invoices;
 mod mail;
 mod notices;
@@ -27,7 +26,7 @@ mod redirects;
 mod reviews;
 pub mod runner;
 mod sms;
-pub mod suppliers;
+mod suppliers;
 mod transcripts;
 mod webhooks;
 

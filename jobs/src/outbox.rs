@@ -8,6 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+pub(crate) use tandem_integrations::http::TaskError;
 use tandem_state::commerce::{Action, TenantAction, Work};
 use tandem_state::{State, TenantId};
 use tokio::time::Instant;
@@ -21,27 +22,6 @@ const RUN_TIMEOUT: Duration = Duration::from_secs(300);
 /// A waiting task is polled at a twentieth of its age, within these bounds.
 const POLL_MIN: Duration = Duration::from_secs(1);
 const POLL_MAX: Duration = Duration::from_secs(300);
-
-/// The failure of a run. The task is tried again after a back-off.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct TaskError {
-    /// The cause, for the provider's staff. It contains no secret.
-    pub(crate) why: String,
-    /// The least wait that the other system has asked for.
-    pub(crate) retry_after: Duration,
-}
-
-impl From<String> for TaskError {
-    fn from(why: String) -> TaskError {
-        TaskError { why, retry_after: Duration::ZERO }
-    }
-}
-
-impl From<&str> for TaskError {
-    fn from(why: &str) -> TaskError {
-        why.to_owned().into()
-    }
-}
 
 /// Carries out some kinds of [`Work`].
 pub(crate) trait Worker: Send + Sync + 'static {

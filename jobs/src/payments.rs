@@ -4,16 +4,15 @@
 
 mod charge;
 mod checkout;
-mod client;
 mod reversals;
 mod run;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::stripe::{Form, Stripe};
 use tandem_state::commerce::Work;
 use tandem_state::config::PaymentGateway;
 use tandem_state::{State, TenantId};
 
-use self::client::{Form, Stripe};
 use self::run::Run;
 use crate::outbox::{TaskError, Worker};
 

@@ -1,22 +1,12 @@
 //! Registers ordered handsets at their vendors' redirect services, which send a new phone to its provisioning URL.
 
-mod grandstream;
-mod yealink;
-
 use tandem_cluster::Cluster;
+use tandem_integrations::redirects::{self, Entry};
 use tandem_state::commerce::Work;
-use tandem_state::config::{Device, Handset, Kind, RedirectKind, RedirectService};
+use tandem_state::config::{Device, Handset, Kind, RedirectService};
 use tandem_state::{Role, State, TenantId};
 
 use crate::outbox::{TaskError, Worker};
-
-/// The entry that a redirect service should have for a handset.
-struct Entry {
-    mac: String,
-    serial: String,
-    /// The provisioning URL, or `None` if the handset is no longer a device.
-    url: Option<String>,
-}
 
 #[derive(Default)]
 pub(crate) struct Redirects {}
@@ -34,11 +24,6 @@ fn provisioning_url(view: &State, mac: &str) -> Option<String> {
     Some(full.min_by_key(|node| node.public_provisioning_url().is_none())?.provisioning_url(&device.secret.0))
 }
 
-/// The URL of a path at the service, which is at `public` unless it has its own URL.
-fn url_of(service: &RedirectService, public: &str, path: &str) -> String {
-    format!("{}{path}", if service.url.is_empty() { public } else { service.url.trim_end_matches('/') })
-}
-
 impl Worker for Redirects {
     const NAME: &'static str = "redirect-services";
     const ADVICE: &'static str =
@@ -54,9 +39,6 @@ impl Worker for Redirects {
         let Some((service, handset)) = service_of(&view, mac) else { return Ok(()) };
         let entry =
             Entry { mac: mac.clone(), serial: handset.serial.clone(), url: provisioning_url(&view, mac) };
-        match service.kind {
-            RedirectKind::Yealink => yealink::update(service, &entry).await,
-            RedirectKind::Grandstream => grandstream::update(service, &entry).await,
-        }
+        redirects::update(service, &entry).await
     }
 }

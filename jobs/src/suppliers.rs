@@ -1,70 +1,26 @@
-//! Searches, buys, ports and releases numbers at suppliers.
-//!
-//! The module `api` has the interface, which `telnyx` and `twilio` implement. The modules `orders`, `ports` and
-//! `emergency` have the procedures, which are the same for all suppliers.
+//! Buys, ports and releases numbers at suppliers. The procedures are the same for all suppliers, whose clients are in
+//! [`tandem_integrations::suppliers`].
 
-mod api;
-mod country;
 mod emergency;
-mod error;
 mod orders;
 mod port_outs;
 mod ports;
 mod routing;
-#[cfg(test)]
-mod samples;
-mod telnyx;
-mod twilio;
-pub(crate) mod wire;
 
-use std::time::Duration;
-
-use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_cluster::Cluster;
+use tandem_integrations::suppliers::api::{OwnedNumber, Supplier};
+use tandem_integrations::suppliers::error::{self, Refusals, UNAVAILABLE};
+use tandem_integrations::suppliers::{Telnyx, Twilio, port_updates};
 use tandem_state::commerce::{DeliveryReport, PortDirection, PortOrder, Work};
 use tandem_state::config::{Issuer, NumberSupplier, SupplierKind};
 use tandem_state::{State, TenantId};
 
-use self::api::{OwnedNumber, Supplier};
 pub(crate) use self::emergency::EmergencyAddresses;
-use self::error::{Refusals, UNAVAILABLE};
 use self::orders::{Doubts, Item};
 pub(crate) use self::port_outs::PortOuts;
 use self::routing::Connections;
-use self::telnyx::Telnyx;
-use self::twilio::Twilio;
 use crate::TextMail;
 use crate::outbox::{TaskError, Worker};
-
-/// The limit for a request that a user waits for.
-const INTERACTIVE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The numbers that a supplier offers. The error is for the provider's staff.
-pub async fn search(supplier: &NumberSupplier, search: &NumberSearch) -> Result<Vec<NumberOffer>, String> {
-    let mut offers = match supplier.kind {
-        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).search(search)).await?,
-        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).search(search)).await?,
-        SupplierKind::Email => Vec::new(),
-    };
-    // Suppliers add numbers that only resemble the search.
-    offers.retain(|one| one.number.starts_with(&search.prefix) && one.number.contains(&search.contains));
-    offers.truncate(search.limit);
-    Ok(offers)
-}
-
-/// The regulatory information that a supplier needs with an order for a number.
-pub async fn requirements(supplier: &NumberSupplier, number: &str) -> Result<Vec<Requirement>, String> {
-    match supplier.kind {
-        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).requirements(number)).await,
-        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).requirements(number)).await,
-        SupplierKind::Email => Ok(Vec::new()),
-    }
-}
-
-async fn interactive<T>(request: impl Future<Output = error::Result<T>>) -> Result<T, String> {
-    let result = tokio::time::timeout(INTERACTIVE_TIMEOUT, request).await;
-    result.map_err(|_| "the server did not respond in time")?.map_err(|error| TaskError::from(error).why)
-}
 
 fn supplier(view: &State, name: &str) -> Option<NumberSupplier> {
     view.find::<NumberSupplier>(TenantId::PROVIDER, name).cloned()
@@ -143,7 +99,7 @@ impl Numbers {
                 self.at(cluster, &supplier, Telnyx).follow_port_out(tenant, port).await
             }
             // There is nothing to send or to ask, so a cancellation takes effect at once.
-            _ => ports::report_port(cluster, tenant, port, ports::updates(port, &[])).await,
+            _ => ports::report_port(cluster, tenant, port, port_updates::updates(port, &[])).await,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use tandem_api::{SupplierFuture, Suppliers};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
-use tandem_jobs::suppliers;
+use tandem_integrations::suppliers;
 use tandem_state::config::NumberSupplier;
 
 /// The [`Suppliers`] that this node asks over their APIs.

@@ -5,9 +5,9 @@
 
 use serde_json::Value;
 use tandem_billing::stripe::{self, text};
+use tandem_integrations::stripe::{Answer, Form, form};
 use tandem_state::commerce::{GatewayReport, PaymentState};
 
-use super::client::{Answer, Form, form};
 use super::run::{Run, Step, id_of};
 use crate::outbox::TaskError;
 

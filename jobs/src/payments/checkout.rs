@@ -4,9 +4,9 @@
 
 use serde_json::Value;
 use tandem_billing::stripe::{self, TENANT_KEY, text};
+use tandem_integrations::stripe::{Answer, Form, Rejection, form};
 use tandem_state::commerce::{GatewayReport, PaymentMethod, PaymentState};
 
-use super::client::{Answer, Form, Rejection, form};
 use super::run::{Run, Step, id_of};
 use crate::outbox::TaskError;
 

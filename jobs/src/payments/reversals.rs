@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 use tandem_billing::stripe::{self, REFUND_KEY};
+use tandem_integrations::stripe::form;
 use tandem_state::commerce::{Dispute, GatewayReport, PaymentState, Refund};
 
-use super::client::form;
 use super::run::{Run, Step};
 
 impl Run<'_> {

@@ -3,10 +3,10 @@
 use serde_json::Value;
 use tandem_billing::stripe::{self, PAYMENT_KEY, Reading, TENANT_KEY, WrongAmount};
 use tandem_cluster::Cluster;
+use tandem_integrations::stripe::{Form, Rejection, Stripe};
 use tandem_state::TenantId;
 use tandem_state::commerce::{GatewayReport, Payment, PaymentMethod, PaymentState, TenantAction};
 
-use super::client::{Form, Rejection, Stripe};
 use crate::outbox::{TaskError, report};
 
 /// A payment that the gateway does not know is given up at this age, when its page would long have expired.

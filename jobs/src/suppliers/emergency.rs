@@ -5,14 +5,13 @@
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::suppliers::api::{EmergencyStatus, OwnedNumber, Supplier};
+use tandem_integrations::suppliers::error::{Refusals, Result};
+use tandem_integrations::suppliers::{Telnyx, Twilio};
 use tandem_state::config::{NumberSupplier, SupplierKind};
 use tandem_state::emergency::registration::{AddressRegistration, DidAddress, RegistrationStage};
 use tandem_state::{Command, State, TenantId};
 
-use super::api::{EmergencyStatus, OwnedNumber, Supplier};
-use super::error::{Refusals, Result};
-use super::telnyx::Telnyx;
-use super::twilio::Twilio;
 use crate::outbox::TaskError;
 use crate::runner::{Failure, Job};
 

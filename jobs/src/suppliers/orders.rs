@@ -8,13 +8,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::suppliers::api::{NumberRequest, OwnedNumber, Purchase, Supplier};
+use tandem_integrations::suppliers::error::{Error, Refusals, Result, UNAVAILABLE, UNREACHABLE};
 use tandem_state::commerce::{Delivery, DeliveryReport, OrderItem, OrderState, TenantAction, Work};
 use tandem_state::{State, TenantId, emergency};
 use tokio::time::Instant;
 
 use super::Run;
-use super::api::{NumberRequest, OwnedNumber, Purchase, Supplier};
-use super::error::{Error, Refusals, Result, UNAVAILABLE, UNREACHABLE};
 use crate::outbox::report;
 
 /// The time for which a request without a response may still take effect: twice the HTTP timeout.

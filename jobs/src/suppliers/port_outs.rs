@@ -4,6 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::suppliers::api::{RemotePort, Stage, open_numbers};
+use tandem_integrations::suppliers::error::Result;
+use tandem_integrations::suppliers::port_updates::updates;
+use tandem_integrations::suppliers::{PortOut, Telnyx};
 use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
 use tandem_state::commerce::{
     Action, NumberState, PortDirection, PortForm, PortHolder, PortOrder, PortState, TenantAction,
@@ -12,10 +16,7 @@ use tandem_state::config::{NumberSupplier, SupplierKind};
 use tandem_state::{ClusterTime, Reply, State, TenantId};
 
 use super::Run;
-use super::api::{RemotePort, Stage, open_numbers};
-use super::error::Result;
-use super::ports::{report_port, updates};
-use super::telnyx::{PortOut, Telnyx};
+use super::ports::report_port;
 use crate::outbox::{TaskError, report};
 use crate::runner::{Failure, Job};
 

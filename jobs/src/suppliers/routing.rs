@@ -5,38 +5,25 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::suppliers::api::{Destination, Supplier};
+use tandem_integrations::suppliers::error::Result;
 use tandem_state::config::NumberSupplier;
 use tandem_state::{NodeRecord, Role, Transport};
 use tokio::time::Instant;
 
-use super::api::Supplier;
-use super::error::Result;
 use crate::outbox::TaskError;
 
 /// The time after which a connection that Tandem manages is checked again.
 const CHECK_INTERVAL: Duration = Duration::from_secs(600);
 
-/// The cluster as a supplier sees it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Destination {
-    /// The name of the connection.
-    pub(super) name: String,
-    /// `udp`, `tcp` or `tls`.
-    pub(super) transport: &'static str,
-    /// The hosts and SIP ports of the nodes.
-    pub(super) nodes: Vec<(String, u16)>,
-}
-
-impl Destination {
-    /// A connection has one transport, so it leads to the full nodes that share the first one's.
-    fn of(cluster: &Cluster) -> Option<Destination> {
-        let view = cluster.view();
-        let full = view.nodes.records.values().filter(|node| node.role == Role::Full);
-        let listeners: Vec<_> = full.filter_map(listener).collect();
-        let transport = listeners.first()?.0;
-        let nodes = listeners.into_iter().filter(|one| one.0 == transport).map(|one| one.1).collect();
-        Some(Destination { name: format!("tandem-{}", cluster.cluster_id()), transport, nodes })
-    }
+/// A connection has one transport, so it leads to the full nodes that share the first one's.
+fn destination(cluster: &Cluster) -> Option<Destination> {
+    let view = cluster.view();
+    let full = view.nodes.records.values().filter(|node| node.role == Role::Full);
+    let listeners: Vec<_> = full.filter_map(listener).collect();
+    let transport = listeners.first()?.0;
+    let nodes = listeners.into_iter().filter(|one| one.0 == transport).map(|one| one.1).collect();
+    Some(Destination { name: format!("tandem-{}", cluster.cluster_id()), transport, nodes })
 }
 
 fn listener(node: &NodeRecord) -> Option<(&'static str, (String, u16))> {
@@ -76,7 +63,7 @@ impl Connections {
         }
         let no_address =
             || TaskError::from("no node has a SIP address for carriers; set the supplier's connection");
-        let settings = (supplier.clone(), Destination::of(cluster).ok_or_else(no_address)?);
+        let settings = (supplier.clone(), destination(cluster).ok_or_else(no_address)?);
         let slot = self.slot(&supplier.name);
         let mut known = slot.lock().await;
         if let Some(known) =

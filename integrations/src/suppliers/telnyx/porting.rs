@@ -12,7 +12,7 @@ use crate::suppliers::api::{
     Porting, RemoteComment, RemoteNumber, RemotePort, Stage, Submission, locate, open_numbers, unsent_numbers,
 };
 use crate::suppliers::error::{Error, Refusals, Result, required, required_list};
-use crate::suppliers::wire::{flag, items, text, time, without_blanks};
+use crate::wire::{flag, items, text, time, without_blanks};
 
 fn reference(port: &PortOrder) -> String {
     format!("tandem-{}", port.id)
@@ -83,7 +83,7 @@ impl Telnyx {
     }
 
     /// The port-outs that Telnyx has announced, narrowed by a filter.
-    pub(in crate::suppliers) async fn port_outs(&self, filter: &[(&str, &str)]) -> Result<Vec<PortOut>> {
+    pub async fn port_outs(&self, filter: &[(&str, &str)]) -> Result<Vec<PortOut>> {
         Ok(self.list("/portouts", filter).await?.iter().map(port_out).collect())
     }
 }
@@ -218,10 +218,10 @@ pub(super) fn remote_port(order: &Value, numbers: &[Value]) -> RemotePort {
 }
 
 /// Another carrier's request for numbers of the provider.
-pub(in crate::suppliers) struct PortOut {
-    pub(in crate::suppliers) remote: RemotePort,
+pub struct PortOut {
+    pub remote: RemotePort,
     /// The gaining carrier.
-    pub(in crate::suppliers) carrier: String,
+    pub carrier: String,
 }
 
 pub(super) fn port_out(row: &Value) -> PortOut {

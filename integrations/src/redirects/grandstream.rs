@@ -6,9 +6,8 @@ use serde_json::{Value, json};
 use tandem_state::config::RedirectService;
 
 use super::{Entry, url_of};
-use crate::http::{self, Response};
-use crate::outbox::TaskError;
-use crate::suppliers::wire::{FilePart, hex, items, multipart, scalar, sha256, text};
+use crate::http::{self, Response, TaskError};
+use crate::wire::{FilePart, hex, items, multipart, scalar, sha256, text};
 
 const PUBLIC_URL: &str = "https://www.gdms.cloud/oapi";
 

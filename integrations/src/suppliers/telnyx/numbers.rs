@@ -7,7 +7,7 @@ use tandem_state::config::PostalAddress;
 use crate::suppliers::api::{EmergencyStatus, NumberRequest, OwnedNumber, Purchase};
 use crate::suppliers::country::{country_of, national_digits};
 use crate::suppliers::error::{Error, UNAVAILABLE, anonymous};
-use crate::suppliers::wire::{flag, items, scalar, text, without_blanks};
+use crate::wire::{flag, items, scalar, text, without_blanks};
 
 const IN_REVIEW: &str = "The carrier is reviewing the regulatory information.";
 const INCOMPLETE: &str = "The carrier needs more regulatory information. Contact your provider.";

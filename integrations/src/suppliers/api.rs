@@ -7,10 +7,13 @@ use tandem_state::commerce::{OrderLine, PortDocument, PortNumber, PortOrder, Por
 use tandem_state::config::PostalAddress;
 
 use super::error::Result;
-use super::routing::Destination;
 
 /// A supplier's number API. Any method may be repeated, except for [`Supplier::order`].
-pub(super) trait Supplier: Sync {
+#[allow(
+    async_fn_in_trait,
+    reason = "each caller names the supplier's type, which shows that its futures are Send"
+)]
+pub trait Supplier: Sync {
     async fn search(&self, search: &NumberSearch) -> Result<Vec<NumberOffer>>;
 
     async fn requirements(&self, number: &str) -> Result<Vec<Requirement>>;
@@ -46,7 +49,11 @@ pub(super) trait Supplier: Sync {
 }
 
 /// A supplier's porting API. Any method may be repeated.
-pub(super) trait Porting: Supplier {
+#[allow(
+    async_fn_in_trait,
+    reason = "each caller names the supplier's type, which shows that its futures are Send"
+)]
+pub trait Porting: Supplier {
     /// The supplier's orders for a port-in.
     async fn find_ports(&self, port: &PortOrder) -> Result<Vec<RemotePort>>;
 
@@ -64,16 +71,27 @@ pub(super) trait Porting: Supplier {
     async fn add_comment(&self, id: &str, text: &str) -> Result<()>;
 }
 
+/// The cluster as a supplier sees it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Destination {
+    /// The name of the connection.
+    pub name: String,
+    /// `udp`, `tcp` or `tls`.
+    pub transport: &'static str,
+    /// The hosts and SIP ports of the nodes.
+    pub nodes: Vec<(String, u16)>,
+}
+
 /// One number of an order.
-pub(super) struct NumberRequest {
+pub struct NumberRequest {
     /// Tandem's reference, which the supplier stores with the order.
-    pub(super) reference: String,
-    pub(super) line: OrderLine,
+    pub reference: String,
+    pub line: OrderLine,
 }
 
 /// The state of an order at the supplier, from the least to the most advanced.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Purchase {
+pub enum Purchase {
     /// With the reason for the customer.
     Failed(&'static str),
     /// The supplier delivered this number instead of the ordered one.
@@ -85,20 +103,20 @@ pub(super) enum Purchase {
 
 /// A number in the provider's account.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct OwnedNumber {
-    pub(super) id: String,
-    pub(super) is_active: bool,
-    pub(super) reference: String,
-    pub(super) connection: String,
-    pub(super) has_emergency_address: bool,
+pub struct OwnedNumber {
+    pub id: String,
+    pub is_active: bool,
+    pub reference: String,
+    pub connection: String,
+    pub has_emergency_address: bool,
     /// The supplier's ID of the emergency address.
-    pub(super) emergency_address: String,
-    pub(super) emergency: EmergencyStatus,
+    pub emergency_address: String,
+    pub emergency: EmergencyStatus,
 }
 
 /// The state of a number's emergency address at the supplier. An unknown state counts as absent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum EmergencyStatus {
+pub enum EmergencyStatus {
     #[default]
     Absent,
     /// An address is being registered or unregistered.
@@ -108,18 +126,18 @@ pub(super) enum EmergencyStatus {
 }
 
 /// A port-in with everything that its submission needs.
-pub(super) struct Submission {
-    pub(super) port: PortOrder,
-    pub(super) connection: String,
+pub struct Submission {
+    pub port: PortOrder,
+    pub connection: String,
     /// The holder's e-mail address, or else the account's.
-    pub(super) email: String,
-    pub(super) loa: (PortDocument, Vec<u8>),
-    pub(super) bill: (PortDocument, Vec<u8>),
+    pub email: String,
+    pub loa: (PortDocument, Vec<u8>),
+    pub bill: (PortDocument, Vec<u8>),
 }
 
 /// The stage of a supplier's port order, from the least to the most relevant for a number that is in several.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Stage {
+pub enum Stage {
     /// The order is cancelled, or its cancellation is under way.
     Cancelled,
     /// The supplier refused to create the order, which therefore has no ID.
@@ -131,33 +149,33 @@ pub(super) enum Stage {
 
 /// One of the supplier's orders. A port order has several if its numbers have different losing carriers.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct RemotePort {
-    pub(super) id: String,
-    pub(super) stage: Stage,
-    pub(super) numbers: Vec<RemoteNumber>,
+pub struct RemotePort {
+    pub id: String,
+    pub stage: Stage,
+    pub numbers: Vec<RemoteNumber>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct RemoteNumber {
-    pub(super) number: String,
+pub struct RemoteNumber {
+    pub number: String,
     /// The supplier's ID of the number within its order, if it has one.
-    pub(super) id: String,
+    pub id: String,
     /// `None` if the supplier's state is unknown or changes nothing.
-    pub(super) state: Option<PortState>,
-    pub(super) foc: Option<ClusterTime>,
-    pub(super) reason: String,
+    pub state: Option<PortState>,
+    pub foc: Option<ClusterTime>,
+    pub reason: String,
 }
 
-pub(super) struct RemoteComment {
-    pub(super) id: String,
-    pub(super) text: String,
+pub struct RemoteComment {
+    pub id: String,
+    pub text: String,
     /// The comment was written from the provider's account.
-    pub(super) is_own: bool,
+    pub is_own: bool,
 }
 
 impl RemotePort {
     /// Stands for numbers for which the supplier did not create an order.
-    pub(super) fn refused(numbers: &[String], state: PortState, reason: &str) -> RemotePort {
+    pub fn refused(numbers: &[String], state: PortState, reason: &str) -> RemotePort {
         let numbers =
             numbers.iter().map(|number| RemoteNumber { number: number.clone(), ..Default::default() });
         let mut remote = RemotePort { id: String::new(), stage: Stage::Refused, numbers: numbers.collect() };
@@ -166,7 +184,7 @@ impl RemotePort {
     }
 
     /// Records the supplier's objection for all numbers of the order.
-    pub(super) fn object(&mut self, state: PortState, reason: &str) {
+    pub fn object(&mut self, state: PortState, reason: &str) {
         for one in &mut self.numbers {
             (one.state, one.reason) = (Some(state), reason.to_owned());
         }
@@ -174,10 +192,7 @@ impl RemotePort {
 }
 
 /// The supplier's order that counts for a number, and the number's entry in it.
-pub(super) fn locate<'a>(
-    found: &'a [RemotePort],
-    number: &str,
-) -> Option<(&'a RemotePort, &'a RemoteNumber)> {
+pub fn locate<'a>(found: &'a [RemotePort], number: &str) -> Option<(&'a RemotePort, &'a RemoteNumber)> {
     let entries = found
         .iter()
         .filter_map(|remote| Some((remote, remote.numbers.iter().find(|one| one.number == number)?)));
@@ -185,12 +200,12 @@ pub(super) fn locate<'a>(
 }
 
 /// The numbers whose port has not ended.
-pub(super) fn open_numbers(port: &PortOrder) -> impl Iterator<Item = &PortNumber> {
+pub fn open_numbers(port: &PortOrder) -> impl Iterator<Item = &PortNumber> {
     port.numbers.iter().filter(|one| one.state.is_in_progress())
 }
 
 /// The numbers in progress that none of the supplier's orders has.
-pub(super) fn unsent_numbers(port: &PortOrder, found: &[RemotePort]) -> Vec<String> {
+pub fn unsent_numbers(port: &PortOrder, found: &[RemotePort]) -> Vec<String> {
     open_numbers(port)
         .filter(|one| locate(found, &one.number).is_none())
         .map(|one| one.number.clone())

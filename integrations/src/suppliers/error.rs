@@ -3,19 +3,18 @@
 use reqwest::{RequestBuilder, StatusCode};
 use serde_json::Value;
 
-use super::wire::{items, text};
-use crate::http::{self, Response};
-use crate::outbox::TaskError;
+use crate::http::{self, Response, TaskError};
+use crate::wire::{items, text};
 
-pub(super) const UNAVAILABLE: &str = "the carrier could not deliver the number; choose another one";
+pub const UNAVAILABLE: &str = "the carrier could not deliver the number; choose another one";
 pub(super) const BAD_ADDRESS: &str = "the carrier does not accept the address; correct it and order again";
 pub(super) const BAD_ANSWERS: &str = "the carrier does not accept the regulatory information";
-pub(super) const UNREACHABLE: &str = "the carrier could not be reached; try again later";
+pub const UNREACHABLE: &str = "the carrier could not be reached; try again later";
 
-pub(super) type Result<T> = std::result::Result<T, Error>;
+pub type Result<T> = std::result::Result<T, Error>;
 
 #[derive(Debug)]
-pub(super) enum Error {
+pub enum Error {
     /// The supplier definitely refused the request, with this explanation.
     Refused(StatusCode, String),
     /// The order cannot succeed, for this reason, which the customer sees.
@@ -41,7 +40,7 @@ impl From<Error> for TaskError {
 }
 
 /// Ways to handle a supplier's refusal.
-pub(super) trait Refusals<T> {
+pub trait Refusals<T> {
     /// Logs a refusal, and continues without the result.
     fn unless_refused(self, step: &str) -> Result<Option<T>>;
 

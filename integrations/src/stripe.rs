@@ -5,8 +5,7 @@ use serde_json::Value;
 use tandem_billing::stripe::text;
 use tandem_state::config::PaymentGateway;
 
-use crate::http::{self, Response};
-use crate::outbox::TaskError;
+use crate::http::{self, Response, TaskError};
 
 const PUBLIC_URL: &str = "https://api.stripe.com";
 const API_VERSION: &str = "2023-08-16";
@@ -14,33 +13,33 @@ const API_VERSION: &str = "2023-08-16";
 const KEYS_MAX: u32 = 50;
 
 /// The fields of a request, with nested names such as `metadata[key]`.
-pub(super) type Form = Vec<(String, String)>;
+pub type Form = Vec<(String, String)>;
 
-pub(super) fn form<const N: usize>(fields: [(&str, &str); N]) -> Form {
+pub fn form<const N: usize>(fields: [(&str, &str); N]) -> Form {
     fields.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 /// The object that Stripe returned, or its definite refusal.
-pub(super) type Answer = Result<Value, Rejection>;
+pub type Answer = Result<Value, Rejection>;
 
 /// A request that Stripe has refused, and would refuse again.
 #[derive(Debug)]
-pub(super) struct Rejection {
+pub struct Rejection {
     status: StatusCode,
     body: Value,
 }
 
 impl Rejection {
-    pub(super) fn is_not_found(&self) -> bool {
+    pub fn is_not_found(&self) -> bool {
         self.status == StatusCode::NOT_FOUND
     }
 
-    pub(super) fn message(&self) -> &str {
+    pub fn message(&self) -> &str {
         text(&self.body, "/error/message")
     }
 
     /// The reason for the customer. Only messages about the card or the amount are meant for customers.
-    pub(super) fn for_customer(&self) -> &str {
+    pub fn for_customer(&self) -> &str {
         let is_about_amount = text(&self.body, "/error/code").starts_with("amount_too_");
         match is_about_amount || text(&self.body, "/error/type") == "card_error" {
             true => self.message(),
@@ -56,7 +55,7 @@ impl From<Rejection> for TaskError {
 }
 
 /// A client for one gateway.
-pub(super) struct Stripe(pub(super) PaymentGateway);
+pub struct Stripe(pub PaymentGateway);
 
 impl Stripe {
     fn request(&self, method: Method, path: &str) -> Result<RequestBuilder, TaskError> {
@@ -65,12 +64,12 @@ impl Stripe {
         Ok(request.bearer_auth(&self.0.secret_key.0).header("stripe-version", API_VERSION))
     }
 
-    pub(super) async fn get(&self, path: &str) -> Result<Answer, TaskError> {
+    pub async fn get(&self, path: &str) -> Result<Answer, TaskError> {
         answer(http::send(self.request(Method::GET, path)?).await?)
     }
 
     /// The refunds or disputes of a PaymentIntent. A server that does not have the list has none.
-    pub(super) async fn list(&self, kind: &str, intent: &str) -> Result<Vec<Value>, TaskError> {
+    pub async fn list(&self, kind: &str, intent: &str) -> Result<Vec<Value>, TaskError> {
         let request = self.request(Method::GET, kind)?.query(&[("payment_intent", intent), ("limit", "100")]);
         let list = match answer(http::send(request).await?)? {
             Err(rejection) if rejection.is_not_found() => Value::Null,
@@ -81,7 +80,7 @@ impl Stripe {
     }
 
     /// Sends a request without an idempotency key, for an action that the object's state allows only once.
-    pub(super) async fn act(&self, path: &str, form: &Form) -> Result<Answer, TaskError> {
+    pub async fn act(&self, path: &str, form: &Form) -> Result<Answer, TaskError> {
         answer(http::send(self.request(Method::POST, path)?.form(form)).await?)
     }
 
@@ -90,7 +89,7 @@ impl Stripe {
     /// Stripe replays a server error for as long as it remembers the key, and refuses changed parameters. Such a key is
     /// spent, and the next one in a fixed sequence is tried, so every leader arrives at the same one. The caller must
     /// therefore have looked the object up, unless an unused duplicate is harmless.
-    pub(super) async fn create(&self, path: &str, key: &str, form: &Form) -> Result<Answer, TaskError> {
+    pub async fn create(&self, path: &str, key: &str, form: &Form) -> Result<Answer, TaskError> {
         for attempt in 0..KEYS_MAX {
             let request =
                 self.request(Method::POST, path)?.header("idempotency-key", format!("{key}-{attempt}"));

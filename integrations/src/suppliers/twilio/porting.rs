@@ -14,7 +14,7 @@ use crate::suppliers::api::{
     Porting, RemoteComment, RemoteNumber, RemotePort, Stage, Submission, open_numbers, unsent_numbers,
 };
 use crate::suppliers::error::{Error, Refusals, Result, exchange, required};
-use crate::suppliers::wire::{FilePart, flag, items, multipart, text, time, without_blanks};
+use crate::wire::{FilePart, flag, items, multipart, text, time, without_blanks};
 
 const PORT_IN: &str = "/v1/Porting/PortIn";
 const NO_EMAIL: &str =

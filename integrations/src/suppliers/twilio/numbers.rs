@@ -7,7 +7,7 @@ use tandem_state::config::PostalAddress;
 
 use crate::suppliers::api::{EmergencyStatus, OwnedNumber, Purchase};
 use crate::suppliers::country::national_digits;
-use crate::suppliers::wire::{items, scalar, text, without_blanks};
+use crate::wire::{items, scalar, text, without_blanks};
 
 /// The ID of the requirement whose answer is the SID of a regulatory bundle.
 pub(super) const BUNDLE: &str = "bundle";

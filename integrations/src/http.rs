@@ -7,8 +7,6 @@ use reqwest::redirect::{Action, Attempt, Policy};
 use reqwest::{Client, Method, RequestBuilder, StatusCode};
 use serde_json::Value;
 
-use crate::outbox::TaskError;
-
 /// The limit for a whole exchange.
 const TIMEOUT: Duration = Duration::from_secs(20);
 const BODY_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -29,6 +27,27 @@ fn follow(attempt: Attempt<'_>) -> Action {
         attempt.follow()
     } else {
         attempt.stop()
+    }
+}
+
+/// The failure of a run. The task is tried again after a back-off.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TaskError {
+    /// The cause, for the provider's staff. It contains no secret.
+    pub why: String,
+    /// The least wait that the other system has asked for.
+    pub retry_after: Duration,
+}
+
+impl From<String> for TaskError {
+    fn from(why: String) -> TaskError {
+        TaskError { why, retry_after: Duration::ZERO }
+    }
+}
+
+impl From<&str> for TaskError {
+    fn from(why: &str) -> TaskError {
+        why.to_owned().into()
     }
 }
 

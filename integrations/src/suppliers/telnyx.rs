@@ -10,19 +10,18 @@ use serde_json::{Value, json};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::config::{NumberSupplier, PostalAddress};
 
-pub(super) use self::porting::PortOut;
-use super::api::{NumberRequest, OwnedNumber, Purchase, Supplier};
+pub use self::porting::PortOut;
+use super::api::{Destination, NumberRequest, OwnedNumber, Purchase, Supplier};
 use super::country::country_of;
 use super::error::{BAD_ADDRESS, BAD_ANSWERS, Refusals, Result, exchange, required, required_list};
-use super::routing::Destination;
-use super::wire::{flag, items, scalar, text, without_blanks};
 use crate::http;
+use crate::wire::{flag, items, scalar, text, without_blanks};
 
 const PUBLIC_URL: &str = "https://api.telnyx.com/v2";
 const PAGE_SIZE: &str = "250";
 const PAGES_MAX: u64 = 40;
 
-pub(super) struct Telnyx(pub(super) NumberSupplier);
+pub struct Telnyx(pub NumberSupplier);
 
 impl Telnyx {
     fn request(&self, method: Method, path: &str) -> Result<RequestBuilder> {

@@ -11,17 +11,16 @@ use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::config::{NumberSupplier, PostalAddress};
 
 use self::numbers::NumberType;
-use super::api::{NumberRequest, OwnedNumber, Purchase, Supplier};
+use super::api::{Destination, NumberRequest, OwnedNumber, Purchase, Supplier};
 use super::country::country_of;
 use super::error::{BAD_ADDRESS, Refusals, Result, exchange, required, required_list};
-use super::routing::Destination;
-use super::wire::{items, text, without_blanks};
 use crate::http;
+use crate::wire::{items, text, without_blanks};
 
 /// The largest page of a list.
 const PAGE_SIZE: (&str, &str) = ("PageSize", "1000");
 
-pub(super) struct Twilio(pub(super) NumberSupplier);
+pub struct Twilio(pub NumberSupplier);
 
 impl Twilio {
     /// Starts a request to a subdomain of `twilio.com`. A configured URL stands for all of them.

@@ -6,9 +6,8 @@ use serde_json::{Value, json};
 use tandem_state::config::RedirectService;
 
 use super::{Entry, url_of};
-use crate::http::{self, Response};
-use crate::outbox::TaskError;
-use crate::suppliers::wire::{hex, items, scalar, text};
+use crate::http::{self, Response, TaskError};
+use crate::wire::{hex, items, scalar, text};
 
 const PUBLIC_URL: &str = "https://eu-api.ymcs.yealink.com";
 /// The error code for a phone that is in another organisation's account.

@@ -1,5 +1,5 @@
 use super::*;
-use crate::suppliers::api::RemoteNumber;
+use crate::suppliers::api::{RemoteNumber, Stage};
 use crate::suppliers::samples::{FIRST, FOC, SECOND, port};
 
 fn remote(

@@ -1,0 +1,50 @@
+//! Clients of number suppliers. The module [`api`] has the interface, which [`Telnyx`] and [`Twilio`] implement.
+
+pub mod api;
+mod country;
+pub mod error;
+pub mod port_updates;
+#[cfg(test)]
+mod samples;
+mod telnyx;
+mod twilio;
+
+use std::time::Duration;
+
+use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
+use tandem_state::config::{NumberSupplier, SupplierKind};
+
+use self::api::Supplier;
+pub use self::telnyx::{PortOut, Telnyx};
+pub use self::twilio::Twilio;
+use crate::http::TaskError;
+
+/// The limit for a request that a user waits for.
+const INTERACTIVE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The numbers that a supplier offers. The error is for the provider's staff.
+pub async fn search(supplier: &NumberSupplier, search: &NumberSearch) -> Result<Vec<NumberOffer>, String> {
+    let mut offers = match supplier.kind {
+        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).search(search)).await?,
+        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).search(search)).await?,
+        SupplierKind::Email => Vec::new(),
+    };
+    // Suppliers add numbers that only resemble the search.
+    offers.retain(|one| one.number.starts_with(&search.prefix) && one.number.contains(&search.contains));
+    offers.truncate(search.limit);
+    Ok(offers)
+}
+
+/// The regulatory information that a supplier needs with an order for a number.
+pub async fn requirements(supplier: &NumberSupplier, number: &str) -> Result<Vec<Requirement>, String> {
+    match supplier.kind {
+        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).requirements(number)).await,
+        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).requirements(number)).await,
+        SupplierKind::Email => Ok(Vec::new()),
+    }
+}
+
+async fn interactive<T>(request: impl Future<Output = error::Result<T>>) -> Result<T, String> {
+    let result = tokio::time::timeout(INTERACTIVE_TIMEOUT, request).await;
+    result.map_err(|_| "the server did not respond in time")?.map_err(|error| TaskError::from(error).why)
+}
