@@ -15,7 +15,7 @@ mod xr;
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
 
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_state::{CallId, Cause};
 use tandem_switching::endpoint::{self, Abandoned};
 use tandem_switching::requests::task::WriteCdr;
@@ -60,7 +60,7 @@ pub(crate) struct Calls {
     pub(crate) tasks: Arc<Tasks>,
     pub(crate) supervision: Arc<Supervision>,
     pub(crate) media: Media,
-    pub(crate) outside: Outside,
+    pub(crate) egress: Egress,
     pub(crate) verifier: tandem_integrations::stir::Verifier,
     pub(crate) settings: call::Settings,
     pub(crate) registry: Arc<Registry<CallId, CallPorts>>,

@@ -11,7 +11,7 @@ use tandem_state::integrations::Counterpart;
 use tandem_state::{ClusterTime, TenantId};
 
 use crate::access_token::{AccessToken, TokenCache, error_code};
-use crate::{Outside, Response};
+use crate::{Egress, Response};
 
 const LOGIN_URL: &str = "https://login.microsoftonline.com";
 const GRAPH_URL: &str = "https://graph.microsoft.com";
@@ -60,15 +60,15 @@ impl Mailbox<'_> {
 
 /// A client of Microsoft Graph for all tenants.
 pub struct Graph {
-    outside: Outside,
+    egress: Egress,
     tokens: TokenCache,
     /// The tenants that Graph has asked to pause, and until when.
     paused: Mutex<BTreeMap<TenantId, Instant>>,
 }
 
 impl Graph {
-    pub fn new(outside: Outside) -> Graph {
-        Graph { outside, tokens: TokenCache::default(), paused: Mutex::default() }
+    pub fn new(egress: Egress) -> Graph {
+        Graph { egress, tokens: TokenCache::default(), paused: Mutex::default() }
     }
 
     /// The periods within `window` in which the mailbox's owner is busy or out of office. The error is for that owner.
@@ -92,7 +92,7 @@ impl Graph {
         }
         let response = self.get(mailbox, url).await;
         let app = Counterpart::of::<MicrosoftApp>(mailbox.tenant, &mailbox.app.name);
-        self.outside.report(app, response.as_ref().err().map(String::as_str));
+        self.egress.report(app, response.as_ref().err().map(String::as_str));
         let response = response?;
         match response.status.as_u16() {
             200 => response.json(),
@@ -106,7 +106,7 @@ impl Graph {
     /// An error concerns the app. A response with 200, 400, 403 or 404 concerns the mailbox.
     async fn get(&self, mailbox: &Mailbox<'_>, url: &Url) -> Result<Response, String> {
         let token = self.tokens.get(&mailbox.account(), self.log_in(mailbox)).await?;
-        let request = self.outside.request(mailbox.tenant, Method::GET, url.as_str())?.bearer_auth(token);
+        let request = self.egress.request(mailbox.tenant, Method::GET, url.as_str())?.bearer_auth(token);
         let response = self.send(mailbox, request.header("Prefer", "outlook.timezone=\"UTC\"")).await?;
         match response.status.as_u16() {
             200 | 400 | 403 | 404 => Ok(response),
@@ -131,7 +131,7 @@ impl Graph {
             ("client_secret", app.client_secret.0.as_str()),
             ("scope", scope.as_str()),
         ];
-        let request = self.outside.request(mailbox.tenant, Method::POST, &url)?.form(&form);
+        let request = self.egress.request(mailbox.tenant, Method::POST, &url)?.form(&form);
         let response = self.send(mailbox, request).await?;
         let body = response.json().unwrap_or_default();
         AccessToken::from_response(response)

@@ -1,17 +1,17 @@
 //! Clients of other systems, which calls, jobs and the API share. Each exchange has a time limit, and its result goes to
-//! [`Outside::report`], so that the tenant sees the last error.
+//! [`Egress::report`], so that the tenant sees the last error.
 //!
-//! This crate never knows SIP, calls or actors. Start reading at [`Outside`].
+//! This crate never knows SIP, calls or actors. Start reading at [`Egress`].
 
 mod access_token;
 pub mod buckets;
 pub mod crm;
+mod egress;
 pub mod graph;
 pub mod hep;
 pub mod http;
 pub mod mail_token;
 pub mod oidc;
-mod outside;
 pub mod push;
 pub mod redirects;
 pub mod sms;
@@ -23,5 +23,5 @@ pub mod suppliers;
 pub mod webhook;
 mod wire;
 
-pub use outside::{Outside, Response, send};
+pub use egress::{Egress, Response, send};
 pub use reqwest::Method;

@@ -6,7 +6,7 @@ use reqwest::Method;
 use tandem_state::TenantId;
 use tandem_state::config::MailOauth;
 
-use crate::Outside;
+use crate::Egress;
 use crate::access_token::{AccessToken, TokenCache};
 
 const RESPONSE_BYTES_MAX: usize = 64 * 1024;
@@ -17,15 +17,9 @@ pub struct MailTokens(TokenCache);
 
 impl MailTokens {
     /// A valid token. `timeout` includes the wait for another mail's request. The error holds no URL or secret.
-    pub async fn get(
-        &self,
-        outside: &Outside,
-        oauth: &MailOauth,
-        timeout: Duration,
-    ) -> Result<String, String> {
+    pub async fn get(&self, egress: &Egress, oauth: &MailOauth, timeout: Duration) -> Result<String, String> {
         let account = account(oauth);
-        let token =
-            tokio::time::timeout(timeout, self.0.get(&account, log_in(outside, oauth, timeout))).await;
+        let token = tokio::time::timeout(timeout, self.0.get(&account, log_in(egress, oauth, timeout))).await;
         let token = token.unwrap_or_else(|_| Err("the request timed out".to_owned()));
         token.map_err(|why| format!("cannot get an access token: {why}"))
     }
@@ -40,7 +34,7 @@ fn account(oauth: &MailOauth) -> [&str; 4] {
     [&oauth.token_url, &oauth.client_id, &oauth.client_secret.0, &oauth.scope]
 }
 
-async fn log_in(outside: &Outside, oauth: &MailOauth, timeout: Duration) -> Result<AccessToken, String> {
+async fn log_in(egress: &Egress, oauth: &MailOauth, timeout: Duration) -> Result<AccessToken, String> {
     let mut form = vec![
         ("grant_type", "client_credentials"),
         ("client_id", oauth.client_id.as_str()),
@@ -48,6 +42,6 @@ async fn log_in(outside: &Outside, oauth: &MailOauth, timeout: Duration) -> Resu
         ("scope", oauth.scope.as_str()),
     ];
     form.retain(|(_, value)| !value.is_empty());
-    let request = outside.request(TenantId::PROVIDER, Method::POST, &oauth.token_url)?.form(&form);
+    let request = egress.request(TenantId::PROVIDER, Method::POST, &oauth.token_url)?.form(&form);
     AccessToken::from_response(crate::send(request, timeout, RESPONSE_BYTES_MAX).await?)
 }

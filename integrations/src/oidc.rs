@@ -19,7 +19,7 @@ use tandem_state::TenantId;
 use tandem_state::config::IdentityProvider;
 use tandem_state::integrations::Counterpart;
 
-use crate::{Outside, Response};
+use crate::{Egress, Response};
 use discovery::Endpoints;
 pub use person::Person;
 pub use ticket::Ticket;
@@ -46,7 +46,7 @@ impl From<String> for LoginError {
 
 /// The client of one identity provider.
 pub struct Client<'a> {
-    pub outside: &'a Outside,
+    pub egress: &'a Egress,
     pub owner: TenantId,
     pub provider: &'a IdentityProvider,
 }
@@ -71,7 +71,7 @@ impl Client<'_> {
 
     /// Redeems the code in the URL to which the browser returned, and says who has logged in.
     pub async fn finish(&self, ticket: &Ticket, callback: &str) -> Result<Person, LoginError> {
-        let (state, now) = (self.derived("state", ticket), self.outside.cluster().view().time);
+        let (state, now) = (self.derived("state", ticket), self.egress.cluster().view().time);
         let code =
             ticket.code_in(callback, &state, &self.provider.issuer, now).map_err(LoginError::Refused)?;
         let result = self.redeem(ticket, &code).await;
@@ -139,11 +139,11 @@ impl Client<'_> {
     /// A secret of one login. It also covers the issuer, so that a code never goes to a server that was set later.
     fn derived(&self, purpose: &str, ticket: &Ticket) -> String {
         let purpose = format!("single sign-on {purpose} {} {}", ticket.encode(), self.provider.issuer);
-        URL_SAFE_NO_PAD.encode(self.outside.cluster().derived_key(&purpose))
+        URL_SAFE_NO_PAD.encode(self.egress.cluster().derived_key(&purpose))
     }
 
     fn request(&self, method: Method, url: &str) -> Result<RequestBuilder, String> {
-        Ok(self.outside.request(self.owner, method, url)?.header("accept", "application/json"))
+        Ok(self.egress.request(self.owner, method, url)?.header("accept", "application/json"))
     }
 
     async fn get(&self, url: &str, what: &str) -> Result<Value, String> {
@@ -152,7 +152,7 @@ impl Client<'_> {
 
     fn report(&self, error: Option<&String>) {
         let counterpart = Counterpart::of::<IdentityProvider>(self.owner, &self.provider.name);
-        self.outside.report(counterpart, error.map(String::as_str));
+        self.egress.report(counterpart, error.map(String::as_str));
     }
 }
 

@@ -16,7 +16,7 @@ use tandem_state::config::{PushKind, PushService};
 use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::push::PushAddress;
 
-use crate::Outside;
+use crate::Egress;
 use crate::access_token::TokenCache;
 
 pub use keys::prepare_keys;
@@ -54,7 +54,7 @@ pub enum Delivery {
 
 /// One notification with everything that its service's client needs.
 struct Push<'a> {
-    outside: &'a Outside,
+    egress: &'a Egress,
     tokens: &'a TokenCache,
     tenant: TenantId,
     service: &'a PushService,
@@ -64,7 +64,7 @@ struct Push<'a> {
 
 impl Push<'_> {
     fn now_s(&self) -> u64 {
-        self.outside.cluster().now().0 / 1_000
+        self.egress.cluster().now().0 / 1_000
     }
 
     /// The service's URL without a final slash, or the vendor's.
@@ -84,17 +84,17 @@ impl PushSender {
     /// Sends a notification, and reports the result for the tenant.
     pub async fn send(
         &self,
-        outside: &Outside,
+        egress: &Egress,
         tenant: TenantId,
         address: &PushAddress,
         notification: &Notification,
     ) -> Delivery {
         let service =
-            outside.cluster().view().find::<PushService>(TenantId::PROVIDER, &address.service).cloned();
+            egress.cluster().view().find::<PushService>(TenantId::PROVIDER, &address.service).cloned();
         let Some(service) = service else { return Delivery::Failed };
-        let push = Push { outside, tokens: &self.tokens, tenant, service: &service, address, notification };
+        let push = Push { egress, tokens: &self.tokens, tenant, service: &service, address, notification };
         let result = self.send_within_limits(&push).await;
-        outside.report(
+        egress.report(
             Counterpart::of::<PushService>(tenant, &service.name),
             result.as_ref().err().map(String::as_str),
         );

@@ -19,11 +19,11 @@ use tandem_state::integrations::sms::SmsAction;
 use tandem_state::{Outcome, Principal, TenantId};
 
 use self::sender::{Sender, Wire};
-use crate::Outside;
+use crate::Egress;
 
 /// Sends a gateway's queue, and receives by SMPP. Returns `Ok` when the gateway's settings or the leader have changed.
-pub async fn serve(outside: &Outside, gateway: &SmsGateway) -> Result<(), String> {
-    let carrier = Carrier { outside: outside.clone(), gateway: gateway.clone() };
+pub async fn serve(egress: &Egress, gateway: &SmsGateway) -> Result<(), String> {
+    let carrier = Carrier { egress: egress.clone(), gateway: gateway.clone() };
     if gateway.kind == SmsGatewayKind::Smpp {
         return smpp::serve(&carrier).await.inspect_err(|error| carrier.report(Some(error)));
     }
@@ -34,25 +34,25 @@ pub async fn serve(outside: &Outside, gateway: &SmsGateway) -> Result<(), String
 /// A gateway, with the node's access to it and to the cluster.
 #[derive(Clone)]
 struct Carrier {
-    outside: Outside,
+    egress: Egress,
     gateway: SmsGateway,
 }
 
 impl Carrier {
     /// Whether this node still leads, and the gateway still has these settings.
     fn is_current(&self) -> bool {
-        let cluster = self.outside.cluster();
+        let cluster = self.egress.cluster();
         cluster.is_leader()
             && cluster.view().find(TenantId::PROVIDER, &self.gateway.name) == Some(&self.gateway)
     }
 
     fn report(&self, error: Option<&str>) {
-        self.outside.report(Counterpart::of::<SmsGateway>(TenantId::PROVIDER, &self.gateway.name), error);
+        self.egress.report(Counterpart::of::<SmsGateway>(TenantId::PROVIDER, &self.gateway.name), error);
     }
 
     /// `None` if the cluster did not confirm the command, which it may still apply.
     async fn propose(&self, action: SmsAction) -> Option<Outcome> {
-        let cluster = self.outside.cluster();
+        let cluster = self.egress.cluster();
         let committed = cluster.propose(Principal::Node(cluster.node_id()), None, action.into()).await;
         committed.ok().map(|committed| committed.outcome)
     }

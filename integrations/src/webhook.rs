@@ -16,7 +16,7 @@ use tandem_state::integrations::webhook::{Delivery, DeliveryState};
 use tandem_state::{ClusterTime, EventId, TenantId};
 use tandem_transport::http;
 
-use crate::Outside;
+use crate::Egress;
 
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// A response is read up to this size, so that its connection can be used again. Only its status counts.
@@ -75,13 +75,13 @@ pub struct Attempt {
 }
 
 /// Posts a message, and reports the result as the webhook's last error.
-pub async fn post(outside: &Outside, owner: TenantId, webhook: &Webhook, message: &Message) -> Attempt {
-    let (began, at) = (Instant::now(), outside.cluster().view().time);
-    let (status, retry_after, error) = match exchange(outside, owner, webhook, message).await {
+pub async fn post(egress: &Egress, owner: TenantId, webhook: &Webhook, message: &Message) -> Attempt {
+    let (began, at) = (Instant::now(), egress.cluster().view().time);
+    let (status, retry_after, error) = match exchange(egress, owner, webhook, message).await {
         Ok((status, retry_after)) => (Some(status.as_u16()), retry_after, status_error(status)),
         Err(error) => (None, None, Some(error)),
     };
-    outside.report(Counterpart::of::<Webhook>(owner, &webhook.name), error.as_deref());
+    egress.report(Counterpart::of::<Webhook>(owner, &webhook.name), error.as_deref());
     let delivery = Delivery {
         event: message.event,
         name: message.name.to_owned(),
@@ -102,19 +102,19 @@ fn status_error(status: StatusCode) -> Option<String> {
 }
 
 async fn exchange(
-    outside: &Outside,
+    egress: &Egress,
     owner: TenantId,
     webhook: &Webhook,
     message: &Message,
 ) -> Result<(StatusCode, Option<Duration>), String> {
     let body =
         json!({"type": message.name, "timestamp": message.at.rfc3339(), "data": message.data}).to_string();
-    let recovered_at = outside.cluster().view().integrations.recovered_at;
+    let recovered_at = egress.cluster().view().integrations.recovered_at;
     let (id, time) = (message.id(recovered_at), Timestamp::now().as_second().to_string());
-    let secrets = webhook.secrets(outside.cluster().view().time);
+    let secrets = webhook.secrets(egress.cluster().view().time);
     let signatures: Vec<String> =
         secrets.map(|secret| signature(&key_of(secret), &id, &time, &body)).collect();
-    let request = (outside.request(owner, Method::POST, &webhook.url)?.timeout(TIMEOUT))
+    let request = (egress.request(owner, Method::POST, &webhook.url)?.timeout(TIMEOUT))
         .header("content-type", "application/json")
         .header("user-agent", "Tandem")
         .header("webhook-id", id)

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tandem_cluster::{Cluster, Status};
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_integrations::webhook::{self, Message};
 use tandem_state::alerts::{Alert, AlertKey};
 use tandem_state::config::{MailRelay, User, UserRole, Webhook};
@@ -30,7 +30,7 @@ pub(crate) enum Recipient {
 }
 
 pub(crate) struct Alerting {
-    outside: Outside,
+    egress: Egress,
     render: fn(&State, &Alert) -> Value,
     memory: Mutex<Memory>,
 }
@@ -45,7 +45,7 @@ struct Memory {
 
 impl Alerting {
     pub(crate) fn new(cluster: &Cluster, render: fn(&State, &Alert) -> Value) -> Arc<Alerting> {
-        Arc::new(Alerting { outside: Outside::new(cluster.clone()), render, memory: Mutex::default() })
+        Arc::new(Alerting { egress: Egress::new(cluster.clone()), render, memory: Mutex::default() })
     }
 
     fn memory(&self) -> MutexGuard<'_, Memory> {
@@ -69,16 +69,16 @@ impl Alerting {
     }
 
     async fn post(&self, recipient: &Recipient, name: &str, changes: Changes) -> Result<(), String> {
-        let view = self.outside.cluster().view();
+        let view = self.egress.cluster().view();
         let Some(hook) = view.find::<Webhook>(TenantId::PROVIDER, name) else { return Ok(()) };
         let raised = changes.raised.into_iter().map(|alert| (RAISED, alert));
         let all = raised.chain(changes.cleared.into_iter().map(|alert| (CLEARED, alert)));
         for (name, alert) in all.take(POSTS_MAX).collect::<Vec<_>>() {
             if hook.wants(name) {
-                let (at, data) = (self.outside.cluster().now(), (self.render)(&view, &alert));
+                let (at, data) = (self.egress.cluster().now(), (self.render)(&view, &alert));
                 let message = Message { event: None, name, at, data };
                 let error =
-                    webhook::post(&self.outside, TenantId::PROVIDER, hook, &message).await.delivery.error;
+                    webhook::post(&self.egress, TenantId::PROVIDER, hook, &message).await.delivery.error;
                 if !error.is_empty() {
                     return Err(error);
                 }
@@ -130,7 +130,7 @@ impl Job for Survey {
     }
 
     async fn run(&self, (): &(), _: u32) -> Result<(), String> {
-        let cluster = self.0.outside.cluster();
+        let cluster = self.0.egress.cluster();
         // A disk that hangs must not stop the alert about it.
         let own = cluster.clone();
         let check = tokio::task::spawn_blocking(move || own.check_own_alerts());
@@ -161,13 +161,13 @@ impl Job for Notify {
     const RETRY_MAX: Duration = Duration::from_secs(60);
 
     fn keys(&self) -> Vec<Recipient> {
-        let all = recipients(&self.0.outside.cluster().view());
+        let all = recipients(&self.0.egress.cluster().view());
         self.0.memory().sent.retain(|recipient, _| all.contains(recipient));
         all.into_iter().filter(|recipient| !self.0.changes_for(recipient).is_empty()).collect()
     }
 
     async fn run(&self, recipient: &Recipient, _: u32) -> Result<(), String> {
-        let (cluster, changes) = (self.0.outside.cluster(), self.0.changes_for(recipient));
+        let (cluster, changes) = (self.0.egress.cluster(), self.0.changes_for(recipient));
         match recipient {
             _ if changes.is_empty() => Ok(()),
             Recipient::Webhook(name) => self.0.post(recipient, name, changes).await,

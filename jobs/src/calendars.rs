@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_integrations::graph::{Graph, Mailbox};
 use tandem_state::bounds::truncate;
 use tandem_state::config::{Calendar, ConfigChange, MicrosoftApp};
@@ -107,7 +107,7 @@ pub(crate) struct Calendars {
 
 impl Calendars {
     pub(crate) fn new(cluster: Cluster) -> Arc<Calendars> {
-        let graph = Graph::new(Outside::new(cluster.clone()));
+        let graph = Graph::new(Egress::new(cluster.clone()));
         Arc::new(Calendars { cluster, graph, http: OnceLock::new(), fetched: Mutex::default() })
     }
 

@@ -15,7 +15,7 @@ use ring::hmac;
 use tandem_billing::cdr::{CdrView, classic, csv};
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::ArchiveError;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
 use tandem_state::integrations::Counterpart;
 use tandem_state::{Command, State, TenantId};
@@ -31,7 +31,7 @@ const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(crate) struct Feeds {
     cluster: Cluster,
-    outside: Outside,
+    egress: Egress,
     http: OnceLock<reqwest::Result<reqwest::Client>>,
     /// The connections of database feeds between their runs.
     databases: Mutex<BTreeMap<FeedKey, Database>>,
@@ -58,8 +58,8 @@ impl FeedKey {
 
 impl Feeds {
     pub(crate) fn new(cluster: Cluster) -> Feeds {
-        let outside = Outside::new(cluster.clone());
-        Feeds { cluster, outside, http: OnceLock::new(), databases: Mutex::default() }
+        let egress = Egress::new(cluster.clone());
+        Feeds { cluster, egress, http: OnceLock::new(), databases: Mutex::default() }
     }
 
     fn databases(&self) -> MutexGuard<'_, BTreeMap<FeedKey, Database>> {
@@ -74,7 +74,7 @@ impl Feeds {
         let kept = self.databases().remove(key).filter(Database::is_open);
         let database = match kept {
             Some(database) => database,
-            None => Database::open(&self.outside, feed).await?,
+            None => Database::open(&self.egress, feed).await?,
         };
         self.send(key, Some(&database)).await?;
         self.databases().insert(key.clone(), database);
@@ -132,7 +132,7 @@ impl Feeds {
     /// Sets or clears the feed's `last_error`, unless its settings have changed meanwhile.
     fn note(&self, key: &FeedKey, error: Option<&str>) {
         if key.find(&self.cluster.view()).is_some() {
-            self.outside.report(counterpart(key), error);
+            self.egress.report(counterpart(key), error);
         }
     }
 }

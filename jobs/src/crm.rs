@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_integrations::crm::{CallFacts, Connection, Failure, Session, template};
 use tandem_state::bounds::DAY_MS;
 use tandem_state::config::Crm;
@@ -27,11 +27,11 @@ const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
 
 type Key = (TenantId, String);
 
-pub(crate) struct CallLogging(Outside);
+pub(crate) struct CallLogging(Egress);
 
 impl CallLogging {
     pub(crate) fn new(cluster: Cluster) -> CallLogging {
-        CallLogging(Outside::new(cluster))
+        CallLogging(Egress::new(cluster))
     }
 }
 
@@ -58,7 +58,7 @@ impl Job for CallLogging {
         let view = self.0.cluster().view();
         let connection = view.find::<Crm>(key.0, &key.1).and_then(|crm| Connection::of(&view, key.0, crm));
         let Some(connection) = connection else { return Ok(()) };
-        let run = Run { outside: &self.0, session: Session::of(&self.0, connection), key, failures };
+        let run = Run { egress: &self.0, session: Session::of(&self.0, connection), key, failures };
         if run.send_live_events(&view).await? { run.log_calls().await } else { Ok(()) }
     }
 
@@ -105,7 +105,7 @@ fn count(result: &'static str) {
 
 /// One run of the job for one CRM.
 struct Run<'a> {
-    outside: &'a Outside,
+    egress: &'a Egress,
     session: Arc<Session>,
     key: &'a Key,
     /// Earlier runs that failed in a row. After those, a run ends at its first success, which resets the count.
@@ -115,7 +115,7 @@ struct Run<'a> {
 impl Run<'_> {
     /// Whether this node still leads, and the CRM is still as it was when the run began.
     fn may_send(&self) -> bool {
-        let cluster = self.outside.cluster();
+        let cluster = self.egress.cluster();
         cluster.is_leader()
             && cluster.view().find::<Crm>(self.key.0, &self.key.1) == Some(&self.session.connection.crm)
     }
@@ -138,9 +138,9 @@ impl Run<'_> {
     }
 
     async fn announce(&self, call: &CallFacts) -> Result<(), String> {
-        let (cluster, (tenant, crm)) = (self.outside.cluster(), self.key);
+        let (cluster, (tenant, crm)) = (self.egress.cluster(), self.key);
         for stage in due_stages(announced(&cluster.view(), self.key, call.id), call) {
-            self.settle(call, self.session.announce(self.outside, stage, call).await).await?;
+            self.settle(call, self.session.announce(self.egress, stage, call).await).await?;
             let action = CrmAction::Announced { tenant: *tenant, crm: crm.clone(), call: call.id, stage };
             crate::commit(cluster, action.into()).await?;
         }
@@ -148,7 +148,7 @@ impl Run<'_> {
     }
 
     async fn log_calls(&self) -> Result<(), String> {
-        let cluster = self.outside.cluster();
+        let cluster = self.egress.cluster();
         let Some(cursor) = cluster.view().integrations.crm.cursors.get(self.key).copied() else {
             return Ok(());
         };
@@ -182,13 +182,13 @@ impl Run<'_> {
     }
 
     fn awaits_voicemail(&self, call: &CallFacts, cdrs: &[Cdr]) -> bool {
-        let is_recent = |cdr: &Cdr| self.outside.cluster().now().since_ms(cdr.end) < VOICEMAIL_WAIT_MS;
+        let is_recent = |cdr: &Cdr| self.egress.cluster().now().since_ms(cdr.end) < VOICEMAIL_WAIT_MS;
         call.answer.is_none() && cdrs.iter().any(|cdr| cdr.answer.is_some() && is_recent(cdr))
     }
 
     async fn log(&self, call: &CallFacts) -> Result<(), String> {
         let template = &self.session.connection.template;
-        let now = self.outside.cluster().view().nodes.clock.confirmed(self.outside.cluster().now());
+        let now = self.egress.cluster().view().nodes.clock.confirmed(self.egress.cluster().now());
         if call.end.is_some_and(|end| now.since_ms(end) > KEPT_MS) {
             count("expired");
             tracing::warn!(
@@ -201,7 +201,7 @@ impl Run<'_> {
             self.announce(call).await?;
         }
         if !template.log.is_empty() {
-            let is_logged = self.settle(call, self.session.log(self.outside, call).await).await?;
+            let is_logged = self.settle(call, self.session.log(self.egress, call).await).await?;
             count(if is_logged { "logged" } else { "refused" });
         }
         Ok(())
@@ -209,22 +209,22 @@ impl Run<'_> {
 
     async fn advance(&self, next: u64, call: Option<CallId>) -> Result<(), String> {
         let action = CrmAction::Logged { tenant: self.key.0, crm: self.key.1.clone(), next, call };
-        crate::commit(self.outside.cluster(), action.into()).await
+        crate::commit(self.egress.cluster(), action.into()).await
     }
 
     /// Reports the result of an exchange. `Ok(false)` gives the exchange up, and an error has it tried again.
     async fn settle(&self, call: &CallFacts, result: Result<(), Failure>) -> Result<bool, String> {
         let counterpart = self.session.connection.counterpart();
         let Err(failure) = result else {
-            self.outside.report(counterpart, None);
+            self.egress.report(counterpart, None);
             return Ok(true);
         };
         if tries_max(&failure).is_some_and(|tries| self.session.count_refusal(call.id) >= tries) {
             let text = format!("the call with {} was not logged: {}", call.remote.number, failure.text);
-            self.outside.report(counterpart, Some(&text));
+            self.egress.report(counterpart, Some(&text));
             return Ok(false);
         }
-        self.outside.report(counterpart, Some(&format!("calls wait to be logged: {}", failure.text)));
+        self.egress.report(counterpart, Some(&format!("calls wait to be logged: {}", failure.text)));
         tokio::time::sleep(failure.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX)).await;
         Err(failure.text)
     }

@@ -94,7 +94,7 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
         Service::of(cluster, Outbox::new(cluster, notices::Notices::default())),
         Service::of(cluster, suppliers::PortOuts(cluster.clone())),
         Service::of(cluster, suppliers::EmergencyAddresses(cluster.clone())),
-        Service::of(cluster, sms::Sms(tandem_integrations::Outside::new(cluster.clone()))),
+        Service::of(cluster, sms::Sms(tandem_integrations::Egress::new(cluster.clone()))),
         Service::of(cluster, crm::CallLogging::new(cluster.clone())),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),
         Service::of(cluster, calendars::Status(calendars)),
@@ -119,7 +119,7 @@ pub fn webhooks(
 ) -> Service {
     Service::of(
         cluster,
-        webhooks::Webhooks { outside: tandem_integrations::Outside::new(cluster.clone()), render },
+        webhooks::Webhooks { egress: tandem_integrations::Egress::new(cluster.clone()), render },
     )
 }
 

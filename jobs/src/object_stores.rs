@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_integrations::buckets::Buckets;
 use tandem_state::config::{ObjectStore, Recording, Rows, VoicemailMessage};
 use tandem_state::integrations::object_store::{MovedFiles, ObjectStoreAction};
@@ -39,7 +39,7 @@ const TEST_AFTER_MS: u64 = 10_000;
 type Key = Option<String>;
 
 pub(crate) struct Mover {
-    outside: Outside,
+    egress: Egress,
     buckets: Buckets,
     scans: Mutex<BTreeMap<Key, Scan>>,
 }
@@ -121,11 +121,11 @@ impl Job for Mover {
 
 impl Mover {
     pub(crate) fn new(cluster: &Cluster) -> Mover {
-        Mover { outside: Outside::new(cluster.clone()), buckets: Buckets::default(), scans: Mutex::default() }
+        Mover { egress: Egress::new(cluster.clone()), buckets: Buckets::default(), scans: Mutex::default() }
     }
 
     fn cluster(&self) -> &Cluster {
-        self.outside.cluster()
+        self.egress.cluster()
     }
 
     fn scans(&self) -> MutexGuard<'_, BTreeMap<Key, Scan>> {
@@ -147,7 +147,7 @@ impl Mover {
         rotate(&mut plan.uploads, failures);
         rotate(&mut plan.returns, failures);
         let result = self.exchange(&store, &plan).await;
-        self.outside.report(counterpart(&store.name), result.as_ref().err().map(String::as_str));
+        self.egress.report(counterpart(&store.name), result.as_ref().err().map(String::as_str));
         // A pass may end before its plan does.
         result.map(|()| Scan { wake: Some(ClusterTime::default()), ..scan })
     }

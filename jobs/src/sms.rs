@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tandem_integrations::{Outside, sms};
+use tandem_integrations::{Egress, sms};
 use tandem_state::TenantId;
 use tandem_state::config::SmsGateway;
 use tandem_state::integrations::sms::{SmsAction, SmsTables};
@@ -14,7 +14,7 @@ use crate::runner::{Failure, Job};
 const STABLE: Duration = Duration::from_secs(30);
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
 
-pub(crate) struct Sms(pub(crate) Outside);
+pub(crate) struct Sms(pub(crate) Egress);
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Task {
@@ -46,7 +46,7 @@ impl Job for Sms {
         }
     }
 
-    /// [`Outside::report`] has logged a gateway's failure.
+    /// [`Egress::report`] has logged a gateway's failure.
     fn log_failure(&self, task: &Task, failure: &Failure, is_repeat: bool) {
         if *task == Task::Expiry && !is_repeat {
             tracing::warn!(why = failure.error, "cannot expire SMS; will retry");

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_integrations::speech::{Channels, Segment, SpeechClient, SpeechError, Turn, plain_text};
 use tandem_state::config::SpeechService;
 use tandem_state::integrations::IntegrationAction;
@@ -32,7 +32,7 @@ pub(crate) struct Task {
 
 pub(crate) struct Transcripts {
     cluster: Cluster,
-    outside: Outside,
+    egress: Egress,
     /// The turns that each task has finished, so that a retry does not send them again.
     progress: Mutex<BTreeMap<Task, Vec<Segment>>>,
 }
@@ -120,7 +120,7 @@ impl Transcripts {
     pub(crate) fn new(cluster: &Cluster) -> Transcripts {
         Transcripts {
             cluster: cluster.clone(),
-            outside: Outside::new(cluster.clone()),
+            egress: Egress::new(cluster.clone()),
             progress: Mutex::default(),
         }
     }
@@ -152,7 +152,7 @@ impl Transcripts {
         let view = self.cluster.view();
         let is_due =
             self.cluster.is_leader() && view.integrations.pending_transcripts.contains_key(&task.audio);
-        let client = SpeechClient::of_tenant(&self.outside, &view, task.audio.tenant);
+        let client = SpeechClient::of_tenant(&self.egress, &view, task.audio.tenant);
         client.filter(|client| is_due && client.service.name == task.service)
     }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tandem_cluster::{Cluster, FeedItem};
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_state::config::Webhook;
 use tandem_state::{Event, State, TenantId};
 use tokio::task::{Id, JoinError, JoinSet};
@@ -31,7 +31,7 @@ pub(crate) type RenderEvent = fn(&State, &Event) -> Value;
 type Name = (TenantId, String);
 
 pub(crate) struct Webhooks {
-    pub(crate) outside: Outside,
+    pub(crate) egress: Egress,
     pub(crate) render: RenderEvent,
 }
 
@@ -45,7 +45,7 @@ impl Job for Webhooks {
     }
 
     async fn run(&self, (): &(), _: u32) -> Result<(), String> {
-        let cluster = self.outside.cluster();
+        let cluster = self.egress.cluster();
         let (mut feed, mut rounds) = (cluster.feed(), tokio::time::interval(Self::INTERVAL));
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut dispatcher =
@@ -81,7 +81,7 @@ fn leads(cluster: &Cluster) -> bool {
 
 impl Webhooks {
     fn has_work(&self) -> bool {
-        !self.outside.cluster().view().config.webhooks.is_empty()
+        !self.egress.cluster().view().config.webhooks.is_empty()
     }
 }
 
@@ -97,7 +97,7 @@ struct Dispatcher<'a> {
 impl Dispatcher<'_> {
     /// Serves the webhooks that may have got these events.
     fn follow(&mut self, events: &[Event]) {
-        let view = self.job.outside.cluster().view();
+        let view = self.job.egress.cluster().view();
         let owners: BTreeSet<_> =
             events.iter().filter_map(|event| event.tenant).chain([TenantId::PROVIDER]).collect();
         for owner in owners {
@@ -107,7 +107,7 @@ impl Dispatcher<'_> {
 
     /// Serves all backlogs, the longest overdue first: retries, replays, and those that a former leader left.
     fn round(&mut self) {
-        let view = self.job.outside.cluster().view();
+        let view = self.job.egress.cluster().view();
         let backlogs = &view.integrations.webhook_backlogs;
         let pending: f64 = backlogs.values().map(|backlog| f64::from(backlog.count)).sum();
         metrics::gauge!("tandem_webhook_pending_events").set(pending);
@@ -122,8 +122,8 @@ impl Dispatcher<'_> {
         if self.running.len() >= limit || !self.busy.insert((owner, name.to_owned())) {
             return;
         }
-        let Webhooks { outside, render } = self.job;
-        let sender = Sender { outside: outside.clone(), render: *render, owner, name: name.to_owned() };
+        let Webhooks { egress, render } = self.job;
+        let sender = Sender { egress: egress.clone(), render: *render, owner, name: name.to_owned() };
         self.running.insert(self.tasks.spawn(sender.send_batch()).id(), (owner, name.to_owned()));
     }
 
@@ -134,7 +134,7 @@ impl Dispatcher<'_> {
         self.busy.remove(&key);
         let (owner, name) = key;
         match result {
-            Ok(()) => self.start(&self.job.outside.cluster().view(), owner, &name),
+            Ok(()) => self.start(&self.job.egress.cluster().view(), owner, &name),
             Err(why) => tracing::warn!(tenant = %owner, name, why, "cannot serve a webhook; will retry"),
         }
     }

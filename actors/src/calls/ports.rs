@@ -192,7 +192,7 @@ impl CallPorts {
         let caller_info = webhooks::WebhookCall { call: self.call, tenant: self.tenant, from, to };
         let (calls, slot) = (Arc::clone(&self.calls), Arc::clone(slot));
         tokio::spawn(async move {
-            let answer = webhooks::send(&calls.outside, caller_info, webhook).await;
+            let answer = webhooks::send(&calls.egress, caller_info, webhook).await;
             slot.answer(call::Input::WebhookResponse { number, answer });
         });
     }

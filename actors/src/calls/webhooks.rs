@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 use tandem_callflow::{Span, WebhookReply, WebhookRequest};
-use tandem_integrations::{Method, Outside};
+use tandem_integrations::{Egress, Method};
 use tandem_state::{CallId, Party, TenantId};
 
 /// The call that a webhook is sent for.
@@ -18,9 +18,9 @@ pub(crate) struct WebhookCall {
 const RESPONSE_BYTES_MAX: usize = 64 * 1024;
 
 /// Sends a webhook. Returns an empty answer on failure, which the call flow handles as the `failed` outcome.
-pub(crate) async fn send(outside: &Outside, call_info: WebhookCall, webhook: WebhookRequest) -> WebhookReply {
+pub(crate) async fn send(egress: &Egress, call_info: WebhookCall, webhook: WebhookRequest) -> WebhookReply {
     let started = std::time::Instant::now();
-    let answer = post(outside, &call_info, &webhook).await;
+    let answer = post(egress, &call_info, &webhook).await;
     metrics::histogram!("tandem_flow_http_seconds").record(started.elapsed().as_secs_f64());
     match answer {
         Ok(answer) => parse_response(answer),
@@ -34,13 +34,13 @@ pub(crate) async fn send(outside: &Outside, call_info: WebhookCall, webhook: Web
     }
 }
 
-async fn post(outside: &Outside, call_info: &WebhookCall, webhook: &WebhookRequest) -> Result<Value, String> {
+async fn post(egress: &Egress, call_info: &WebhookCall, webhook: &WebhookRequest) -> Result<Value, String> {
     let values: Map<String, Value> =
         webhook.values.iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
     let (call, from, to) = (call_info.call.to_string(), &call_info.from.number, &call_info.to.number);
     let body = json!({ "call": call, "from": from, "to": to, "values": values });
     let Span(timeout_ms) = webhook.timeout;
-    let request = outside.request(call_info.tenant, Method::POST, &webhook.url)?.json(&body);
+    let request = egress.request(call_info.tenant, Method::POST, &webhook.url)?.json(&body);
     tandem_integrations::send(request, Duration::from_millis(timeout_ms), RESPONSE_BYTES_MAX)
         .await?
         .success()?

@@ -66,7 +66,7 @@ impl Export {
         for collector in collectors.values() {
             self.links.push(match former.iter().position(|link| link.collector() == collector) {
                 Some(index) => former.swap_remove(index),
-                None => Link::open(self.calls.outside.clone(), self.node.clone(), Arc::clone(collector)),
+                None => Link::open(self.calls.egress.clone(), self.node.clone(), Arc::clone(collector)),
             });
         }
         self.calls.media.engine.rtcp_tap().set_open(collectors.values().any(|one| !one.skip_rtcp));

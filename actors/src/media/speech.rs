@@ -72,7 +72,7 @@ pub(super) fn is_speech(source: &str) -> bool {
 }
 
 async fn audio_of(calls: &Arc<Calls>, tenant: TenantId, source: &str) -> Option<Audio> {
-    let client = SpeechClient::of_tenant(&calls.outside, &calls.node.cluster.view(), tenant)?;
+    let client = SpeechClient::of_tenant(&calls.egress, &calls.node.cluster.view(), tenant)?;
     let client = Some(client).filter(|client| client.service.speaks())?;
     let audio = async {
         match source.strip_prefix(PRIVATE_SPEECH_SOURCE_PREFIX) {

@@ -57,7 +57,7 @@ async fn send(calls: &Calls, slot: &Slot<Call>, (tenant, call): (TenantId, CallI
         extension: target.number.clone(),
         wait_seconds: target.wait_ms.div_ceil(1_000).to_string(),
     };
-    let delivery = calls.pushes.sender.send(&calls.outside, tenant, &target.address, &notification).await;
+    let delivery = calls.pushes.sender.send(&calls.egress, tenant, &target.address, &notification).await;
     slot.answer(Input::Pushed { leg: request.leg, is_accepted: delivery == Delivery::Accepted });
     if delivery == Delivery::DeadToken {
         // If this proposal fails, the next call finds the token dead again.

@@ -47,7 +47,7 @@ impl HeldCalls {
         id: DialogId,
         mut new: NewCall,
     ) -> Option<NewCall> {
-        let start = || Lookup::start(&calls.outside, view, new.user.tenant, &new.user.party.number);
+        let start = || Lookup::start(&calls.egress, view, new.user.tenant, &new.user.party.number);
         let lookup = asks_crm(view, &new).then(start);
         let unverified = Unverified::of(view, &new);
         if unverified.is_some() {

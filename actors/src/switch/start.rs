@@ -247,7 +247,7 @@ fn assemble(
         propagation: Default::default(),
     });
     let calls = Arc::new(Calls {
-        outside: tandem_integrations::Outside::new(node.cluster.clone()),
+        egress: tandem_integrations::Egress::new(node.cluster.clone()),
         node: node.clone(),
         env,
         sockets,
@@ -259,7 +259,7 @@ fn assemble(
         registry: call_registry,
         unnotified: Default::default(),
         pushes: Default::default(),
-        verifier: tandem_integrations::stir::Verifier::new(tandem_integrations::Outside::new(
+        verifier: tandem_integrations::stir::Verifier::new(tandem_integrations::Egress::new(
             node.cluster.clone(),
         )),
     });

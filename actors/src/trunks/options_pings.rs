@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tandem_callflow::Span;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_state::TenantId;
 use tandem_state::config::Trunk;
 use tandem_state::integrations::Counterpart;
@@ -107,7 +107,7 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
     let cluster = &pings.client.node.cluster;
     if cluster.is_leader() {
         tokio::spawn(report(
-            Outside::new(cluster.clone()),
+            Egress::new(cluster.clone()),
             trunk.name.clone(),
             trunk.teams.is_some(),
             best_status,
@@ -117,10 +117,10 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
 
 /// Stores the result as the trunk's last error, which raises an alert. A carrier may respond with any status, but Teams
 /// carries no calls for an SBC whose pings it refuses.
-async fn report(outside: Outside, trunk: String, is_teams: bool, best_status: Arc<AtomicU16>) {
+async fn report(egress: Egress, trunk: String, is_teams: bool, best_status: Arc<AtomicU16>) {
     tokio::time::sleep(PING_TIMEOUT).await;
     // If the pings were turned off meanwhile, nothing would ever end the error.
-    let view = outside.cluster().view();
+    let view = egress.cluster().view();
     if view.find::<Trunk>(TenantId::PROVIDER, &trunk).is_none_or(|config| config.options_ping.is_none()) {
         return;
     }
@@ -134,5 +134,5 @@ async fn report(outside: Outside, trunk: String, is_teams: bool, best_status: Ar
             "Teams responds to OPTIONS with {status}; check the SBC name in the Teams admin center"
         )),
     };
-    outside.report(Counterpart::of::<Trunk>(TenantId::PROVIDER, &trunk), error.as_deref());
+    egress.report(Counterpart::of::<Trunk>(TenantId::PROVIDER, &trunk), error.as_deref());
 }

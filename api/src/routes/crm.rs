@@ -86,7 +86,7 @@ async fn test_lookup(
         Problem::invalid("number", "number must have 6 to 20 digits, such as +44 20 7946 0321")
     })?;
     let began = Instant::now();
-    let result = crm::test_lookup(&api.outside, &session.view, connection, &number).await;
+    let result = crm::test_lookup(&api.egress, &session.view, connection, &number).await;
     let duration_ms = u32::try_from(began.elapsed().as_millis()).unwrap_or(u32::MAX);
     let error = result.clone().err();
     Ok(session.respond(LookupResult {

@@ -150,7 +150,7 @@ async fn speak(api: &Api, session: &Session, tenant: &str, text: &str) -> Result
         ));
     }
     let client =
-        SpeechClient::of_tenant(&api.outside, &session.view, id).filter(|client| client.service.speaks());
+        SpeechClient::of_tenant(&api.egress, &session.view, id).filter(|client| client.service.speaks());
     let off = || Problem::conflict("the tenant has no speech service with text-to-speech; select one first");
     let client = client.ok_or_else(off)?;
     let _permit = REQUESTS.try_acquire().map_err(|_| Problem::too_many("the speech service is busy", 5))?;
@@ -169,7 +169,7 @@ async fn try_service(
 ) -> Result<JsonResponse<SpeechTestView>, Problem> {
     let service = session.view.find::<SpeechService>(TenantId::PROVIDER, &name);
     let service = service.ok_or_else(|| Problem::not_found(format!("no speech service {name}")))?;
-    let (client, mut result) = (SpeechClient::of_provider(&api.outside, service), SpeechTestView::default());
+    let (client, mut result) = (SpeechClient::of_provider(&api.egress, service), SpeechTestView::default());
     if service.speaks() {
         match client.speak("This is a test.").await {
             Ok(wav) => result.spoken_ms = decode_wav(&wav).ok().map(|samples| samples.len() / 8),

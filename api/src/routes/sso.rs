@@ -148,7 +148,7 @@ fn client_for<'a>(api: &'a Api, view: &'a State, ticket: &Ticket) -> Result<Clie
         tenant => view.tenant_by_name(tenant).map(|(id, _)| id),
     };
     let client =
-        |owner| Some(Client { outside: &api.outside, owner, provider: view.find(owner, &ticket.provider)? });
+        |owner| Some(Client { egress: &api.egress, owner, provider: view.find(owner, &ticket.provider)? });
     owner.and_then(client).ok_or_else(|| Problem::not_found("no such identity provider"))
 }
 

@@ -13,14 +13,14 @@ use tokio::time::Instant;
 
 use super::cache::Cache;
 use super::{BucketError, Buckets, TIMEOUT};
-use crate::Outside;
+use crate::Egress;
 
 /// The downloads that a node runs at once. Each is in memory until it is verified.
 const DOWNLOADS_MAX: usize = 8;
 
 /// A node's reader of moved files.
 pub struct MovedFileReader {
-    outside: Outside,
+    egress: Egress,
     buckets: Buckets,
     cache: Arc<Mutex<Cache>>,
     downloads: Semaphore,
@@ -36,7 +36,7 @@ impl MovedFileReader {
     /// Makes the cluster read moved files from their buckets.
     pub fn install(cluster: &Cluster) {
         cluster.read_moved_files_with(Arc::new(MovedFileReader {
-            outside: Outside::new(cluster.clone()),
+            egress: Egress::new(cluster.clone()),
             buckets: Buckets::default(),
             cache: Arc::default(),
             downloads: Semaphore::new(DOWNLOADS_MAX),
@@ -60,7 +60,7 @@ impl MovedFileReader {
 
     /// Reports only a failure. The leader's job clears it, because a successful read says nothing about writes.
     async fn download(&self, hash: FileHash) -> Option<Vec<u8>> {
-        let view = self.outside.cluster().view();
+        let view = self.egress.cluster().view();
         let moved = view.moved_file(hash)?.clone();
         let store = view.object_store(&moved.store)?.clone();
         drop(view);
@@ -68,7 +68,7 @@ impl MovedFileReader {
         let label = if result.is_ok() { "ok" } else { "error" };
         metrics::counter!("tandem_object_store_downloads_total", "result" => label).increment(1);
         if let Err(error) = &result {
-            self.outside
+            self.egress
                 .report(Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &store.name), Some(&error.text));
         }
         result.ok()

@@ -105,8 +105,8 @@ impl CallFacts {
             cdrs.iter().filter(|cdr| cdr.direction != CallDirection::Internal && !cdr.is_stream()).collect();
         let inbound =
             cdrs.iter().filter(|cdr| cdr.direction == CallDirection::Inbound).min_by_key(|cdr| cdr.start);
-        let outside = || cdrs.iter().find(|cdr| view.extension(cdr.tenant, &cdr.to.number).is_none());
-        let first = *inbound.or_else(outside)?;
+        let egress = || cdrs.iter().find(|cdr| view.extension(cdr.tenant, &cdr.to.number).is_none());
+        let first = *inbound.or_else(egress)?;
         let ending = if inbound.is_some() {
             inbound_ending(view, first, &cdrs)
         } else {

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::placeholders::fill;
 use super::session::{Session, Token};
 use super::{Variables, display_line, json_path, request, value};
-use crate::{Outside, Response, send};
+use crate::{Egress, Response, send};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const RESPONSE_BYTES_MAX: usize = 1024 * 1024;
@@ -38,7 +38,7 @@ impl Session {
     /// Runs steps on `variables`, to which it adds the connection's own.
     pub(super) async fn run(
         &self,
-        outside: &Outside,
+        egress: &Egress,
         steps: &[CrmRequest],
         mut variables: Variables,
     ) -> Result<Variables, Failure> {
@@ -47,7 +47,7 @@ impl Session {
             if request::is_due(step, &variables) {
                 let response = match step.path.is_empty() {
                     true => None,
-                    false => Some(self.exchange(outside, step, &variables).await?),
+                    false => Some(self.exchange(egress, step, &variables).await?),
                 };
                 self.finish_step(step, response, &mut variables)?;
             }
@@ -58,14 +58,14 @@ impl Session {
     /// Sends a request. After a 401, it fetches a new OAuth token and tries once more.
     async fn exchange(
         &self,
-        outside: &Outside,
+        egress: &Egress,
         step: &CrmRequest,
         variables: &Variables,
     ) -> Result<Response, Failure> {
         let mut refused = None;
         loop {
-            let token = self.token(outside, refused.as_deref()).await?;
-            let request = request::build(outside, &self.connection, step, variables)?;
+            let token = self.token(egress, refused.as_deref()).await?;
+            let request = request::build(egress, &self.connection, step, variables)?;
             let response =
                 send(self.authenticate(request, &token)?, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX).await?;
             if response.status != StatusCode::UNAUTHORIZED || token.is_empty() || refused.is_some() {
@@ -98,7 +98,7 @@ impl Session {
     }
 
     /// The OAuth token, other than the `refused` one. It is empty for other kinds of authentication.
-    async fn token(&self, outside: &Outside, refused: Option<&str>) -> Result<String, Failure> {
+    async fn token(&self, egress: &Egress, refused: Option<&str>) -> Result<String, Failure> {
         if self.connection.template.auth.kind != CrmAuthKind::Oauth2 {
             return Ok(String::new());
         }
@@ -110,17 +110,17 @@ impl Session {
             return Ok(token.text.clone());
         }
         let failed = |failure: Failure| Failure::from(format!("the login failed: {}", failure.text));
-        Ok(known.insert(self.log_in(outside).await.map_err(failed)?).text.clone())
+        Ok(known.insert(self.log_in(egress).await.map_err(failed)?).text.clone())
     }
 
-    async fn log_in(&self, outside: &Outside) -> Result<Token, Failure> {
+    async fn log_in(&self, egress: &Egress) -> Result<Token, Failure> {
         let mut variables = self.connection.variables();
         for step in &self.connection.template.auth.token {
             if request::is_due(step, &variables) {
                 let mut response = None;
                 if !step.path.is_empty() {
                     let request =
-                        self.with_basic(request::build(outside, &self.connection, step, &variables)?)?;
+                        self.with_basic(request::build(egress, &self.connection, step, &variables)?)?;
                     response = Some(send(request, REQUEST_TIMEOUT, RESPONSE_BYTES_MAX).await?);
                 }
                 self.finish_step(step, response, &mut variables)?;

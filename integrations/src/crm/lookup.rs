@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout};
 
 use super::session::lock;
 use super::{Connection, Session, Variables, display_line, number, searchable_number, value};
-use crate::Outside;
+use crate::Egress;
 
 /// The time for all requests of a lookup.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -89,13 +89,13 @@ pub struct Lookup(Vec<watch::Receiver<Progress>>);
 
 impl Lookup {
     /// Starts the lookups that are not cached. Never waits.
-    pub fn start(outside: &Outside, view: &State, tenant: TenantId, number: &str) -> Lookup {
+    pub fn start(egress: &Egress, view: &State, tenant: TenantId, number: &str) -> Lookup {
         let crms = view.all_of::<Crm>(tenant).filter(|crm| crm.lookup);
         let connections = crms.filter_map(|crm| Connection::of(view, tenant, crm));
         let start = |connection: Connection| {
             let rules = view.tenant(tenant)?.dial_rules.as_ref();
             let variables = number::variables(&searchable_number(number, rules)?, rules);
-            Session::of(outside, connection).start_lookup(outside, variables)
+            Session::of(egress, connection).start_lookup(egress, variables)
         };
         Lookup(connections.filter(|one| !one.template.lookup.is_empty()).filter_map(start).collect())
     }
@@ -129,7 +129,7 @@ impl Session {
     /// `None` if the CRM has too many lookups running.
     fn start_lookup(
         self: Arc<Self>,
-        outside: &Outside,
+        egress: &Egress,
         variables: Variables,
     ) -> Option<watch::Receiver<Progress>> {
         let (mut cache, number) = (lock(&self.cache), value(&variables, "number").to_owned());
@@ -140,9 +140,9 @@ impl Session {
         let slot = Arc::clone(&self.lookup_slots).try_acquire_owned().inspect_err(|_| count("busy")).ok()?;
         let (report, progress) = watch::channel(Progress::Running);
         cache.insert(&number, progress.clone(), LOOKUP_TIMEOUT);
-        let (session, outside) = (Arc::clone(&self), outside.clone());
+        let (session, egress) = (Arc::clone(&self), egress.clone());
         tokio::spawn(async move {
-            let result = session.look_up(&outside, variables).await;
+            let result = session.look_up(&egress, variables).await;
             let (label, kept) = match &result {
                 Ok(Some(_)) => ("found", FOUND_KEPT),
                 Ok(None) => ("unknown", UNKNOWN_KEPT),
@@ -157,21 +157,23 @@ impl Session {
     }
 
     /// Asks the CRM, and reports the result.
-    async fn look_up(&self, outside: &Outside, variables: Variables) -> Result<Option<Record>, String> {
-        let (prepared, tenant) = (outside.clone(), self.connection.tenant);
+    async fn look_up(&self, egress: &Egress, variables: Variables) -> Result<Option<Record>, String> {
+        let (prepared, tenant) = (egress.clone(), self.connection.tenant);
         let _ = tokio::task::spawn_blocking(move || prepared.prepare(tenant)).await;
-        let result =
-            match timeout(LOOKUP_TIMEOUT, self.run(outside, &self.connection.template.lookup, variables))
-                .await
-            {
-                Ok(Ok(variables)) => Ok(Record::of(&self.connection, &variables)),
-                Ok(Err(failure)) => Err(failure.text),
-                Err(_) => Err(format!("the CRM did not respond within {} s", LOOKUP_TIMEOUT.as_secs())),
-            };
+        let result = match timeout(
+            LOOKUP_TIMEOUT,
+            self.run(egress, &self.connection.template.lookup, variables),
+        )
+        .await
+        {
+            Ok(Ok(variables)) => Ok(Record::of(&self.connection, &variables)),
+            Ok(Err(failure)) => Err(failure.text),
+            Err(_) => Err(format!("the CRM did not respond within {} s", LOOKUP_TIMEOUT.as_secs())),
+        };
         // While calls wait to be logged, a good lookup must not hide why they wait.
         let key = (tenant, self.connection.crm.name.clone());
-        if result.is_err() || !outside.cluster().view().integrations.crm.cursors.contains_key(&key) {
-            outside.report(self.connection.counterpart(), result.as_ref().err().map(String::as_str));
+        if result.is_err() || !egress.cluster().view().integrations.crm.cursors.contains_key(&key) {
+            egress.report(self.connection.counterpart(), result.as_ref().err().map(String::as_str));
         }
         result
     }
@@ -179,16 +181,16 @@ impl Session {
 
 /// Looks a searchable number up in one CRM, bypassing the cache.
 pub async fn test_lookup(
-    outside: &Outside,
+    egress: &Egress,
     view: &State,
     connection: Connection,
     number: &str,
 ) -> Result<Option<Record>, String> {
     let rules = view.tenant(connection.tenant).and_then(|tenant| tenant.dial_rules.as_ref());
-    let session = Session::of(outside, connection);
+    let session = Session::of(egress, connection);
     let _slot = session.lookup_slots.try_acquire().map_err(|_| "too many lookups are running; try again")?;
     lock(&session.cache).0.remove(number);
-    session.look_up(outside, number::variables(number, rules)).await
+    session.look_up(egress, number::variables(number, rules)).await
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use tandem_state::integrations::crm::{CrmMethod, CrmRequest};
 
 use super::placeholders::{fill, fill_json, fill_path, percent_encode};
 use super::{Connection, Variables, json_path, number, value};
-use crate::Outside;
+use crate::Egress;
 
 /// The most bytes of a value from a response.
 const VALUE_BYTES_MAX: usize = 8 * 1024;
@@ -20,7 +20,7 @@ pub(super) fn is_due(step: &CrmRequest, variables: &Variables) -> bool {
 }
 
 pub(super) fn build(
-    outside: &Outside,
+    egress: &Egress,
     connection: &Connection,
     step: &CrmRequest,
     variables: &Variables,
@@ -31,7 +31,7 @@ pub(super) fn build(
         CrmMethod::Put => Method::PUT,
         CrmMethod::Patch => Method::PATCH,
     };
-    let mut request = outside.request(connection.tenant, method, &url(connection.url(), step, variables)?)?;
+    let mut request = egress.request(connection.tenant, method, &url(connection.url(), step, variables)?)?;
     let mut headers = BTreeMap::from([("accept".to_owned(), "application/json".to_owned())]);
     if let Some((kind, body)) = body(step, variables)? {
         headers.insert("content-type".to_owned(), kind.to_owned());

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::check::log_needs_lookup;
 use super::lookup::Cache;
 use super::{CallFacts, Connection, Failure, value};
-use crate::Outside;
+use crate::Egress;
 
 const SESSIONS_MAX: usize = 10_000;
 /// A session that is not used for this long is dropped when another one starts.
@@ -47,8 +47,8 @@ pub(super) struct Token {
 
 impl Session {
     /// The connection's present session.
-    pub fn of(outside: &Outside, connection: Connection) -> Arc<Session> {
-        let (mut sessions, now) = (lock(&outside.crm_sessions().0), Instant::now());
+    pub fn of(egress: &Egress, connection: Connection) -> Arc<Session> {
+        let (mut sessions, now) = (lock(&egress.crm_sessions().0), Instant::now());
         let key = (connection.tenant, connection.crm.name.clone());
         if let Some((session, used)) =
             sessions.get_mut(&key).filter(|(known, _)| known.connection == connection)
@@ -82,27 +82,22 @@ impl Session {
     }
 
     /// Sends a live event of a call.
-    pub async fn announce(
-        &self,
-        outside: &Outside,
-        stage: CallStage,
-        call: &CallFacts,
-    ) -> Result<(), Failure> {
+    pub async fn announce(&self, egress: &Egress, stage: CallStage, call: &CallFacts) -> Result<(), Failure> {
         let steps = match stage {
             CallStage::Started => &self.connection.template.started,
             CallStage::Answered => &self.connection.template.answered,
         };
-        self.run(outside, steps, call.variables()).await.map(drop)
+        self.run(egress, steps, call.variables()).await.map(drop)
     }
 
     /// Logs an ended call. The lookup bypasses the cache, because people create the record during the call.
-    pub async fn log(&self, outside: &Outside, call: &CallFacts) -> Result<(), Failure> {
+    pub async fn log(&self, egress: &Egress, call: &CallFacts) -> Result<(), Failure> {
         let (template, mut variables) = (&self.connection.template, call.variables());
         if !value(&variables, "number").is_empty() && log_needs_lookup(template) {
             let not_of_this_call = |failure| Failure { status: None, ..failure };
-            variables = self.run(outside, &template.lookup, variables).await.map_err(not_of_this_call)?;
+            variables = self.run(egress, &template.lookup, variables).await.map_err(not_of_this_call)?;
         }
-        self.run(outside, &template.log, variables).await.map(drop)
+        self.run(egress, &template.log, variables).await.map(drop)
     }
 }
 

@@ -19,7 +19,7 @@ use tokio::task::AbortHandle;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::Packet;
-use crate::Outside;
+use crate::Egress;
 
 /// The capacity of the queue: about 5,000 SIP messages.
 const QUEUE_BYTES: usize = 4 << 20;
@@ -45,9 +45,9 @@ pub struct Link {
 
 impl Link {
     /// Starts the task. `node` is this node's name, for error messages.
-    pub fn open(outside: Outside, node: String, collector: Arc<HepCollector>) -> Link {
+    pub fn open(egress: Egress, node: String, collector: Arc<HepCollector>) -> Link {
         let name = collector.name.clone();
-        Link::reporting(collector, Box::new(move |result| report(&outside, &node, &name, result)))
+        Link::reporting(collector, Box::new(move |result| report(&egress, &node, &name, result)))
     }
 
     fn reporting(collector: Arc<HepCollector>, report: Report) -> Link {
@@ -89,12 +89,12 @@ pub fn count_dropped(collector: &HepCollector, reason: &'static str, packets: u6
 
 /// Stores a round's result as the collector's last error. All nodes share that field, so a node leaves another node's
 /// error in place: otherwise they would overwrite each other in every round.
-fn report(outside: &Outside, node: &str, collector: &str, result: io::Result<()>) {
+fn report(egress: &Egress, node: &str, collector: &str, result: io::Result<()>) {
     let counterpart = Counterpart::of::<HepCollector>(TenantId::PROVIDER, collector);
-    let (view, own) = (outside.cluster().view(), format!("node {node}: "));
+    let (view, own) = (egress.cluster().view(), format!("node {node}: "));
     let foreign = view.integrations.errors.get(&counterpart).filter(|error| !error.text.starts_with(&own));
     if foreign.is_none_or(|error| result.is_ok() && view.time.since_ms(error.at) >= FOREIGN_ERROR_MS) {
-        outside.report(counterpart, result.err().map(|error| format!("{own}{error}")).as_deref());
+        egress.report(counterpart, result.err().map(|error| format!("{own}{error}")).as_deref());
     }
 }
 

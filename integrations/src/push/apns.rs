@@ -18,7 +18,7 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
     let account = [service.team_id.as_str(), &service.key_id, &service.private_key.0];
     let token = push.tokens.get(&account, async { sign(push) }).await?;
     let url = format!("{}/3/device/{}", push.base_url(URL), push.address.token);
-    let request = push.outside.request(TenantId::PROVIDER, Method::POST, &url)?.bearer_auth(token);
+    let request = push.egress.request(TenantId::PROVIDER, Method::POST, &url)?.bearer_auth(token);
     let request = request
         .header("apns-topic", format!("{}.voip", service.app))
         .header("apns-push-type", "voip")

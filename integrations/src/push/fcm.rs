@@ -16,7 +16,7 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
     let account = [service.email.as_str(), &service.token_url, &service.private_key.0];
     let token = push.tokens.get(&account, log_in(push)).await?;
     let url = format!("{}/v1/projects/{}/messages:send", push.base_url(URL), service.app);
-    let request = push.outside.request(TenantId::PROVIDER, Method::POST, &url)?.bearer_auth(token);
+    let request = push.egress.request(TenantId::PROVIDER, Method::POST, &url)?.bearer_auth(token);
     let response = crate::send(request.json(&message(push)), TIMEOUT, RESPONSE_BYTES_MAX).await?;
     if response.status == reqwest::StatusCode::UNAUTHORIZED {
         push.tokens.forget(&account).await;
@@ -51,6 +51,6 @@ async fn log_in(push: &Push<'_>) -> Result<AccessToken, String> {
     let assertion = keys::rs256(&service.private_key, &json!({"alg": "RS256", "typ": "JWT"}), &claims)?;
     let form =
         [("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"), ("assertion", assertion.as_str())];
-    let request = push.outside.request(TenantId::PROVIDER, Method::POST, url)?.form(&form);
+    let request = push.egress.request(TenantId::PROVIDER, Method::POST, url)?.form(&form);
     AccessToken::from_response(crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await?)
 }

@@ -10,7 +10,7 @@ const VAPID_LIFETIME_S: u64 = 12 * 3_600;
 
 pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
     let mut request = push
-        .outside
+        .egress
         .request(push.tenant, Method::POST, &push.address.token)?
         .header("TTL", &push.notification.wait_seconds)
         .header("Urgency", "high")
@@ -47,6 +47,6 @@ fn contact(push: &Push<'_>) -> String {
     if !push.service.email.is_empty() {
         return format!("mailto:{}", push.service.email);
     }
-    let view = push.outside.cluster().view();
+    let view = push.egress.cluster().view();
     format!("https://{}", view.tenant(push.tenant).map(|tenant| tenant.domain.as_str()).unwrap_or_default())
 }

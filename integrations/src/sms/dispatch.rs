@@ -21,9 +21,9 @@ const GRACE: Duration = Duration::from_secs(3);
 pub(super) async fn run(sender: Arc<Sender>) {
     let (mut tasks, mut turn) = (JoinSet::new(), TenantId(0));
     let mut running: HashMap<Id, Arc<OutboundSms>> = HashMap::new();
-    let Carrier { outside, gateway } = &sender.carrier;
+    let Carrier { egress, gateway } = &sender.carrier;
     while !sender.is_stopped() && sender.carrier.is_current() {
-        let view = outside.cluster().view();
+        let view = egress.cluster().view();
         while let Some((id, sms)) = choose(&view.integrations.sms, gateway, turn, running.values()) {
             turn = TenantId(sms.tenant.0.saturating_add(1));
             running.insert(tasks.spawn(handle(Arc::clone(&sender), id, Arc::clone(&sms))).id(), sms);
@@ -80,7 +80,7 @@ async fn handle(sender: Arc<Sender>, id: MessageId, sms: Arc<OutboundSms>) {
 
 /// Marks the outcome of every claimed message as unknown, while this node has no connection to the gateway.
 pub(super) async fn give_up_claims(carrier: &Carrier) {
-    let view = carrier.outside.cluster().view();
+    let view = carrier.egress.cluster().view();
     let tables = &view.integrations.sms;
     let queued = tables.queued(&carrier.gateway.name, TenantId(0));
     let claimed =

@@ -42,14 +42,14 @@ pub(super) async fn submit(carrier: &Carrier, id: MessageId, sms: &OutboundSms) 
 
 /// The status webhook's URL names the message, so that a webhook can make up for a lost response.
 fn request(
-    Carrier { outside, gateway }: &Carrier,
+    Carrier { egress, gateway }: &Carrier,
     id: MessageId,
     sms: &OutboundSms,
 ) -> Result<RequestBuilder, String> {
     let callback = format!("{}?sms={}-{}", gateway.webhook_url().unwrap_or_default(), id.thread, id.number);
     let post = |public: &str, path: &str| {
         let base = if gateway.url.is_empty() { public } else { gateway.url.trim_end_matches('/') };
-        outside.request(TenantId::PROVIDER, Method::POST, &format!("{base}{path}"))
+        egress.request(TenantId::PROVIDER, Method::POST, &format!("{base}{path}"))
     };
     if gateway.kind == SmsGatewayKind::Telnyx {
         let body = json!({"from": sms.did, "to": sms.remote, "text": sms.text, "type": "SMS", "webhook_url": callback});

@@ -11,7 +11,7 @@ use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::speech::Language;
 use tandem_state::{State, TenantId};
 
-use crate::{Outside, Response, send};
+use crate::{Egress, Response, send};
 
 /// The time limit of one request.
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -40,7 +40,7 @@ impl From<String> for SpeechError {
 /// A speech service, as one tenant uses it. Each request reports its result to that tenant.
 #[derive(Clone)]
 pub struct SpeechClient {
-    outside: Outside,
+    egress: Egress,
     tenant: TenantId,
     pub service: SpeechService,
     voice: String,
@@ -50,15 +50,15 @@ pub struct SpeechClient {
 
 impl SpeechClient {
     /// `None` if the tenant has not opted in.
-    pub fn of_tenant(outside: &Outside, state: &State, tenant: TenantId) -> Option<SpeechClient> {
+    pub fn of_tenant(egress: &Egress, state: &State, tenant: TenantId) -> Option<SpeechClient> {
         let (settings, service) = state.speech_of(tenant)?;
         let (voice, language) = (settings.voice_at(service).to_owned(), state.tenant(tenant)?.language);
-        Some(SpeechClient { tenant, voice, language, ..SpeechClient::of_provider(outside, service) })
+        Some(SpeechClient { tenant, voice, language, ..SpeechClient::of_provider(egress, service) })
     }
 
-    pub fn of_provider(outside: &Outside, service: &SpeechService) -> SpeechClient {
-        let (outside, voice) = (outside.clone(), service.voice.clone());
-        SpeechClient { outside, tenant: TenantId::PROVIDER, service: service.clone(), voice, language: None }
+    pub fn of_provider(egress: &Egress, service: &SpeechService) -> SpeechClient {
+        let (egress, voice) = (egress.clone(), service.voice.clone());
+        SpeechClient { egress, tenant: TenantId::PROVIDER, service: service.clone(), voice, language: None }
     }
 
     /// A name for the audio of a text. It changes with the server, the model and the voice.
@@ -69,7 +69,7 @@ impl SpeechClient {
     }
 
     pub fn report(&self, error: Option<&str>) {
-        self.outside.report(Counterpart::of::<SpeechService>(self.tenant, &self.service.name), error);
+        self.egress.report(Counterpart::of::<SpeechService>(self.tenant, &self.service.name), error);
     }
 
     /// Speaks a text. Returns a WAV file that calls can play.
@@ -110,7 +110,7 @@ impl SpeechClient {
     fn post(&self, path: &str) -> Result<RequestBuilder, String> {
         let url = format!("{}/audio/{path}", self.service.url.trim_end_matches('/'));
         let (request, key) =
-            (self.outside.request(TenantId::PROVIDER, Method::POST, &url)?, &self.service.api_key.0);
+            (self.egress.request(TenantId::PROVIDER, Method::POST, &url)?, &self.service.api_key.0);
         Ok(if key.is_empty() { request } else { request.bearer_auth(key) })
     }
 }

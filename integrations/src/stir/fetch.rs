@@ -9,7 +9,7 @@ use tandem_state::config::StirShaken;
 use tandem_state::integrations::Counterpart;
 
 use super::cache::Fetch;
-use crate::{Outside, send};
+use crate::{Egress, send};
 
 /// Longer than a call waits, so that a slow repository serves the next call.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -41,14 +41,14 @@ pub(super) trait Source: Send + Sync {
     fn has_error(&self, profile: &str) -> bool;
 }
 
-impl Source for Outside {
+impl Source for Egress {
     fn download(&self, document: Document, url: String) -> Fetch<Result<Vec<u8>, String>> {
-        let outside = self.clone();
-        Box::pin(async move { Some(download(outside, document, url).await) })
+        let egress = self.clone();
+        Box::pin(async move { Some(download(egress, document, url).await) })
     }
 
     fn report(&self, profile: &str, error: Option<&str>) {
-        Outside::report(self, Counterpart::of::<StirShaken>(TenantId::PROVIDER, profile), error);
+        Egress::report(self, Counterpart::of::<StirShaken>(TenantId::PROVIDER, profile), error);
     }
 
     fn has_error(&self, profile: &str) -> bool {
@@ -57,12 +57,12 @@ impl Source for Outside {
     }
 }
 
-async fn download(outside: Outside, document: Document, url: String) -> Result<Vec<u8>, String> {
+async fn download(egress: Egress, document: Document, url: String) -> Result<Vec<u8>, String> {
     if document == Document::Certificate {
-        check_x5u(&url, |address| outside.cluster().view().allows_inner_address(address))?;
+        check_x5u(&url, |address| egress.cluster().view().allows_inner_address(address))?;
     }
     // The first request builds the client, which reads the system's CA certificates.
-    let request = tokio::task::spawn_blocking(move || outside.get_untrusted(&url)).await;
+    let request = tokio::task::spawn_blocking(move || egress.get_untrusted(&url)).await;
     let request = request.map_err(|error| error.to_string())??;
     Ok(send(request, TIMEOUT, document.facts().2).await?.success()?.body)
 }

@@ -11,7 +11,7 @@ use super::certificate::{self, Certificates, parse};
 use super::crl::{self, Crl};
 use super::der::pem_blocks;
 use super::fetch::{self, Document, Source};
-use crate::Outside;
+use crate::Egress;
 
 /// The largest difference between the clock and the `iat` of a call's last PASSporT.
 const FRESH_S: u64 = 60;
@@ -62,8 +62,8 @@ pub struct Verifier {
 }
 
 impl Verifier {
-    pub fn new(outside: Outside) -> Verifier {
-        Verifier::with_source(Arc::new(outside))
+    pub fn new(egress: Egress) -> Verifier {
+        Verifier::with_source(Arc::new(egress))
     }
 
     pub(super) fn with_source(source: Arc<dyn Source>) -> Verifier {

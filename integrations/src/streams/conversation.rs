@@ -12,7 +12,7 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use super::playout::Playout;
 use super::protocol::{Cue, Ending, Opening, Request, Writer, parse};
 use super::wire::Wire;
-use crate::Outside;
+use crate::Egress;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -46,7 +46,7 @@ pub struct Conversation {
 impl Conversation {
     /// Connects to a tenant's server.
     pub async fn open(
-        outside: &Outside,
+        egress: &Egress,
         tenant: TenantId,
         opening: Opening,
         wire: Arc<Wire>,
@@ -54,7 +54,7 @@ impl Conversation {
         let upgrade = Upgrade::new(&opening.url, &opening.headers())?;
         let connect = async {
             let (host, port) = upgrade.server();
-            let tcp = outside.connect(tenant, host, port).await?;
+            let tcp = egress.connect(tenant, host, port).await?;
             upgrade.send(tcp).await
         };
         let socket =

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tandem_billing::cdr::CdrView;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_state::TenantId;
 use tandem_state::config::{CdrFeed, DatabaseUrl};
 use tokio::task::JoinHandle;
@@ -65,9 +65,9 @@ impl Drop for SocketTask {
 
 impl Database {
     /// Logs in, and creates the feed's table if it does not exist.
-    pub(super) async fn open(outside: &Outside, feed: &CdrFeed) -> Result<Database, String> {
+    pub(super) async fn open(egress: &Egress, feed: &CdrFeed) -> Result<Database, String> {
         within_timeout(async {
-            let database = Database::connect(outside, feed).await?;
+            let database = Database::connect(egress, feed).await?;
             database.check_encoding().await?;
             database.ensure_table(&quoted(&feed.table)).await.map_err(describe)?;
             Ok(database)
@@ -75,9 +75,9 @@ impl Database {
         .await
     }
 
-    async fn connect(outside: &Outside, feed: &CdrFeed) -> Result<Database, String> {
+    async fn connect(egress: &Egress, feed: &CdrFeed) -> Result<Database, String> {
         let url = DatabaseUrl::parse(&feed.url).map_err(|error| error.why)?;
-        let tcp = outside.connect(TenantId::PROVIDER, &url.host, url.port).await;
+        let tcp = egress.connect(TenantId::PROVIDER, &url.host, url.port).await;
         let tcp = tcp.map_err(|why| format!("cannot connect to the database: {why}"))?;
         let stream = tls::negotiate(tcp, &url, &feed.ca).await?;
         let mut config = Config::new();

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_integrations::mail_token::MailTokens;
 use tandem_state::TenantId;
 use tandem_state::config::{MailRelay, MailTls};
@@ -22,8 +22,8 @@ pub(super) async fn submit(
     attachments: Vec<Attachment>,
     timeout: Duration,
 ) -> Result<(), MailError> {
-    let (outside, recipient) = (Outside::new(cluster.clone()), email.to.clone());
-    let result = match server_of(&outside, relay, timeout).await {
+    let (egress, recipient) = (Egress::new(cluster.clone()), email.to.clone());
+    let result = match server_of(&egress, relay, timeout).await {
         Ok(server) => smtp::send_with(&server, email, attachments, timeout).await,
         Err(why) => Err(MailError::Refused(why)),
     };
@@ -36,11 +36,11 @@ pub(super) async fn submit(
         // An erasure does not reach this text.
         Err(error) => Some(error.to_string().replace(&recipient, "the recipient")),
     };
-    outside.report(Counterpart::of::<MailRelay>(TenantId::PROVIDER, &relay.name), error.as_deref());
+    egress.report(Counterpart::of::<MailRelay>(TenantId::PROVIDER, &relay.name), error.as_deref());
     result
 }
 
-async fn server_of(outside: &Outside, relay: &MailRelay, timeout: Duration) -> Result<Relay, String> {
+async fn server_of(egress: &Egress, relay: &MailRelay, timeout: Duration) -> Result<Relay, String> {
     let (tls, host, port) = relay.endpoint().ok_or("the relay's `server` is invalid")?;
     let tls = match tls {
         MailTls::None => smtp::MailTls::None,
@@ -49,12 +49,12 @@ async fn server_of(outside: &Outside, relay: &MailRelay, timeout: Duration) -> R
     };
     let login = match (&relay.oauth, &relay.auth) {
         (Some(oauth), _) => {
-            Some(Login::Token(oauth.username.clone(), TOKENS.get(outside, oauth, timeout).await?))
+            Some(Login::Token(oauth.username.clone(), TOKENS.get(egress, oauth, timeout).await?))
         }
         (None, Some(auth)) => Some(Login::Password(auth.username.clone(), auth.password.0.clone())),
         (None, None) => None,
     };
-    let cluster = outside.cluster();
+    let cluster = egress.cluster();
     let own_host =
         cluster.view().nodes.records.get(&cluster.node_id()).map(|node| node.sip_advertise.clone());
     Ok(Relay { host: host.to_owned(), port, tls, login, own_host: own_host.unwrap_or_default() })

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, BucketError, Buckets, Hasher, Upload};
 use tandem_state::config::ObjectStore;
 use tandem_state::integrations::CounterpartError;
@@ -20,7 +20,7 @@ use crate::runner::{Failure, Job};
 type Key = (String, Option<ClusterTime>);
 
 pub(crate) struct Backups {
-    outside: Outside,
+    egress: Egress,
     buckets: Buckets,
     gauges: Gauges,
 }
@@ -71,14 +71,14 @@ impl Job for Backups {
 impl Backups {
     pub(crate) fn new(cluster: &Cluster) -> Backups {
         Backups {
-            outside: Outside::new(cluster.clone()),
+            egress: Egress::new(cluster.clone()),
             buckets: Buckets::default(),
             gauges: Gauges::default(),
         }
     }
 
     fn cluster(&self) -> &Cluster {
-        self.outside.cluster()
+        self.egress.cluster()
     }
 
     async fn back_up(&self, store: &ObjectStore) -> Result<(), BucketError> {
@@ -86,7 +86,7 @@ impl Backups {
         // The listing comes first, so that an unreachable bucket costs no backup.
         let older = bucket.backups().await;
         let older =
-            older.inspect_err(|error| self.outside.report(counterpart(&store.name), Some(&error.text)))?;
+            older.inspect_err(|error| self.egress.report(counterpart(&store.name), Some(&error.text)))?;
         let missing = |file| format!("no reachable node has the file {file}");
         self.cluster().fetch_missing_files().await.map_err(missing)?;
         let time = self.cluster().view().time;

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use tandem_cluster::archive::{Archive, ArchiveError, EventsRead};
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_integrations::webhook::{self, Attempt, Message};
 use tandem_state::config::Webhook;
 use tandem_state::integrations::IntegrationAction;
@@ -34,7 +34,7 @@ pub(super) fn due_backlog<'a>(view: &'a State, owner: TenantId, name: &str) -> O
 }
 
 pub(super) struct Sender {
-    pub(super) outside: Outside,
+    pub(super) egress: Egress,
     pub(super) render: RenderEvent,
     pub(super) owner: TenantId,
     pub(super) name: String,
@@ -43,7 +43,7 @@ pub(super) struct Sender {
 impl Sender {
     /// Fails if the archive or the cluster fails. A failure of the receiver is a result, and is committed.
     pub(super) async fn send_batch(self) -> Result<(), String> {
-        let view = self.outside.cluster().view();
+        let view = self.egress.cluster().view();
         let Some((range, backlog)) = due_backlog(&view, self.owner, &self.name) else { return Ok(()) };
         let (backlog, position) = (backlog.clone(), view.position);
         drop(view);
@@ -58,14 +58,14 @@ impl Sender {
         let action =
             WebhookAction { owner: self.owner, name: self.name, change: WebhookChange::Progress(progress) };
         // The only refusal says that the webhook was deleted.
-        crate::propose(self.outside.cluster(), IntegrationAction::Webhook(action).into()).await.map(drop)
+        crate::propose(self.egress.cluster(), IntegrationAction::Webhook(action).into()).await.map(drop)
     }
 
     /// The owner's next events in the range, and the last ID that the read has covered.
     async fn read(&self, backlog: &Backlog, position: u64) -> Result<(Vec<Event>, EventId), String> {
         let is_long = position.saturating_sub(backlog.after.position) > LONG_ENTRIES;
         let _permit = if is_long { LONG_READS.acquire().await.ok() } else { None };
-        let (archive, after) = (self.outside.cluster().archive(), backlog.after);
+        let (archive, after) = (self.egress.cluster().archive(), backlog.after);
         let tenant = Some(self.owner).filter(|owner| *owner != TenantId::PROVIDER);
         let limit = read_limit(backlog);
         let read = tokio::task::spawn_blocking(move || events_after(&archive, after, tenant, limit)).await;
@@ -84,7 +84,7 @@ impl Sender {
     ) -> Option<EventId> {
         let began = Instant::now();
         for event in events {
-            let view = self.outside.cluster().view();
+            let view = self.egress.cluster().view();
             let is_current =
                 |_: &&Webhook| self.is_current(&view, progress) && began.elapsed() < BATCH_TIME_MAX;
             let Some(webhook) = view.find::<Webhook>(self.owner, &self.name).filter(is_current) else {
@@ -97,7 +97,7 @@ impl Sender {
             let message = Message { event: Some(event.id), name: event.kind.name(), at: event.at, data };
             let webhook = webhook.clone();
             drop(view);
-            note(progress, backlog, webhook::post(&self.outside, self.owner, &webhook, &message).await);
+            note(progress, backlog, webhook::post(&self.egress, self.owner, &webhook, &message).await);
             if progress.failed.is_some() {
                 return Some(event.id);
             }
@@ -108,7 +108,7 @@ impl Sender {
     /// False after a pause, a skip or a change of leader, and for a replay when new events have arrived.
     fn is_current(&self, view: &State, progress: &Progress) -> bool {
         let due = due_backlog(view, self.owner, &self.name).map(|(range, backlog)| (range, backlog.after));
-        super::leads(self.outside.cluster()) && due == Some((progress.range, progress.from))
+        super::leads(self.egress.cluster()) && due == Some((progress.range, progress.from))
     }
 }
 

@@ -63,7 +63,7 @@ impl StreamTask {
         let opened = tokio::select! {
             biased;
             _ = &mut stopped => return,
-            opened = Conversation::open(&self.calls.outside, self.tenant, opening, wire) => opened,
+            opened = Conversation::open(&self.calls.egress, self.tenant, opening, wire) => opened,
         };
         let mut conversation = match opened {
             Ok(conversation) => conversation,
@@ -148,7 +148,7 @@ impl StreamTask {
 
     fn report(&self, error: Option<&str>) {
         if !self.stream.flow.is_empty() {
-            self.calls.outside.report(Counterpart::of::<Callflow>(self.tenant, &self.stream.flow), error);
+            self.calls.egress.report(Counterpart::of::<Callflow>(self.tenant, &self.stream.flow), error);
         }
     }
 

@@ -52,7 +52,7 @@ pub(super) async fn list(
     }
     let pops = calls_of(view, tenant, extension);
     let lookups: Vec<Lookup> =
-        pops.iter().map(|pop| Lookup::start(&api.outside, view, tenant, &pop.number)).collect();
+        pops.iter().map(|pop| Lookup::start(&api.egress, view, tenant, &pop.number)).collect();
     let (deadline, mut items) = (Instant::now() + LOOKUP_WAIT, Vec::new());
     for (pop, mut lookup) in pops.into_iter().zip(lookups) {
         let is_pending = timeout_at(deadline, lookup.settle()).await.is_err();

@@ -73,7 +73,7 @@ pub(super) async fn send_test(
     let data =
         json!({"event": TEST_EVENT, "at": rfc3339(view.time), "tenant": tenant, "webhook": webhook.name});
     let message = Message { event: None, name: TEST_EVENT, at: view.time, data };
-    let delivery = webhook::post(&api.outside, owner, webhook, &message).await.delivery;
+    let delivery = webhook::post(&api.egress, owner, webhook, &message).await.delivery;
     let shown = WebhookDeliveryView::from(&delivery);
     Ok(JsonResponse::ok(change(api, path, request, WebhookChange::Tested(delivery)).await?.position, shown))
 }

@@ -37,9 +37,9 @@ pub(super) enum LinkError {
     Unanswered(String),
 }
 
-async fn connect(Carrier { outside, gateway }: &Carrier) -> Result<(Reader, Writer), String> {
+async fn connect(Carrier { egress, gateway }: &Carrier) -> Result<(Reader, Writer), String> {
     let (host, port, uses_tls) = gateway.smsc().ok_or("the URL is invalid")?;
-    let connected = outside.connect(TenantId::PROVIDER, host, port).await;
+    let connected = egress.connect(TenantId::PROVIDER, host, port).await;
     let tcp = connected.map_err(|error| format!("cannot connect to the SMSC: {error}"))?;
     Ok(if uses_tls { split(tls_client::secure(tcp, host, &gateway.ca).await?) } else { split(tcp) })
 }

@@ -17,7 +17,7 @@ const REPORT_INTERVAL_MS: u64 = 5_000;
 
 /// Reaches other systems for tenants and for the provider. Clones share their connections.
 #[derive(Clone)]
-pub struct Outside(Arc<Clients>);
+pub struct Egress(Arc<Clients>);
 
 /// Each client is built on first use, because that loads the system's CA certificates.
 struct Clients {
@@ -28,9 +28,9 @@ struct Clients {
     crm_sessions: OnceLock<crate::crm::Sessions>,
 }
 
-impl Outside {
-    pub fn new(cluster: Cluster) -> Outside {
-        Outside(Arc::new(Clients {
+impl Egress {
+    pub fn new(cluster: Cluster) -> Egress {
+        Egress(Arc::new(Clients {
             cluster,
             of_tenants: OnceLock::new(),
             of_provider: OnceLock::new(),
