@@ -30,6 +30,7 @@ use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use tandem_actors::{ServiceAddresses, Services};
 use tandem_api::{Api, Limits};
 use tandem_cluster::{Cluster, NodeConfig, StartError, Timing, bind_with_retry};
+use tandem_integrations::Egress;
 use tandem_state::Role;
 use tokio::net::TcpListener;
 
@@ -94,18 +95,19 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     if let Some(warning) = config.role_warning(cluster.role()) {
         tracing::warn!("{warning}");
     }
-    tandem_integrations::buckets::MovedFileReader::install(&cluster);
+    let egress = Egress::new(cluster.clone());
+    tandem_integrations::buckets::MovedFileReader::install(&egress);
     let service = service(config);
     let services = Services::start().await.context("cannot start the service supervisor")?;
     let (watchdog_link, wanted) = (watchdog::WatchdogLink::new(cluster.clone())?, service.wanted.subscribe());
     services.spawn_urgent("guard", move || watchdog_link.clone().report_loop(wanted.clone()));
-    start_services(&services, config, &cluster, prometheus.clone());
+    start_services(&services, config, &egress, prometheus.clone());
     let certificates = certificate::reloadable(config, &cluster, &services)?;
-    let switch = switch::Switch::new(&cluster, services, service.clone(), shares, certificates.clone());
+    let switch = switch::Switch::new(&egress, services, service.clone(), shares, certificates.clone());
     let limits = Limits { connections_max: shares.api, ..Limits::default() };
-    let mailer = Arc::new(mailer::RelayMailer(cluster.clone()));
-    let api = Api::new(cluster.clone(), switch.for_api(), mailer, prometheus, limits);
-    let api = api.with_suppliers(Arc::new(suppliers::SupplierApis));
+    let mailer = Arc::new(mailer::RelayMailer(egress.clone()));
+    let api = Api::new(egress.clone(), switch.for_api(), mailer, prometheus, limits);
+    let api = api.with_suppliers(Arc::new(suppliers::SupplierApis(egress.http().clone())));
     let api = api.with_metrics_access(metrics_access);
     let https = config.tls.is_some().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
@@ -139,13 +141,14 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
 }
 
 /// The background services that a witness runs too. The switch starts its own.
-fn start_services(services: &Services, config: &Config, cluster: &Cluster, prometheus: PrometheusHandle) {
+fn start_services(services: &Services, config: &Config, egress: &Egress, prometheus: PrometheusHandle) {
+    let cluster = egress.cluster();
     let node = cluster.clone();
     services.spawn("log-names", move || logs::name_nodes(node.clone()));
-    let webhooks = tandem_jobs::webhooks(cluster, tandem_api::views::webhook::render_event);
-    let alerts = tandem_jobs::alerts(cluster, tandem_api::views::render_alert);
+    let webhooks = tandem_jobs::webhooks(egress, tandem_api::views::webhook::render_event);
+    let alerts = tandem_jobs::alerts(egress, tandem_api::views::render_alert);
     for job in
-        tandem_jobs::cdr_exports(cluster, config.data.clone()).into_iter().chain([webhooks]).chain(alerts)
+        tandem_jobs::cdr_exports(egress, config.data.clone()).into_iter().chain([webhooks]).chain(alerts)
     {
         services.spawn(job.name, job.start);
     }

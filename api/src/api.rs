@@ -88,14 +88,15 @@ pub struct Api {
 impl Api {
     /// Creates the API for a running node. `prometheus` renders `/metrics`.
     pub fn new(
-        cluster: Cluster,
+        egress: Egress,
         switch: Arc<dyn Switch>,
         mailer: Arc<dyn Mailer>,
         prometheus: PrometheusHandle,
         limits: Limits,
     ) -> Api {
+        let cluster = egress.cluster().clone();
         Api {
-            egress: Egress::new(cluster.clone()),
+            egress,
             liveness: Arc::default(),
             audit_queue: Arc::default(),
             login_throttle: Arc::default(),

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::Response;
+use crate::{RemoteError, Response};
 
 /// A token is renewed this long before its end, so that it cannot expire during a request.
 const MARGIN: Duration = Duration::from_secs(120);
@@ -24,12 +24,12 @@ impl AccessToken {
     }
 
     /// Reads a token response (RFC 6749 section 5.1).
-    pub(crate) fn from_response(response: Response) -> Result<AccessToken, String> {
+    pub(crate) fn from_response(response: Response) -> Result<AccessToken, RemoteError> {
         let body = response.json().unwrap_or_default();
         let text = body.get("access_token").and_then(Value::as_str).filter(|_| response.status.is_success());
         let Some(text) = text else {
             let code = body.get("error").and_then(Value::as_str).map_or_else(String::new, error_code);
-            return Err(format!("the login gave no token: {}{code}", response.status));
+            return Err(format!("the login gave no token: {}{code}", response.status).into());
         };
         let seconds = body.get("expires_in").and_then(Value::as_u64).unwrap_or(3_600).min(86_400);
         Ok(AccessToken::new(text.to_owned(), Duration::from_secs(seconds).saturating_sub(MARGIN)))
@@ -54,8 +54,8 @@ impl TokenCache {
     pub(crate) async fn get(
         &self,
         account: &[&str],
-        login: impl Future<Output = Result<AccessToken, String>>,
-    ) -> Result<String, String> {
+        login: impl Future<Output = Result<AccessToken, RemoteError>>,
+    ) -> Result<String, RemoteError> {
         let slot = self.slot(account);
         let mut cached = slot.lock().await;
         match &*cached {
@@ -82,7 +82,7 @@ impl TokenCache {
 mod tests {
     use super::*;
 
-    async fn login(text: &str, seconds: u64) -> Result<AccessToken, String> {
+    async fn login(text: &str, seconds: u64) -> Result<AccessToken, RemoteError> {
         Ok(AccessToken::new(text.to_owned(), Duration::from_secs(seconds)))
     }
 

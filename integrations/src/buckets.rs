@@ -5,7 +5,6 @@ mod error;
 mod reader;
 mod upload;
 
-use std::sync::OnceLock;
 use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt};
@@ -18,6 +17,7 @@ use tandem_state::FileHash;
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::ObjectStore;
 use tandem_state::integrations::object_store::ObjectId;
+use tandem_transport::http;
 
 pub use error::BucketError;
 pub use reader::MovedFileReader;
@@ -36,10 +36,6 @@ const BYTES_PER_S_MIN: u64 = 256 * 1024;
 /// The most backups that are listed.
 const LISTED_MAX: usize = 100_000;
 
-/// Opens buckets, which share their connections. The HTTP client is built on first use.
-#[derive(Default)]
-pub struct Buckets(OnceLock<Result<reqwest::Client, String>>);
-
 /// The folder of one object store.
 pub struct Bucket {
     s3: AmazonS3,
@@ -56,11 +52,12 @@ impl HttpConnector for Connector {
     }
 }
 
-impl Buckets {
+impl Bucket {
     /// Sends no request. The key is always set, so `object_store` never asks an instance's metadata service for one.
-    pub fn open(&self, store: &ObjectStore) -> Result<Bucket, BucketError> {
+    pub fn open(http: &http::HttpClient, store: &ObjectStore) -> Result<Bucket, BucketError> {
         store.check_access().map_err(|error| format!("{} {}", error.field, error.why))?;
         let url = reqwest::Url::parse(&store.url).map_err(|error| format!("the URL is invalid: {error}"))?;
+        let pool = http.pool(http::Policy::Bucket).map_err(|error| error.to_string())?;
         let s3 = AmazonS3Builder::new()
             .with_endpoint(url.as_str())
             .with_bucket_name(&store.bucket)
@@ -71,19 +68,10 @@ impl Buckets {
             .with_unsigned_payload(true)
             .with_disable_bulk_delete(true)
             .with_retry(RetryConfig { max_retries: 2, ..RetryConfig::default() })
-            .with_http_connector(Connector(self.0.get_or_init(client).clone()?))
+            .with_http_connector(Connector(pool.clone()))
             .build()?;
         Ok(Bucket { s3, prefix: store.prefix.clone() })
     }
-}
-
-fn client() -> Result<reqwest::Client, String> {
-    // Fails only if the same provider is already installed.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let builder =
-        || reqwest::Client::builder().no_proxy().http1_only().redirect(reqwest::redirect::Policy::none());
-    // A host without CA certificates can still use plain HTTP.
-    builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| error.to_string())
 }
 
 /// The name of a file's object, below the store's prefix.

@@ -21,7 +21,6 @@ use tandem_state::integrations::Counterpart;
 use tandem_state::{State, TenantId};
 
 pub use call::CallFacts;
-pub use chain::Failure;
 pub use check::{check_connection, check_template};
 pub use lookup::{Lookup, Record, test_lookup};
 pub use number::searchable_number;

@@ -11,7 +11,7 @@ use tandem_state::integrations::Counterpart;
 use tandem_state::{ClusterTime, TenantId};
 
 use crate::access_token::{AccessToken, TokenCache, error_code};
-use crate::{Egress, Response};
+use crate::{Egress, RemoteError, Response};
 
 const LOGIN_URL: &str = "https://login.microsoftonline.com";
 const GRAPH_URL: &str = "https://graph.microsoft.com";
@@ -72,7 +72,11 @@ impl Graph {
     }
 
     /// The periods within `window` in which the mailbox's owner is busy or out of office. The error is for that owner.
-    pub async fn busy_periods(&self, mailbox: &Mailbox<'_>, window: Period) -> Result<Vec<Period>, String> {
+    pub async fn busy_periods(
+        &self,
+        mailbox: &Mailbox<'_>,
+        window: Period,
+    ) -> Result<Vec<Period>, RemoteError> {
         let mut url = mailbox.calendar_view(window)?;
         let mut periods = Vec::new();
         for _ in 0..PAGES_MAX {
@@ -83,16 +87,16 @@ impl Graph {
             let next = Url::parse(next).ok().filter(|next| next.origin() == url.origin());
             url = next.ok_or("Microsoft Graph names a next page at another server")?;
         }
-        Err(format!("the calendar has more than {PAGES_MAX} pages of events in one day"))
+        Err(format!("the calendar has more than {PAGES_MAX} pages of events in one day").into())
     }
 
-    async fn page(&self, mailbox: &Mailbox<'_>, url: &Url) -> Result<Value, String> {
+    async fn page(&self, mailbox: &Mailbox<'_>, url: &Url) -> Result<Value, RemoteError> {
         if self.paused().contains_key(&mailbox.tenant) {
-            return Err(THROTTLED.to_owned());
+            return Err(THROTTLED.into());
         }
         let response = self.get(mailbox, url).await;
         let app = Counterpart::of::<MicrosoftApp>(mailbox.tenant, &mailbox.app.name);
-        self.egress.report(app, response.as_ref().err().map(String::as_str));
+        self.egress.report(app, response.as_ref().err().map(|error| error.text.as_str()));
         let response = response?;
         match response.status.as_u16() {
             200 => response.json(),
@@ -104,7 +108,7 @@ impl Graph {
     }
 
     /// An error concerns the app. A response with 200, 400, 403 or 404 concerns the mailbox.
-    async fn get(&self, mailbox: &Mailbox<'_>, url: &Url) -> Result<Response, String> {
+    async fn get(&self, mailbox: &Mailbox<'_>, url: &Url) -> Result<Response, RemoteError> {
         let token = self.tokens.get(&mailbox.account(), self.log_in(mailbox)).await?;
         let request = self.egress.request(mailbox.tenant, Method::GET, url.as_str())?.bearer_auth(token);
         let response = self.send(mailbox, request.header("Prefer", "outlook.timezone=\"UTC\"")).await?;
@@ -119,7 +123,7 @@ impl Graph {
     }
 
     /// The client credentials grant (RFC 6749 section 4.4).
-    async fn log_in(&self, mailbox: &Mailbox<'_>) -> Result<AccessToken, String> {
+    async fn log_in(&self, mailbox: &Mailbox<'_>) -> Result<AccessToken, RemoteError> {
         let app = mailbox.app;
         let login_url =
             if app.login_url.is_empty() { LOGIN_URL } else { app.login_url.trim_end_matches('/') };
@@ -135,7 +139,7 @@ impl Graph {
         let response = self.send(mailbox, request).await?;
         let body = response.json().unwrap_or_default();
         AccessToken::from_response(response)
-            .map_err(|error| format!("{error}; {}", login_advice(&body, &app.client_secret.0)))
+            .map_err(|error| format!("{error}; {}", login_advice(&body, &app.client_secret.0)).into())
     }
 
     /// Sends a request. After a 429, the tenant's requests pause for as long as `Retry-After` says.
@@ -143,9 +147,9 @@ impl Graph {
         &self,
         mailbox: &Mailbox<'_>,
         request: reqwest::RequestBuilder,
-    ) -> Result<Response, String> {
+    ) -> Result<Response, RemoteError> {
         let response = crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await;
-        let response = response.map_err(|error| format!("cannot reach Microsoft: {error}"))?;
+        let response = response.map_err(|error| error.context("cannot reach Microsoft"))?;
         let pause = match response.status.as_u16() {
             429 => response.retry_after().or(Some(PAUSE)),
             503 => response.retry_after(),
@@ -153,7 +157,7 @@ impl Graph {
         };
         let Some(pause) = pause else { return Ok(response) };
         self.paused().insert(mailbox.tenant, Instant::now() + pause.min(PAUSE_MAX));
-        Err(THROTTLED.to_owned())
+        Err(response.error(THROTTLED))
     }
 
     /// The pauses that have not ended.
@@ -181,14 +185,14 @@ fn login_advice(body: &Value, secret: &str) -> String {
     }
 }
 
-fn failure(response: &Response, advice: &str) -> String {
+fn failure(response: &Response, advice: &str) -> RemoteError {
     let body = response.json().unwrap_or_default();
     let code = error_code(body.pointer("/error/code").and_then(Value::as_str).unwrap_or_default());
-    format!("Microsoft Graph responded with {}{code}; {advice}", response.status)
+    response.error(format!("Microsoft Graph responded with {}{code}; {advice}", response.status))
 }
 
-fn busy_periods_of(page: &Value) -> Result<Vec<Period>, String> {
-    let malformed = || "Microsoft Graph sent a malformed list of events".to_owned();
+fn busy_periods_of(page: &Value) -> Result<Vec<Period>, RemoteError> {
+    let malformed = || RemoteError::from("Microsoft Graph sent a malformed list of events");
     let is_busy = |event: &&Value| {
         let shown = event.get("showAs").and_then(Value::as_str);
         matches!(shown, Some("busy" | "oof")) && event.get("isCancelled") != Some(&Value::Bool(true))

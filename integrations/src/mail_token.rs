@@ -6,8 +6,8 @@ use reqwest::Method;
 use tandem_state::TenantId;
 use tandem_state::config::MailOauth;
 
-use crate::Egress;
 use crate::access_token::{AccessToken, TokenCache};
+use crate::{Egress, RemoteError};
 
 const RESPONSE_BYTES_MAX: usize = 64 * 1024;
 
@@ -17,11 +17,16 @@ pub struct MailTokens(TokenCache);
 
 impl MailTokens {
     /// A valid token. `timeout` includes the wait for another mail's request. The error holds no URL or secret.
-    pub async fn get(&self, egress: &Egress, oauth: &MailOauth, timeout: Duration) -> Result<String, String> {
+    pub async fn get(
+        &self,
+        egress: &Egress,
+        oauth: &MailOauth,
+        timeout: Duration,
+    ) -> Result<String, RemoteError> {
         let account = account(oauth);
         let token = tokio::time::timeout(timeout, self.0.get(&account, log_in(egress, oauth, timeout))).await;
-        let token = token.unwrap_or_else(|_| Err("the request timed out".to_owned()));
-        token.map_err(|why| format!("cannot get an access token: {why}"))
+        let token = token.unwrap_or_else(|_| Err("the request timed out".into()));
+        token.map_err(|error| error.context("cannot get an access token"))
     }
 
     /// Drops a token that the relay has refused.
@@ -34,7 +39,7 @@ fn account(oauth: &MailOauth) -> [&str; 4] {
     [&oauth.token_url, &oauth.client_id, &oauth.client_secret.0, &oauth.scope]
 }
 
-async fn log_in(egress: &Egress, oauth: &MailOauth, timeout: Duration) -> Result<AccessToken, String> {
+async fn log_in(egress: &Egress, oauth: &MailOauth, timeout: Duration) -> Result<AccessToken, RemoteError> {
     let mut form = vec![
         ("grant_type", "client_credentials"),
         ("client_id", oauth.client_id.as_str()),

@@ -16,8 +16,8 @@ use tandem_state::config::{PushKind, PushService};
 use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::push::PushAddress;
 
-use crate::Egress;
 use crate::access_token::TokenCache;
+use crate::{Egress, RemoteError};
 
 pub use keys::prepare_keys;
 
@@ -96,7 +96,7 @@ impl PushSender {
         let result = self.send_within_limits(&push).await;
         egress.report(
             Counterpart::of::<PushService>(tenant, &service.name),
-            result.as_ref().err().map(String::as_str),
+            result.as_ref().err().map(|error| error.text.as_str()),
         );
         let (delivery, label) = match result {
             Ok(Delivery::Accepted) => (Delivery::Accepted, "accepted"),
@@ -107,7 +107,7 @@ impl PushSender {
         delivery
     }
 
-    async fn send_within_limits(&self, push: &Push<'_>) -> Result<Delivery, String> {
+    async fn send_within_limits(&self, push: &Push<'_>) -> Result<Delivery, RemoteError> {
         let _slot =
             self.enter(push.tenant).ok_or("too many notifications are waiting for the push service")?;
         let sent = async {

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tandem_cluster::Cluster;
 use tandem_state::integrations::speech::Transcript;
 
-pub use client::{SpeechClient, SpeechError};
+pub use client::SpeechClient;
 pub use turns::{Channels, Turn};
 
 /// The text of one turn. A transcript's file is a JSON array of these.

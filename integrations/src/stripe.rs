@@ -4,8 +4,10 @@ use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::Value;
 use tandem_billing::stripe::text;
 use tandem_state::config::PaymentGateway;
+use tandem_transport::http::{HttpClient, Policy};
 
-use crate::http::{self, Response, TaskError};
+use crate::http::{ApiResponse, call_api, send_to_api};
+use crate::{ErrorKind, RemoteError, Response};
 
 const PUBLIC_URL: &str = "https://api.stripe.com";
 const API_VERSION: &str = "2023-08-16";
@@ -48,30 +50,35 @@ impl Rejection {
     }
 }
 
-impl From<Rejection> for TaskError {
-    fn from(rejection: Rejection) -> TaskError {
-        format!("the gateway responded with {}: {}", rejection.status, rejection.message()).into()
+impl From<Rejection> for RemoteError {
+    fn from(rejection: Rejection) -> RemoteError {
+        let text = format!("the gateway responded with {}: {}", rejection.status, rejection.message());
+        RemoteError::of_status(rejection.status.as_u16(), text).with_kind(ErrorKind::Rejected)
     }
 }
 
 /// A client for one gateway.
-pub struct Stripe(pub PaymentGateway);
+pub struct Stripe(pub PaymentGateway, pub HttpClient);
 
 impl Stripe {
-    fn request(&self, method: Method, path: &str) -> Result<RequestBuilder, TaskError> {
+    fn request(&self, method: Method, path: &str) -> Result<RequestBuilder, RemoteError> {
         let base = if self.0.url.is_empty() { PUBLIC_URL } else { self.0.url.trim_end_matches('/') };
-        let request = http::request(method, &format!("{}/v1/{path}", base.trim_end_matches("/v1")))?;
+        let request = self.1.request(
+            Policy::Provider,
+            method,
+            &format!("{}/v1/{path}", base.trim_end_matches("/v1")),
+        )?;
         Ok(request.bearer_auth(&self.0.secret_key.0).header("stripe-version", API_VERSION))
     }
 
-    pub async fn get(&self, path: &str) -> Result<Answer, TaskError> {
-        answer(http::send(self.request(Method::GET, path)?).await?)
+    pub async fn get(&self, path: &str) -> Result<Answer, RemoteError> {
+        answer(call_api(self.request(Method::GET, path)?).await?)
     }
 
     /// The refunds or disputes of a PaymentIntent. A server that does not have the list has none.
-    pub async fn list(&self, kind: &str, intent: &str) -> Result<Vec<Value>, TaskError> {
+    pub async fn list(&self, kind: &str, intent: &str) -> Result<Vec<Value>, RemoteError> {
         let request = self.request(Method::GET, kind)?.query(&[("payment_intent", intent), ("limit", "100")]);
-        let list = match answer(http::send(request).await?)? {
+        let list = match answer(call_api(request).await?)? {
             Err(rejection) if rejection.is_not_found() => Value::Null,
             other => other?,
         };
@@ -80,8 +87,8 @@ impl Stripe {
     }
 
     /// Sends a request without an idempotency key, for an action that the object's state allows only once.
-    pub async fn act(&self, path: &str, form: &Form) -> Result<Answer, TaskError> {
-        answer(http::send(self.request(Method::POST, path)?.form(form)).await?)
+    pub async fn act(&self, path: &str, form: &Form) -> Result<Answer, RemoteError> {
+        answer(call_api(self.request(Method::POST, path)?.form(form)).await?)
     }
 
     /// Creates an object under an idempotency key.
@@ -89,36 +96,40 @@ impl Stripe {
     /// Stripe replays a server error for as long as it remembers the key, and refuses changed parameters. Such a key is
     /// spent, and the next one in a fixed sequence is tried, so every leader arrives at the same one. The caller must
     /// therefore have looked the object up, unless an unused duplicate is harmless.
-    pub async fn create(&self, path: &str, key: &str, form: &Form) -> Result<Answer, TaskError> {
+    pub async fn create(&self, path: &str, key: &str, form: &Form) -> Result<Answer, RemoteError> {
         for attempt in 0..KEYS_MAX {
             let request =
                 self.request(Method::POST, path)?.header("idempotency-key", format!("{key}-{attempt}"));
-            let sent = request.form(form).send().await;
-            if sent.as_ref().is_ok_and(is_replayed_error) {
+            let sent = send_to_api(request.form(form)).await?;
+            if is_replayed_error(&sent) {
                 continue;
             }
-            let response = http::receive(sent).await?;
+            let response = ApiResponse::of(&sent)?;
             if response.status != StatusCode::BAD_REQUEST
                 || text(&response.body, "/error/type") != "idempotency_error"
             {
                 return answer(response);
             }
         }
-        Err("the gateway has answered every attempt with a server error".into())
+        Err(unknown("the gateway has answered every attempt with a server error"))
     }
 }
 
-fn is_replayed_error(response: &reqwest::Response) -> bool {
-    response.status().is_server_error() && response.headers().contains_key("idempotent-replayed")
+fn unknown(text: &str) -> RemoteError {
+    RemoteError::new(ErrorKind::OutcomeUnknown, text)
 }
 
-fn answer(Response { status, body }: Response) -> Result<Answer, TaskError> {
+fn is_replayed_error(response: &Response) -> bool {
+    response.status.is_server_error() && response.headers.contains_key("idempotent-replayed")
+}
+
+fn answer(ApiResponse { status, body }: ApiResponse) -> Result<Answer, RemoteError> {
     match status.as_u16() {
         200..=299 if body.is_object() => Ok(Ok(body)),
-        200..=299 => Err("the response is not a JSON object; check the gateway's url".into()),
+        200..=299 => Err(unknown("the response is not a JSON object; check the gateway's url")),
         // Stripe's message quotes a part of the key.
         401 | 403 => Err(format!("the gateway responded with {status}; check its secret_key").into()),
-        409 => Err("the gateway is still working on an earlier request".into()),
+        409 => Err(unknown("the gateway is still working on an earlier request")),
         _ => Ok(Err(Rejection { status, body })),
     }
 }

@@ -17,16 +17,20 @@ use tandem_state::config::{NumberSupplier, SupplierKind};
 use self::api::Supplier;
 pub use self::telnyx::{PortOut, Telnyx};
 pub use self::twilio::Twilio;
-use crate::http::TaskError;
+use crate::HttpClient;
 
 /// The limit for a request that a user waits for.
 const INTERACTIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The numbers that a supplier offers. The error is for the provider's staff.
-pub async fn search(supplier: &NumberSupplier, search: &NumberSearch) -> Result<Vec<NumberOffer>, String> {
+pub async fn search(
+    http: &HttpClient,
+    supplier: &NumberSupplier,
+    search: &NumberSearch,
+) -> Result<Vec<NumberOffer>, String> {
     let mut offers = match supplier.kind {
-        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).search(search)).await?,
-        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).search(search)).await?,
+        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone(), http.clone()).search(search)).await?,
+        SupplierKind::Twilio => interactive(Twilio(supplier.clone(), http.clone()).search(search)).await?,
         SupplierKind::Email => Vec::new(),
     };
     // Suppliers add numbers that only resemble the search.
@@ -36,15 +40,23 @@ pub async fn search(supplier: &NumberSupplier, search: &NumberSearch) -> Result<
 }
 
 /// The regulatory information that a supplier needs with an order for a number.
-pub async fn requirements(supplier: &NumberSupplier, number: &str) -> Result<Vec<Requirement>, String> {
+pub async fn requirements(
+    http: &HttpClient,
+    supplier: &NumberSupplier,
+    number: &str,
+) -> Result<Vec<Requirement>, String> {
     match supplier.kind {
-        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).requirements(number)).await,
-        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).requirements(number)).await,
+        SupplierKind::Telnyx => {
+            interactive(Telnyx(supplier.clone(), http.clone()).requirements(number)).await
+        }
+        SupplierKind::Twilio => {
+            interactive(Twilio(supplier.clone(), http.clone()).requirements(number)).await
+        }
         SupplierKind::Email => Ok(Vec::new()),
     }
 }
 
 async fn interactive<T>(request: impl Future<Output = error::Result<T>>) -> Result<T, String> {
     let result = tokio::time::timeout(INTERACTIVE_TIMEOUT, request).await;
-    result.map_err(|_| "the server did not respond in time")?.map_err(|error| TaskError::from(error).why)
+    result.map_err(|_| "the server did not respond in time")?.map_err(String::from)
 }

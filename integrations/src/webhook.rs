@@ -6,17 +6,15 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use jiff::Timestamp;
-use jiff::fmt::rfc2822::DateTimeParser;
-use reqwest::{Method, StatusCode};
+use reqwest::Method;
 use ring::hmac;
 use serde_json::{Value, json};
 use tandem_state::config::Webhook;
 use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::webhook::{Delivery, DeliveryState};
 use tandem_state::{ClusterTime, EventId, TenantId};
-use tandem_transport::http;
 
-use crate::Egress;
+use crate::{Egress, RemoteError, Response};
 
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// A response is read up to this size, so that its connection can be used again. Only its status counts.
@@ -71,17 +69,17 @@ impl Message {
 pub struct Attempt {
     /// The entry for the delivery log, as a first try.
     pub delivery: Delivery,
-    pub retry_after: Option<Duration>,
+    pub error: Option<RemoteError>,
 }
 
 /// Posts a message, and reports the result as the webhook's last error.
 pub async fn post(egress: &Egress, owner: TenantId, webhook: &Webhook, message: &Message) -> Attempt {
     let (began, at) = (Instant::now(), egress.cluster().view().time);
-    let (status, retry_after, error) = match exchange(egress, owner, webhook, message).await {
-        Ok((status, retry_after)) => (Some(status.as_u16()), retry_after, status_error(status)),
-        Err(error) => (None, None, Some(error)),
-    };
-    egress.report(Counterpart::of::<Webhook>(owner, &webhook.name), error.as_deref());
+    let response = exchange(egress, owner, webhook, message).await;
+    let status = response.as_ref().ok().map(|response| response.status.as_u16());
+    let error = response.map_or_else(Some, |response| status_error(&response));
+    let text = error.as_ref().map(|error| error.text.as_str());
+    egress.report(Counterpart::of::<Webhook>(owner, &webhook.name), text);
     let delivery = Delivery {
         event: message.event,
         name: message.name.to_owned(),
@@ -89,16 +87,17 @@ pub async fn post(egress: &Egress, owner: TenantId, webhook: &Webhook, message: 
         state: if error.is_some() { DeliveryState::Failed } else { DeliveryState::Delivered },
         status,
         tries: 1,
-        error: error.unwrap_or_default(),
+        error: text.unwrap_or_default().to_owned(),
         duration_ms: u32::try_from(began.elapsed().as_millis()).unwrap_or(u32::MAX),
         is_replay: false,
     };
-    Attempt { delivery, retry_after }
+    Attempt { delivery, error }
 }
 
-fn status_error(status: StatusCode) -> Option<String> {
+fn status_error(response: &Response) -> Option<RemoteError> {
+    let status = response.status;
     let advice = if status.is_redirection() { "; correct the webhook's URL" } else { "" };
-    (!status.is_success()).then(|| format!("the server responded with {status}{advice}"))
+    (!status.is_success()).then(|| response.error(format!("the server responded with {status}{advice}")))
 }
 
 async fn exchange(
@@ -106,7 +105,7 @@ async fn exchange(
     owner: TenantId,
     webhook: &Webhook,
     message: &Message,
-) -> Result<(StatusCode, Option<Duration>), String> {
+) -> Result<Response, RemoteError> {
     let body =
         json!({"type": message.name, "timestamp": message.at.rfc3339(), "data": message.data}).to_string();
     let recovered_at = egress.cluster().view().integrations.recovered_at;
@@ -120,23 +119,7 @@ async fn exchange(
         .header("webhook-id", id)
         .header("webhook-timestamp", time)
         .header("webhook-signature", signatures.join(" "));
-    let mut response =
-        request.body(body).send().await.map_err(|error| http::root_cause(&error).to_string())?;
-    let asked = response.headers().get("retry-after").and_then(|value| value.to_str().ok());
-    let retry_after = asked.and_then(|text| parse_retry_after(text, Timestamp::now()));
-    let mut read = 0;
-    while read < RESPONSE_BYTES_MAX
-        && let Ok(Some(chunk)) = response.chunk().await
-    {
-        read += chunk.len();
-    }
-    Ok((response.status(), retry_after))
-}
-
-/// `Retry-After` has seconds or a date (RFC 9110 section 10.2.3).
-fn parse_retry_after(text: &str, now: Timestamp) -> Option<Duration> {
-    let until_date = || DateTimeParser::new().parse_timestamp(text).ok()?.duration_since(now).try_into().ok();
-    text.trim().parse().ok().map(Duration::from_secs).or_else(until_date)
+    Ok(Response::truncated(request.body(body).send().await?, RESPONSE_BYTES_MAX).await)
 }
 
 #[cfg(test)]
@@ -148,14 +131,6 @@ mod tests {
         for secret in ["0123456789abcdef", "whsec_MDEyMzQ1Njc4OWFiY2RlZg==", "whsec_MDEyMzQ1Njc4OWFiY2RlZg"] {
             assert_eq!(key_of(secret), b"0123456789abcdef");
         }
-    }
-
-    #[test]
-    fn retry_after_has_seconds_or_a_future_date() {
-        let now = "2026-12-24T10:00:00Z".parse().unwrap();
-        let texts = ["7", "Thu, 24 Dec 2026 10:02:00 GMT", "Thu, 24 Dec 2026 09:00:00 GMT", "soon"];
-        let seconds = texts.map(|text| parse_retry_after(text, now).map(|wait| wait.as_secs()));
-        assert_eq!(seconds, [Some(7), Some(120), None, None]);
     }
 
     #[test]

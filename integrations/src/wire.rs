@@ -86,6 +86,7 @@ pub(crate) fn multipart(
 #[cfg(test)]
 mod tests {
     use serde_json::json;
+    use tandem_transport::http::{HttpClient, Policy};
 
     use super::*;
 
@@ -108,7 +109,9 @@ mod tests {
     #[test]
     fn a_multipart_body_has_its_fields_and_its_file() {
         let file = FilePart { field: "File", name: "a\".pdf", media_type: "application/pdf", bytes: b"%PDF" };
-        let request = crate::http::request(reqwest::Method::POST, "http://127.0.0.1/").unwrap();
+        let request = HttpClient::default()
+            .request(Policy::Provider, reqwest::Method::POST, "http://127.0.0.1/")
+            .unwrap();
         let request = multipart(request, &[("kind", "bill")], &file).build().unwrap();
         let body = String::from_utf8_lossy(request.body().unwrap().as_bytes().unwrap())
             .replace(&sha256(b"%PDF"), "B");

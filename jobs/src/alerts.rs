@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde_json::Value;
-use tandem_cluster::{Cluster, Status};
+use tandem_cluster::Status;
 use tandem_integrations::Egress;
 use tandem_integrations::webhook::{self, Message};
 use tandem_state::alerts::{Alert, AlertKey};
@@ -44,8 +44,8 @@ struct Memory {
 }
 
 impl Alerting {
-    pub(crate) fn new(cluster: &Cluster, render: fn(&State, &Alert) -> Value) -> Arc<Alerting> {
-        Arc::new(Alerting { egress: Egress::new(cluster.clone()), render, memory: Mutex::default() })
+    pub(crate) fn new(egress: &Egress, render: fn(&State, &Alert) -> Value) -> Arc<Alerting> {
+        Arc::new(Alerting { egress: egress.clone(), render, memory: Mutex::default() })
     }
 
     fn memory(&self) -> MutexGuard<'_, Memory> {
@@ -173,7 +173,7 @@ impl Job for Notify {
             Recipient::Webhook(name) => self.0.post(recipient, name, changes).await,
             Recipient::Mail(to) => {
                 let id = format!("alerts.{}.{}", cluster.node_id(), jiff::Timestamp::now().as_nanosecond());
-                mail::compose(id, to, cluster.node_name(), &changes).send(cluster).await?;
+                mail::compose(id, to, cluster.node_name(), &changes).send(&self.0.egress).await?;
                 self.0.note_sent(recipient, &changes.raised, &changes.cleared);
                 Ok(())
             }

@@ -4,7 +4,7 @@
 mod icalendar;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
@@ -13,7 +13,7 @@ use tandem_integrations::graph::{Graph, Mailbox};
 use tandem_state::bounds::truncate;
 use tandem_state::config::{Calendar, ConfigChange, MicrosoftApp};
 use tandem_state::{ClusterTime, Command, State, TenantId};
-use tandem_transport::http::{HttpClientError, SafeHttpClient};
+use tandem_transport::http::{HttpClient, HttpClientError};
 
 use self::icalendar::{BusyInterval, Owner};
 use crate::runner::{Failure, Job};
@@ -100,25 +100,16 @@ impl Fetched {
 /// The state that [`Fetch`] and [`Status`] share.
 pub(crate) struct Calendars {
     cluster: Cluster,
-    http: OnceLock<SafeHttpClient>,
+    http: HttpClient,
     graph: Graph,
     fetched: Mutex<BTreeMap<Source, Fetched>>,
 }
 
 impl Calendars {
-    pub(crate) fn new(cluster: Cluster) -> Arc<Calendars> {
-        let graph = Graph::new(Egress::new(cluster.clone()));
-        Arc::new(Calendars { cluster, graph, http: OnceLock::new(), fetched: Mutex::default() })
-    }
-
-    fn http(&self) -> Result<&SafeHttpClient, HttpClientError> {
-        if let Some(http) = self.http.get() {
-            return Ok(http);
-        }
-        let cluster = self.cluster.clone();
-        let http =
-            SafeHttpClient::new(Arc::new(move |address| cluster.view().allows_inner_address(address)))?;
-        Ok(self.http.get_or_init(|| http))
+    pub(crate) fn new(egress: &Egress) -> Arc<Calendars> {
+        let (cluster, http, graph) =
+            (egress.cluster().clone(), egress.http().clone(), Graph::new(egress.clone()));
+        Arc::new(Calendars { cluster, http, graph, fetched: Mutex::default() })
     }
 
     fn fetched(&self) -> MutexGuard<'_, BTreeMap<Source, Fetched>> {
@@ -139,7 +130,7 @@ impl Calendars {
         if !source.mailbox.is_empty() {
             return self.read_mailbox(source, window).await;
         }
-        let text = fetch(self.http().map_err(explain)?, source, now).await.map_err(explain)?;
+        let text = fetch(&self.http, source, now).await.map_err(explain)?;
         let parsed = tokio::task::spawn_blocking(move || icalendar::busy_times(&text, &owner, window));
         parsed.await.map_err(|_| "the calendar file is malformed".to_owned())?
     }
@@ -253,7 +244,7 @@ impl Job for Status {
 }
 
 /// Tries a plain GET for an iCalendar file first. If the URL has none, sends a CalDAV query for the upcoming events.
-async fn fetch(http: &SafeHttpClient, source: &Source, now: ClusterTime) -> Result<String, HttpClientError> {
+async fn fetch(http: &HttpClient, source: &Source, now: ClusterTime) -> Result<String, HttpClientError> {
     let auth = source.auth.as_ref().map(|(user, password)| (user.as_str(), password.as_str()));
     let file = http.calendar(&source.url, auth, None, HTTP_TIMEOUT).await;
     match file {

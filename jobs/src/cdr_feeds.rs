@@ -5,7 +5,7 @@ mod postgres;
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use base64::Engine;
@@ -15,11 +15,11 @@ use ring::hmac;
 use tandem_billing::cdr::{CdrView, classic, csv};
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::ArchiveError;
-use tandem_integrations::Egress;
+use tandem_integrations::{Egress, Method, RemoteError, Response};
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
 use tandem_state::integrations::Counterpart;
 use tandem_state::{Command, State, TenantId};
-use tandem_transport::redirect::{self, Follow};
+use tandem_transport::redirect;
 
 use crate::runner::{Failure, Job};
 use postgres::Database;
@@ -32,7 +32,6 @@ const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
 pub(crate) struct Feeds {
     cluster: Cluster,
     egress: Egress,
-    http: OnceLock<reqwest::Result<reqwest::Client>>,
     /// The connections of database feeds between their runs.
     databases: Mutex<BTreeMap<FeedKey, Database>>,
 }
@@ -57,9 +56,8 @@ impl FeedKey {
 }
 
 impl Feeds {
-    pub(crate) fn new(cluster: Cluster) -> Feeds {
-        let egress = Egress::new(cluster.clone());
-        Feeds { cluster, egress, http: OnceLock::new(), databases: Mutex::default() }
+    pub(crate) fn new(egress: &Egress) -> Feeds {
+        Feeds { cluster: egress.cluster().clone(), egress: egress.clone(), databases: Mutex::default() }
     }
 
     fn databases(&self) -> MutexGuard<'_, BTreeMap<FeedKey, Database>> {
@@ -107,7 +105,7 @@ impl Feeds {
             let next = from + cdrs.len() as u64;
             match database {
                 Some(database) => database.insert(&cdrs).await?,
-                None => post(self.http()?, &view, feed, (from, next), cdrs).await?,
+                None => post(&self.egress, &view, feed, (from, next), cdrs).await?,
             }
             self.note(key, None);
             crate::commit(&self.cluster, Command::AdvanceFeed { feed: key.name.clone(), next }).await?;
@@ -120,13 +118,6 @@ impl Feeds {
         let cdrs =
             read.map_err(|error| error.to_string())?.map_err(|error: ArchiveError| error.to_string())?;
         Ok(cdrs.iter().map(|cdr| CdrView::for_operator(view, cdr)).collect())
-    }
-
-    fn http(&self) -> Result<&reqwest::Client, String> {
-        self.http
-            .get_or_init(client)
-            .as_ref()
-            .map_err(|error| format!("cannot create the HTTP client: {error}"))
     }
 
     /// Sets or clears the feed's `last_error`, unless its settings have changed meanwhile.
@@ -198,27 +189,19 @@ impl Job for Feeds {
     }
 }
 
-fn client() -> reqwest::Result<reqwest::Client> {
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    let redirects = || redirect::policy(Follow::SameRequest, |_| true);
-    let builder = || reqwest::Client::builder().no_proxy().timeout(HTTP_TIMEOUT).redirect(redirects());
-    // A host without CA certificates can still use plain HTTP.
-    builder().build().or_else(|_| builder().tls_certs_only([]).build())
-}
-
 /// Posts the CDRs from `from` to before `next`.
 async fn post(
-    http: &reqwest::Client,
+    egress: &Egress,
     view: &State,
     feed: &CdrFeed,
     (from, next): (u64, u64),
     cdrs: Vec<CdrView>,
-) -> Result<(), String> {
+) -> Result<(), RemoteError> {
     let id = batch_id(view, &feed.name, (from, next), cdrs.last().map_or("", |cdr| cdr.id.as_str()));
     let (kind, body) = format_body(view, feed.format, cdrs)?;
     let (time, signature) = sign(feed, &body);
-    let request = http
-        .post(&feed.url)
+    let request = egress
+        .request(TenantId::PROVIDER, Method::POST, &feed.url)?
         .header("content-type", kind)
         .header("x-tandem-feed", &feed.name)
         .header("x-tandem-first", from.to_string())
@@ -227,17 +210,14 @@ async fn post(
         .header("webhook-signature", standard_signature(&feed.secret.0, &id, &time, &body))
         .header("x-tandem-time", time)
         .header("x-tandem-signature", signature);
-    let response = request.body(body).send().await.map_err(|error| error.without_url().to_string())?;
-    if let Some(location) = redirect::location(&response) {
-        return Err(format!(
-            "the server returned {} and redirects to {location}: correct the feed's `url`",
-            response.status()
-        ));
+    let head = request.body(body).timeout(HTTP_TIMEOUT).send().await?;
+    if head.status().is_success() {
+        return Ok(());
     }
-    if !response.status().is_success() {
-        return Err(format!("the server returned {}", response.status()));
-    }
-    Ok(())
+    let advice =
+        redirect::location(&head).map(|to| format!(" and redirects to {to}: correct the feed's `url`"));
+    let text = format!("the server returned {}{}", head.status(), advice.unwrap_or_default());
+    Err(Response::truncated(head, 0).await.error(text))
 }
 
 /// The `webhook-id`. A recovered cluster uses sequence numbers again, so its batches also name their last CDR.

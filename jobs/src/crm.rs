@@ -7,9 +7,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tandem_cluster::Cluster;
-use tandem_integrations::Egress;
-use tandem_integrations::crm::{CallFacts, Connection, Failure, Session, template};
+use tandem_integrations::crm::{CallFacts, Connection, Session, template};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::bounds::DAY_MS;
 use tandem_state::config::Crm;
 use tandem_state::integrations::crm::{CallStage, CrmAction};
@@ -30,8 +29,8 @@ type Key = (TenantId, String);
 pub(crate) struct CallLogging(Egress);
 
 impl CallLogging {
-    pub(crate) fn new(cluster: Cluster) -> CallLogging {
-        CallLogging(Egress::new(cluster))
+    pub(crate) fn new(egress: &Egress) -> CallLogging {
+        CallLogging(egress.clone())
     }
 }
 
@@ -91,7 +90,7 @@ fn has_live_news(view: &State, crm: &Crm, call: &Call) -> bool {
 }
 
 /// The number of tries after which one call stops holding up the others. `None` if the fault is not the call's.
-fn tries_max(failure: &Failure) -> Option<u32> {
+fn tries_max(failure: &RemoteError) -> Option<u32> {
     match failure.status? {
         400 | 409 | 413 | 422 => Some(3),
         500 => Some(10),
@@ -213,7 +212,7 @@ impl Run<'_> {
     }
 
     /// Reports the result of an exchange. `Ok(false)` gives the exchange up, and an error has it tried again.
-    async fn settle(&self, call: &CallFacts, result: Result<(), Failure>) -> Result<bool, String> {
+    async fn settle(&self, call: &CallFacts, result: Result<(), RemoteError>) -> Result<bool, String> {
         let counterpart = self.session.connection.counterpart();
         let Err(failure) = result else {
             self.egress.report(counterpart, None);
@@ -225,7 +224,7 @@ impl Run<'_> {
             return Ok(false);
         }
         self.egress.report(counterpart, Some(&format!("calls wait to be logged: {}", failure.text)));
-        tokio::time::sleep(failure.retry_after.unwrap_or_default().min(RETRY_AFTER_MAX)).await;
+        tokio::time::sleep(failure.retry_after.min(RETRY_AFTER_MAX)).await;
         Err(failure.text)
     }
 }

@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::Egress;
 use tandem_state::config::{Location, User, UserRole};
 use tandem_state::emergency::calls::{KEPT_MS, alerts};
 use tandem_state::emergency::{EmergencyCall, SINCE};
@@ -31,6 +32,7 @@ pub(crate) struct Task {
 
 pub(crate) struct Reports {
     cluster: Cluster,
+    egress: Egress,
     /// The e-mails that are sent, of the calls in the outbox.
     sent: Mutex<BTreeSet<SentMail>>,
 }
@@ -43,8 +45,8 @@ fn sent_mail(call: &EmergencyCall, to: &str) -> SentMail {
 }
 
 impl Reports {
-    pub(crate) fn new(cluster: Cluster) -> Reports {
-        Reports { cluster, sent: Mutex::default() }
+    pub(crate) fn new(egress: &Egress) -> Reports {
+        Reports { cluster: egress.cluster().clone(), egress: egress.clone(), sent: Mutex::default() }
     }
 
     fn sent(&self) -> MutexGuard<'_, BTreeSet<SentMail>> {
@@ -109,7 +111,7 @@ impl Job for Reports {
         let Some(to) = &task.to else {
             return crate::commit(&self.cluster, Command::Emergency(Box::new(call))).await;
         };
-        mail(&self.cluster.view(), &call, to).send(&self.cluster).await?;
+        mail(&self.cluster.view(), &call, to).send(&self.egress).await?;
         self.sent().insert(sent_mail(&call, to));
         Ok(())
     }

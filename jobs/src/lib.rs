@@ -35,6 +35,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::Egress;
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::{Command, Outcome, Principal, Role};
 
@@ -77,25 +78,25 @@ fn runs_leader_jobs(cluster: &Cluster) -> bool {
 }
 
 /// The jobs of a full node.
-pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
-    let calendars = calendars::Calendars::new(cluster.clone());
+pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
+    let (cluster, calendars) = (egress.cluster(), calendars::Calendars::new(egress));
     vec![
-        Service::of(cluster, emergency::Reports::new(cluster.clone())),
-        Service::of(cluster, mail::Outbox::new(cluster.clone())),
-        Service::of(cluster, transcripts::Transcripts::new(cluster)),
-        Service::of(cluster, object_stores::Mover::new(cluster)),
-        Service::of(cluster, object_stores::Backups::new(cluster)),
+        Service::of(cluster, emergency::Reports::new(egress)),
+        Service::of(cluster, mail::Outbox::new(egress)),
+        Service::of(cluster, transcripts::Transcripts::new(egress)),
+        Service::of(cluster, object_stores::Mover::new(egress)),
+        Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, periods::Periods(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),
-        Service::of(cluster, Outbox::new(cluster, suppliers::Numbers::default())),
-        Service::of(cluster, Outbox::new(cluster, payments::Payments::default())),
-        Service::of(cluster, Outbox::new(cluster, redirects::Redirects::default())),
-        Service::of(cluster, Outbox::new(cluster, notices::Notices::default())),
-        Service::of(cluster, suppliers::PortOuts(cluster.clone())),
-        Service::of(cluster, suppliers::EmergencyAddresses(cluster.clone())),
-        Service::of(cluster, sms::Sms(tandem_integrations::Egress::new(cluster.clone()))),
-        Service::of(cluster, crm::CallLogging::new(cluster.clone())),
+        Service::of(cluster, Outbox::new(egress, suppliers::Numbers::default())),
+        Service::of(cluster, Outbox::new(egress, payments::Payments::default())),
+        Service::of(cluster, Outbox::new(egress, redirects::Redirects::default())),
+        Service::of(cluster, Outbox::new(egress, notices::Notices::default())),
+        Service::of(cluster, suppliers::PortOuts(egress.clone())),
+        Service::of(cluster, suppliers::EmergencyAddresses(egress.clone())),
+        Service::of(cluster, sms::Sms(egress.clone())),
+        Service::of(cluster, crm::CallLogging::new(egress)),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),
         Service::of(cluster, calendars::Status(calendars)),
     ]
@@ -103,32 +104,30 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
 
 /// The CDR catalogue and feed files, which every node keeps, erasure and retention, and the leader's CDR feeds. `data`
 /// is the node's data directory.
-pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
+pub fn cdr_exports(egress: &Egress, data: PathBuf) -> Vec<Service> {
+    let cluster = egress.cluster();
     vec![
         Service::of(cluster, cdr_catalog::Catalog(cluster.clone())),
         Service::of(cluster, privacy::Privacy::new(cluster.clone(), data.clone())),
-        Service::of(cluster, cdr_feeds::Feeds::new(cluster.clone())),
+        Service::of(cluster, cdr_feeds::Feeds::new(egress)),
         Service::of(cluster, cdr_files::Files { cluster: cluster.clone(), data }),
     ]
 }
 
 /// The delivery of webhooks. `render` gives an event as the API shows it.
 pub fn webhooks(
-    cluster: &Cluster,
+    egress: &Egress,
     render: fn(&tandem_state::State, &tandem_state::Event) -> serde_json::Value,
 ) -> Service {
-    Service::of(
-        cluster,
-        webhooks::Webhooks { egress: tandem_integrations::Egress::new(cluster.clone()), render },
-    )
+    Service::of(egress.cluster(), webhooks::Webhooks { egress: egress.clone(), render })
 }
 
 /// The collection of alerts, and their delivery to operators. `render` gives an alert as the API shows it.
 pub fn alerts(
-    cluster: &Cluster,
+    egress: &Egress,
     render: fn(&tandem_state::State, &Alert) -> serde_json::Value,
 ) -> [Service; 2] {
-    let alerting = alerts::Alerting::new(cluster, render);
+    let (cluster, alerting) = (egress.cluster(), alerts::Alerting::new(egress, render));
     [
         Service::of(cluster, alerts::Survey(Arc::clone(&alerting))),
         Service::of(cluster, alerts::Notify(alerting)),

@@ -12,6 +12,7 @@ use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use tandem_cluster::Cluster;
+use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, VoicemailMessage};
 use tandem_state::{Command, FileHash, State, TenantId};
 use tandem_transport::smtp::{Attachment, Email, MailError};
@@ -32,14 +33,18 @@ const NO_RELAY: &str = "no mail relay is configured: add one under `mail_relays`
 type MailKey = (TenantId, String);
 
 pub(crate) struct Outbox {
-    cluster: Cluster,
+    egress: Egress,
     timed_out: TimedOutRelays,
     rejections: Rejections,
 }
 
 impl Outbox {
-    pub(crate) fn new(cluster: Cluster) -> Outbox {
-        Outbox { cluster, timed_out: TimedOutRelays::default(), rejections: Rejections::default() }
+    pub(crate) fn new(egress: &Egress) -> Outbox {
+        Outbox {
+            egress: egress.clone(),
+            timed_out: TimedOutRelays::default(),
+            rejections: Rejections::default(),
+        }
     }
 }
 
@@ -54,7 +59,7 @@ impl Job for Outbox {
     const CONCURRENCY: usize = 8;
 
     fn keys(&self) -> Vec<MailKey> {
-        let view = self.cluster.view();
+        let view = self.egress.cluster().view();
         view.config
             .mails
             .keys()
@@ -65,7 +70,7 @@ impl Job for Outbox {
 
     async fn run(&self, key: &MailKey, failures: u32) -> Result<(), String> {
         let timeout = TIMEOUT.saturating_mul(1 << failures.min(8)).min(TIMEOUT_MAX);
-        send(self, key, timeout).await
+        Ok(send(self, key, timeout).await?)
     }
 
     fn log_failure(&self, (tenant, id): &MailKey, failure: &Failure, _: bool) {
@@ -84,7 +89,7 @@ impl Job for Outbox {
             .into_iter()
             .map(|relay| format!("relay {relay} timed out and is tried last"));
         let advice = "check the relays under `mail_relays`; no mail is lost";
-        self.cluster.warn("e-mail", waiting.into_iter().chain(timed_out), advice);
+        self.egress.cluster().warn("e-mail", waiting.into_iter().chain(timed_out), advice);
     }
 }
 
@@ -106,42 +111,50 @@ impl TimedOutRelays {
 
 /// Submits a mail to the first relay that accepts it, and removes it from the state. If that removal fails, the mail is
 /// sent again with the same `Message-ID`.
-async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), String> {
-    let (Outbox { cluster, timed_out, rejections }, (tenant, id)) = (outbox, key);
-    let view = cluster.view();
+async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), RemoteError> {
+    let (Outbox { egress, timed_out, rejections }, (tenant, id)) = (outbox, key);
+    let (cluster, view) = (egress.cluster(), egress.cluster().view());
     let Some(mail) = view.find::<Mail>(*tenant, id) else { return Ok(()) };
     let Some(content) = compose(cluster, &view, *tenant, mail).await? else { return Ok(()) };
-    let mut why = NO_RELAY.to_owned();
+    let mut errors = Vec::new();
     let (mut relays, demoted) =
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
     relays.sort_by_key(|relay| demoted.contains(&relay.name));
     for relay in relays {
         if let Some(reason) = rejections.reason(key, relay, Instant::now()) {
-            why = reason;
+            errors.push(RemoteError::new(ErrorKind::Rejected, reason));
             continue;
         }
         let Content { id: message_id, sender, subject, text, attachments } = content.clone();
         let (from, to) = (relay.from.clone(), mail.to.clone());
         let email = Email { id: message_id, from, from_name: sender, to, subject, text, attachment: None };
-        match submit(cluster, relay, email, attachments, timeout).await {
+        match submit(egress, relay, email, attachments, timeout).await {
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");
-                return remove_from_outbox(cluster, &view, *tenant, id).await;
+                return Ok(remove_from_outbox(cluster, &view, *tenant, id).await?);
             }
             Err(error) => {
                 if matches!(error, MailError::TimedOut(_)) {
                     tracing::warn!(relay = relay.name, %error, "a mail relay timed out; trying the other relays first");
                     timed_out.add(&relay.name);
                 }
-                why = format!("{}: {error}", relay.name);
+                let failure = RemoteError::from(&error).context(&relay.name);
                 if matches!(error, MailError::Rejected(_)) {
-                    rejections.add(key, relay, why.clone(), Instant::now());
+                    rejections.add(key, relay, failure.text.clone(), Instant::now());
                 }
+                errors.push(failure);
             }
         }
     }
-    Err(why)
+    Err(error_of_all(errors))
+}
+
+/// The last relay's error. A mail is rejected only if every relay has rejected it, and any relay may have got it.
+fn error_of_all(mut errors: Vec<RemoteError>) -> RemoteError {
+    let kinds = [ErrorKind::OutcomeUnknown, ErrorKind::Retry, ErrorKind::Rejected];
+    let kind = kinds.into_iter().find(|kind| errors.iter().any(|error| error.kind == *kind));
+    errors.pop().zip(kind).map_or_else(|| NO_RELAY.into(), |(last, kind)| last.with_kind(kind))
 }
 
 /// The parts of a mail that are the same for every relay.
@@ -197,4 +210,22 @@ async fn remove_from_outbox(
         .await
         .map(drop)
         .map_err(|why| format!("the e-mail was sent, but {why}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mail_is_rejected_only_if_every_relay_rejects_it() {
+        use ErrorKind::{OutcomeUnknown, Rejected, Retry};
+        let kind = |kinds: &[ErrorKind]| {
+            error_of_all(kinds.iter().map(|kind| RemoteError::new(*kind, "")).collect()).kind
+        };
+        assert_eq!(
+            [kind(&[Rejected, Rejected]), kind(&[Retry, Rejected]), kind(&[])],
+            [Rejected, Retry, Retry]
+        );
+        assert_eq!(kind(&[OutcomeUnknown, Retry]), OutcomeUnknown);
+    }
 }

@@ -11,6 +11,7 @@ mod reader;
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::commerce::{PortDocument, Topic, Work};
 use tandem_state::config::{Issuer, NumberSupplier};
 use tandem_state::{State, TenantId};
@@ -18,7 +19,7 @@ use tandem_transport::smtp::Attachment;
 
 use self::reader::{Notice, Reader};
 use crate::TextMail;
-use crate::outbox::{TaskError, Worker};
+use crate::outbox::Worker;
 
 /// The timeout for each relay.
 const TIMEOUT: Duration = Duration::from_secs(40);
@@ -36,24 +37,24 @@ impl Worker for Notices {
         matches!(work, Work::Mail(..)).then(|| "mail relays".to_owned())
     }
 
-    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
+    async fn perform(&self, egress: &Egress, work: &Work) -> Result<(), RemoteError> {
         let Work::Mail(id, tenant, topic) = work else { return Ok(()) };
-        let view = cluster.view();
+        let (cluster, view) = (egress.cluster(), egress.cluster().view());
         let node_url = view.nodes.records.get(&cluster.node_id()).map_or("", |node| node.api_url.as_str());
         let mail = Reader::new(&view, *tenant, node_url).and_then(|reader| compose(&reader, *id, topic));
         let Some(mail) = mail else { return Ok(()) };
         let attachments = attachments(cluster, documents(&view, *tenant, topic)).await?;
-        match mail.send_with(cluster, &attachments, TIMEOUT).await {
+        match mail.send_with(egress, &attachments, TIMEOUT).await {
             Ok(()) => Ok(()),
             // A supplier's mail stays in the outbox, because the customer would otherwise wait for a lost order.
-            Err(error) if error.is_permanent && !is_for_supplier(topic) => {
+            Err(error) if error.is_rejected() && !is_for_supplier(topic) => {
                 metrics::counter!("tandem_mails_refused_total").increment(1);
-                tracing::warn!(alert = "message_lost", %tenant, ?topic, why = error.why, "a notice was rejected, and is dropped");
+                tracing::warn!(alert = "message_lost", %tenant, ?topic, why = error.text, "a notice was rejected, and is dropped");
                 Ok(())
             }
             Err(error) => {
                 metrics::counter!("tandem_mails_refused_total").increment(1);
-                Err(error.why.into())
+                Err(error)
             }
         }
     }

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use tandem_cluster::Cluster;
 use tandem_integrations::Egress;
-use tandem_integrations::buckets::Buckets;
+use tandem_integrations::buckets::Bucket;
 use tandem_state::config::{ObjectStore, Recording, Rows, VoicemailMessage};
 use tandem_state::integrations::object_store::{MovedFiles, ObjectStoreAction};
 use tandem_state::integrations::{Counterpart, IntegrationAction};
@@ -40,7 +40,6 @@ type Key = Option<String>;
 
 pub(crate) struct Mover {
     egress: Egress,
-    buckets: Buckets,
     scans: Mutex<BTreeMap<Key, Scan>>,
 }
 
@@ -120,8 +119,8 @@ impl Job for Mover {
 }
 
 impl Mover {
-    pub(crate) fn new(cluster: &Cluster) -> Mover {
-        Mover { egress: Egress::new(cluster.clone()), buckets: Buckets::default(), scans: Mutex::default() }
+    pub(crate) fn new(egress: &Egress) -> Mover {
+        Mover { egress: egress.clone(), scans: Mutex::default() }
     }
 
     fn cluster(&self) -> &Cluster {
@@ -153,7 +152,7 @@ impl Mover {
     }
 
     async fn exchange(&self, store: &ObjectStore, plan: &Plan) -> Result<(), String> {
-        let bucket = self.buckets.open(store).map_err(|error| error.text)?;
+        let bucket = Bucket::open(self.egress.http(), store).map_err(|error| error.text)?;
         if plan.has_exchanges() {
             return Pass::new(self.cluster(), store, &bucket).run(plan).await.map_err(|error| error.text);
         }

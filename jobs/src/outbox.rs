@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-pub(crate) use tandem_integrations::http::TaskError;
+use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::commerce::{Action, TenantAction, Work};
 use tandem_state::{State, TenantId};
 use tokio::time::Instant;
@@ -35,7 +35,7 @@ pub(crate) trait Worker: Send + Sync + 'static {
 
     /// Advances a task. It may run again at any point, also on another node, so it must look an action up before it
     /// repeats it. After `Ok`, the task is removed unless [`State::is_outstanding`] holds; then it is polled.
-    fn perform(&self, cluster: &Cluster, work: &Work) -> impl Future<Output = Result<(), TaskError>> + Send;
+    fn perform(&self, egress: &Egress, work: &Work) -> impl Future<Output = Result<(), RemoteError>> + Send;
 }
 
 /// Commits a command for a tenant. Once this returns, this node's view has its result.
@@ -43,7 +43,7 @@ pub(crate) async fn report(
     cluster: &Cluster,
     tenant: TenantId,
     action: TenantAction,
-) -> Result<(), TaskError> {
+) -> Result<(), RemoteError> {
     Ok(crate::commit(cluster, Action::Tenant(tenant, action).into()).await?)
 }
 
@@ -53,13 +53,19 @@ type Key = (Work, u64, String);
 /// The job of one worker.
 pub(crate) struct Outbox<W> {
     cluster: Cluster,
+    egress: Egress,
     worker: W,
     not_before: Mutex<BTreeMap<(Work, u64), Instant>>,
 }
 
 impl<W: Worker> Outbox<W> {
-    pub(crate) fn new(cluster: &Cluster, worker: W) -> Outbox<W> {
-        Outbox { cluster: cluster.clone(), worker, not_before: Mutex::default() }
+    pub(crate) fn new(egress: &Egress, worker: W) -> Outbox<W> {
+        Outbox {
+            cluster: egress.cluster().clone(),
+            egress: egress.clone(),
+            worker,
+            not_before: Mutex::default(),
+        }
     }
 
     fn waits(&self) -> MutexGuard<'_, BTreeMap<(Work, u64), Instant>> {
@@ -71,11 +77,11 @@ impl<W: Worker> Outbox<W> {
         &self,
         work: &Work,
         version: u64,
-        result: &Result<(), TaskError>,
+        result: &Result<(), RemoteError>,
     ) -> Result<Duration, String> {
         let view = self.cluster.view();
         let Some(status) = view.commerce.work.get(work) else { return Ok(Duration::ZERO) };
-        let error = result.as_ref().err().map_or("", |error| error.why.as_str());
+        let error = result.as_ref().err().map_or("", |error| error.text.as_str());
         if result.is_ok() && !view.is_outstanding(work) {
             crate::commit(&self.cluster, Action::Finish(work.clone(), version).into()).await?;
         } else if status.error.is_empty() != error.is_empty() || !error.starts_with(&status.error) {
@@ -121,14 +127,15 @@ impl<W: Worker> Job for Outbox<W> {
         {
             return Ok(());
         }
-        let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.cluster, work)).await;
-        let result = result.unwrap_or_else(|_| Err("the task timed out".into()));
+        let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.egress, work)).await;
+        let result =
+            result.unwrap_or_else(|_| Err(RemoteError::new(ErrorKind::OutcomeUnknown, "the task timed out")));
         let poll = self.conclude(work, *version, &result).await?;
         match result {
             Ok(()) => drop(self.waits().insert((work.clone(), *version), Instant::now() + poll)),
             Err(error) => {
                 tokio::time::sleep(error.retry_after.min(Self::RETRY_MAX)).await;
-                return Err(error.why);
+                return Err(error.text);
             }
         }
         Ok(())

@@ -7,14 +7,14 @@ mod checkout;
 mod reversals;
 mod run;
 
-use tandem_cluster::Cluster;
 use tandem_integrations::stripe::{Form, Stripe};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::commerce::Work;
 use tandem_state::config::PaymentGateway;
 use tandem_state::{State, TenantId};
 
 use self::run::Run;
-use crate::outbox::{TaskError, Worker};
+use crate::outbox::Worker;
 
 #[derive(Default)]
 pub(crate) struct Payments {}
@@ -34,10 +34,11 @@ impl Worker for Payments {
         }
     }
 
-    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
-        let view = cluster.view();
+    async fn perform(&self, egress: &Egress, work: &Work) -> Result<(), RemoteError> {
+        let (cluster, view) = (egress.cluster(), egress.cluster().view());
         let name = self.destination(&view, work).unwrap_or_default();
-        let Some(stripe) = view.find::<PaymentGateway>(TenantId::PROVIDER, &name).cloned().map(Stripe) else {
+        let gateway = view.find::<PaymentGateway>(TenantId::PROVIDER, &name);
+        let Some(stripe) = gateway.map(|gateway| Stripe(gateway.clone(), egress.http().clone())) else {
             let is_needed = view.is_outstanding(work);
             return if is_needed {
                 Err(format!("the payment gateway {name} no longer exists").into())

@@ -1,12 +1,12 @@
 //! Registers ordered handsets at their vendors' redirect services, which send a new phone to its provisioning URL.
 
-use tandem_cluster::Cluster;
 use tandem_integrations::redirects::{self, Entry};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::commerce::Work;
 use tandem_state::config::{Device, Handset, Kind, RedirectService};
 use tandem_state::{Role, State, TenantId};
 
-use crate::outbox::{TaskError, Worker};
+use crate::outbox::Worker;
 
 #[derive(Default)]
 pub(crate) struct Redirects {}
@@ -34,11 +34,11 @@ impl Worker for Redirects {
         Some(service_of(view, mac).map(|(service, _)| service.name.clone()).unwrap_or_default())
     }
 
-    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
-        let (Work::Redirect(mac), view) = (work, cluster.view()) else { return Ok(()) };
+    async fn perform(&self, egress: &Egress, work: &Work) -> Result<(), RemoteError> {
+        let (Work::Redirect(mac), view) = (work, egress.cluster().view()) else { return Ok(()) };
         let Some((service, handset)) = service_of(&view, mac) else { return Ok(()) };
         let entry =
             Entry { mac: mac.clone(), serial: handset.serial.clone(), url: provisioning_url(&view, mac) };
-        redirects::update(service, &entry).await
+        redirects::update(egress.http(), service, &entry).await
     }
 }

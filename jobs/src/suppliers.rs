@@ -11,6 +11,7 @@ use tandem_cluster::Cluster;
 use tandem_integrations::suppliers::api::{OwnedNumber, Supplier};
 use tandem_integrations::suppliers::error::{self, Refusals, UNAVAILABLE};
 use tandem_integrations::suppliers::{Telnyx, Twilio, port_updates};
+use tandem_integrations::{Egress, HttpClient, RemoteError};
 use tandem_state::commerce::{DeliveryReport, PortDirection, PortOrder, Work};
 use tandem_state::config::{Issuer, NumberSupplier, SupplierKind};
 use tandem_state::{State, TenantId};
@@ -20,7 +21,7 @@ use self::orders::{Doubts, Item};
 pub(crate) use self::port_outs::PortOuts;
 use self::routing::Connections;
 use crate::TextMail;
-use crate::outbox::{TaskError, Worker};
+use crate::outbox::Worker;
 
 fn supplier(view: &State, name: &str) -> Option<NumberSupplier> {
     view.find::<NumberSupplier>(TenantId::PROVIDER, name).cloned()
@@ -61,23 +62,29 @@ impl<S: Supplier> Run<'_, S> {
 impl Numbers {
     fn at<'a, S>(
         &'a self,
-        cluster: &'a Cluster,
+        egress: &'a Egress,
         supplier: &'a NumberSupplier,
-        api: fn(NumberSupplier) -> S,
+        api: fn(NumberSupplier, HttpClient) -> S,
     ) -> Run<'a, S> {
-        Run { worker: self, cluster, supplier, api: api(supplier.clone()) }
+        Run {
+            worker: self,
+            cluster: egress.cluster(),
+            supplier,
+            api: api(supplier.clone(), egress.http().clone()),
+        }
     }
 
     /// Advances each item, also after another one has had an error.
-    async fn order(&self, cluster: &Cluster, tenant: TenantId, id: u64) -> error::Result<()> {
+    async fn order(&self, egress: &Egress, tenant: TenantId, id: u64) -> error::Result<()> {
+        let cluster = egress.cluster();
         let (count, mut result) =
             (cluster.view().order(tenant, id).map_or(0, |order| order.items.len()), Ok(()));
         for index in (0..).take(count) {
             let Some((item, name)) = Item::open(&cluster.view(), tenant, id, index) else { continue };
             let supplier = supplier(&cluster.view(), &name).unwrap_or_default();
             result = result.and(match supplier.kind {
-                SupplierKind::Telnyx => self.at(cluster, &supplier, Telnyx).buy(&item).await,
-                SupplierKind::Twilio => self.at(cluster, &supplier, Twilio).buy(&item).await,
+                SupplierKind::Telnyx => self.at(egress, &supplier, Telnyx).buy(&item).await,
+                SupplierKind::Twilio => self.at(egress, &supplier, Twilio).buy(&item).await,
                 SupplierKind::Email => {
                     item.report(cluster, DeliveryReport::Failed(UNAVAILABLE.to_owned())).await
                 }
@@ -86,33 +93,34 @@ impl Numbers {
         result
     }
 
-    async fn port(&self, cluster: &Cluster, tenant: TenantId, port: &PortOrder) -> error::Result<()> {
+    async fn port(&self, egress: &Egress, tenant: TenantId, port: &PortOrder) -> error::Result<()> {
+        let cluster = egress.cluster();
         let supplier = supplier(&cluster.view(), &port.supplier).unwrap_or_default();
         match (port.direction, supplier.kind) {
             (PortDirection::In, SupplierKind::Telnyx) => {
-                self.at(cluster, &supplier, Telnyx).port_in(tenant, port).await
+                self.at(egress, &supplier, Telnyx).port_in(tenant, port).await
             }
             (PortDirection::In, SupplierKind::Twilio) => {
-                self.at(cluster, &supplier, Twilio).port_in(tenant, port).await
+                self.at(egress, &supplier, Twilio).port_in(tenant, port).await
             }
             (PortDirection::Out, SupplierKind::Telnyx) if !port.is_cancelling => {
-                self.at(cluster, &supplier, Telnyx).follow_port_out(tenant, port).await
+                self.at(egress, &supplier, Telnyx).follow_port_out(tenant, port).await
             }
             // There is nothing to send or to ask, so a cancellation takes effect at once.
             _ => ports::report_port(cluster, tenant, port, port_updates::updates(port, &[])).await,
         }
     }
 
-    async fn release(&self, cluster: &Cluster, number: &str) -> error::Result<()> {
-        let view = cluster.view();
+    async fn release(&self, egress: &Egress, number: &str) -> error::Result<()> {
+        let view = egress.cluster().view();
         let Some(held) = view.commerce.numbers.get(number) else { return Ok(()) };
         let Some(supplier) = supplier(&view, &held.supplier) else { return Ok(()) };
         match supplier.kind {
-            SupplierKind::Telnyx => self.at(cluster, &supplier, Telnyx).release(number).await,
-            SupplierKind::Twilio => self.at(cluster, &supplier, Twilio).release(number).await,
+            SupplierKind::Telnyx => self.at(egress, &supplier, Telnyx).release(number).await,
+            SupplierKind::Twilio => self.at(egress, &supplier, Twilio).release(number).await,
             SupplierKind::Email => {
                 let mail = release_mail(&view, &supplier, number, held.since.0);
-                Ok(mail.send(cluster).await.map_err(TaskError::from)?)
+                mail.send(egress).await
             }
         }
     }
@@ -151,14 +159,16 @@ impl Worker for Numbers {
         Some(name.cloned().unwrap_or_default())
     }
 
-    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
+    async fn perform(&self, egress: &Egress, work: &Work) -> Result<(), RemoteError> {
         match work {
-            Work::Order(tenant, id) => self.order(cluster, *tenant, *id).await?,
+            Work::Order(tenant, id) => self.order(egress, *tenant, *id).await?,
             Work::Port(tenant, id) => {
-                let Some(port) = cluster.view().port_order(*tenant, *id).cloned() else { return Ok(()) };
-                self.port(cluster, *tenant, &port).await?;
+                let Some(port) = egress.cluster().view().port_order(*tenant, *id).cloned() else {
+                    return Ok(());
+                };
+                self.port(egress, *tenant, &port).await?;
             }
-            Work::Release(number) => self.release(cluster, number).await?,
+            Work::Release(number) => self.release(egress, number).await?,
             Work::Payment(..) | Work::DetachCard(..) | Work::Redirect(_) | Work::Mail(..) => {}
         }
         Ok(())

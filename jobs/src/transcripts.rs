@@ -5,8 +5,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Egress;
-use tandem_integrations::speech::{Channels, Segment, SpeechClient, SpeechError, Turn, plain_text};
+use tandem_integrations::speech::{Channels, Segment, SpeechClient, Turn, plain_text};
+use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::config::SpeechService;
 use tandem_state::integrations::IntegrationAction;
 use tandem_state::integrations::speech::{AudioKey, AudioKind, SpeechAction, Transcript};
@@ -79,7 +79,7 @@ impl Job for Transcripts {
         let transcript = match self.transcribe(task).await {
             Ok(Some(segments)) => self.store(task, &segments).await?,
             Ok(None) => return Ok(()),
-            Err(error) if error.is_final || failures + 1 >= TRIES_MAX => {
+            Err(error) if error.is_rejected() || failures + 1 >= TRIES_MAX => {
                 Transcript { sound: task.file, error: error.text, ..Transcript::default() }
             }
             Err(error) => return Err(error.text),
@@ -117,12 +117,8 @@ impl Job for Transcripts {
 }
 
 impl Transcripts {
-    pub(crate) fn new(cluster: &Cluster) -> Transcripts {
-        Transcripts {
-            cluster: cluster.clone(),
-            egress: Egress::new(cluster.clone()),
-            progress: Mutex::default(),
-        }
+    pub(crate) fn new(egress: &Egress) -> Transcripts {
+        Transcripts { cluster: egress.cluster().clone(), egress: egress.clone(), progress: Mutex::default() }
     }
 
     fn progress(&self) -> MutexGuard<'_, BTreeMap<Task, Vec<Segment>>> {
@@ -130,7 +126,7 @@ impl Transcripts {
     }
 
     /// Returns `None` if the task was withdrawn.
-    async fn transcribe(&self, task: &Task) -> Result<Option<Vec<Segment>>, SpeechError> {
+    async fn transcribe(&self, task: &Task) -> Result<Option<Vec<Segment>>, RemoteError> {
         let (channels, turns) = self.read(task.file).await?;
         let mut segments = self.progress().get(task).cloned().unwrap_or_default();
         for turn in turns.into_iter().skip(segments.len()) {
@@ -156,13 +152,12 @@ impl Transcripts {
         client.filter(|client| is_due && client.service.name == task.service)
     }
 
-    async fn read(&self, hash: FileHash) -> Result<(Channels, Vec<Turn>), SpeechError> {
+    async fn read(&self, hash: FileHash) -> Result<(Channels, Vec<Turn>), RemoteError> {
         let file = self.cluster.file(hash).await.map_err(|error| error.to_string())?;
         let file = file.ok_or_else(|| "no reachable node has the audio".to_owned())?;
         let split = move || Channels::of(file).map(|channels| (channels.turns(), channels));
         let split = tokio::task::spawn_blocking(split).await.ok().flatten();
-        let unreadable =
-            || SpeechError { text: "the audio file has an unknown format".to_owned(), is_final: true };
+        let unreadable = || RemoteError::new(ErrorKind::Rejected, "the audio file has an unknown format");
         split.map(|(turns, channels)| (channels, turns)).ok_or_else(unreadable)
     }
 

@@ -3,7 +3,8 @@
 use std::io::{self, Cursor, Read};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
-use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, Buckets};
+use tandem_integrations::HttpClient;
+use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket};
 use tandem_state::config::{ObjectStore, Secret};
 
 use crate::failure::refused;
@@ -35,7 +36,7 @@ pub(super) async fn open(address: &str, url: Option<String>, region: String) -> 
     let name = select(&store, name).await?;
     progress(&format!("restoring {name}"));
     // The restore blocks this thread, so the download has its own thread, runtime and connection.
-    let bucket = Buckets::default().open(&store).map_err(|error| refused(error.text, HINT))?;
+    let bucket = Bucket::open(&HttpClient::default(), &store).map_err(|error| refused(error.text, HINT))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (sender, chunks) = sync_channel(CHUNKS_MAX);
     std::thread::spawn(move || runtime.block_on(download(&bucket, &name, &sender)));
@@ -59,7 +60,7 @@ fn variable(name: &str) -> anyhow::Result<String> {
 }
 
 async fn select(store: &ObjectStore, wanted: Option<&str>) -> anyhow::Result<String> {
-    let bucket = Buckets::default().open(store).map_err(|error| refused(error.text, HINT))?;
+    let bucket = Bucket::open(&HttpClient::default(), store).map_err(|error| refused(error.text, HINT))?;
     let names = bucket
         .backups()
         .await

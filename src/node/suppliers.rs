@@ -2,11 +2,11 @@
 
 use tandem_api::{SupplierFuture, Suppliers};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
-use tandem_integrations::suppliers;
+use tandem_integrations::{HttpClient, suppliers};
 use tandem_state::config::NumberSupplier;
 
 /// The [`Suppliers`] that this node asks over their APIs.
-pub(crate) struct SupplierApis;
+pub(crate) struct SupplierApis(pub(crate) HttpClient);
 
 impl Suppliers for SupplierApis {
     fn search<'a>(
@@ -14,7 +14,7 @@ impl Suppliers for SupplierApis {
         supplier: &'a NumberSupplier,
         search: &'a NumberSearch,
     ) -> SupplierFuture<'a, Vec<NumberOffer>> {
-        Box::pin(suppliers::search(supplier, search))
+        Box::pin(suppliers::search(&self.0, supplier, search))
     }
 
     fn requirements<'a>(
@@ -22,6 +22,6 @@ impl Suppliers for SupplierApis {
         supplier: &'a NumberSupplier,
         number: &'a str,
     ) -> SupplierFuture<'a, Vec<Requirement>> {
-        Box::pin(suppliers::requirements(supplier, number))
+        Box::pin(suppliers::requirements(&self.0, supplier, number))
     }
 }

@@ -12,6 +12,7 @@ use tandem_api::{
     TracedMessage,
 };
 use tandem_cluster::Cluster;
+use tandem_integrations::Egress;
 use tandem_state::billing::money::Money;
 use tandem_state::{Binding, CallId, Cdr, Principal, Role, TenantId};
 
@@ -25,6 +26,7 @@ const SHUTDOWN_GRACE: Duration = Duration::from_secs(4);
 /// The switch. It starts once the cluster has committed this node's start.
 pub(super) struct Switch {
     adapter: Arc<ApiAdapter>,
+    egress: Egress,
     services: Services,
     service: ServiceAddresses,
     shares: FileBudget,
@@ -64,23 +66,26 @@ fn switch_config(
 impl Switch {
     /// Creates the switch without starting it.
     pub(super) fn new(
-        cluster: &Cluster,
+        egress: &Egress,
         services: Services,
         service: ServiceAddresses,
         shares: FileBudget,
         certificates: Certificates,
     ) -> Switch {
-        let shown =
-            ApiAdapter { cluster: cluster.clone(), running: OnceLock::new(), line_tests: OnceLock::new() };
-        Switch { adapter: Arc::new(shown), services, service, shares, certificates }
+        let shown = ApiAdapter {
+            cluster: egress.cluster().clone(),
+            running: OnceLock::new(),
+            line_tests: OnceLock::new(),
+        };
+        Switch { adapter: Arc::new(shown), egress: egress.clone(), services, service, shares, certificates }
     }
 
     /// Starts SIP, media and the supervision tree.
     pub(super) async fn start(&self, config: &Config, cluster: &Cluster) -> anyhow::Result<()> {
         let running =
-            tandem_actors::start(cluster.clone(), &self.services, switch_config(config, cluster, self))
+            tandem_actors::start(self.egress.clone(), &self.services, switch_config(config, cluster, self))
                 .await?;
-        for job in tandem_jobs::full_node_jobs(cluster) {
+        for job in tandem_jobs::full_node_jobs(&self.egress) {
             self.services.spawn(job.name, job.start);
         }
         #[cfg(feature = "faults")]

@@ -1,8 +1,8 @@
-//! An HTTP client for tenants' webhooks and calendars, with SSRF protection. Tenants supply the URLs, which must not
-//! reach the provider's internal network, so the client connects only to resolved addresses that pass a check.
+//! A node's HTTP client, with SSRF protection. Tenants supply URLs, which must not reach the provider's internal
+//! network, so the client connects for them only to resolved addresses that pass a check.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
@@ -10,19 +10,34 @@ use reqwest::{Client, Method, RequestBuilder, Url};
 
 use crate::redirect::{self, Follow};
 
-/// Decides whether a non-public address is allowed anyway.
-pub type AllowPrivate = dyn Fn(IpAddr) -> bool + Send + Sync;
-
-/// An HTTP client with SSRF protection.
-#[derive(Clone)]
-pub struct SafeHttpClient {
-    post_client: Client,
-    calendar_client: Client,
-    filter: SsrfFilter,
+/// The addresses that a request may reach, and the redirects that it follows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Policy {
+    /// A URL that the provider configured: any address. Only 307 and 308 within the origin are followed.
+    Provider,
+    /// A URL that a tenant configured: public or allowed addresses, and the same redirects.
+    Tenant,
+    /// A tenant's calendar: public or allowed addresses, and any redirect to them.
+    Calendar,
+    /// A URL from a message, such as a STIR certificate's: public or allowed addresses, and no redirect.
+    Untrusted,
+    /// The provider's S3 bucket: any address, no redirect, and HTTP/1.1.
+    Bucket,
 }
 
+/// The HTTP client. Clones share its connections. The default allows tenants no private address.
+#[derive(Clone, Default)]
+pub struct HttpClient {
+    filter: SsrfFilter,
+    /// Each policy has its own connections, so that a tenant's request never uses one that the provider has opened.
+    pools: Arc<[OnceLock<Result<Client, HttpClientError>>; 5]>,
+}
+
+/// The text of a timeout.
+pub const TIMED_OUT: &str = "the request timed out";
+
 /// The reason why a request failed.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Clone, thiserror::Error)]
 pub enum HttpClientError {
     /// The URL is malformed or has no host.
     #[error("the URL is invalid or has no host")]
@@ -46,37 +61,57 @@ pub enum HttpClientError {
 
 const CALENDAR_MAX_MIB: usize = 32;
 
-impl SafeHttpClient {
-    /// Creates a client. `allow_private` grants exceptions for non-public addresses.
-    pub fn new(allow_private: Arc<AllowPrivate>) -> Result<SafeHttpClient, HttpClientError> {
-        // Fails only if the same provider is already installed.
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let filter = SsrfFilter(allow_private);
-        Ok(SafeHttpClient {
-            post_client: client(&filter, Follow::SameRequest)?,
-            calendar_client: client(&filter, Follow::All)?,
-            filter,
-        })
+impl HttpClient {
+    /// `allow_private` grants tenants exceptions for non-public addresses.
+    pub fn new(allow_private: impl Fn(IpAddr) -> bool + Send + Sync + 'static) -> HttpClient {
+        HttpClient { filter: SsrfFilter(Arc::new(allow_private)), pools: Arc::default() }
     }
 
-    /// Like [`SafeHttpClient::new`], but a redirect is the response.
-    pub fn without_redirects(allow_private: Arc<AllowPrivate>) -> Result<SafeHttpClient, HttpClientError> {
-        let _ = rustls::crypto::ring::default_provider().install_default();
-        let filter = SsrfFilter(allow_private);
-        let post_client = client(&filter, Follow::Nothing)?;
-        Ok(SafeHttpClient { calendar_client: post_client.clone(), post_client, filter })
+    /// The connections of a policy. The first use blocks for a moment, because it loads the system's CA certificates.
+    pub fn pool(&self, policy: Policy) -> Result<&Client, HttpClientError> {
+        let [provider, tenant, calendar, untrusted, bucket] = &*self.pools;
+        let (pool, follow) = match policy {
+            Policy::Provider => (provider, Follow::SameRequest),
+            Policy::Tenant => (tenant, Follow::SameRequest),
+            Policy::Calendar => (calendar, Follow::All),
+            Policy::Untrusted => (untrusted, Follow::Nothing),
+            Policy::Bucket => (bucket, Follow::Nothing),
+        };
+        pool.get_or_init(|| client(&self.filter(policy), follow, policy)).as_ref().map_err(Clone::clone)
     }
 
-    /// Starts a request. Only redirects that keep its method, body and origin are followed.
-    pub fn request(&self, method: Method, url: &str) -> Result<RequestBuilder, HttpClientError> {
-        Ok(self.post_client.request(method, self.allowed(url)?))
+    fn filter(&self, policy: Policy) -> SsrfFilter {
+        match policy {
+            Policy::Provider | Policy::Bucket => SsrfFilter(Arc::new(|_| true)),
+            Policy::Tenant | Policy::Calendar | Policy::Untrusted => self.filter.clone(),
+        }
+    }
+
+    /// Starts a request.
+    pub fn request(
+        &self,
+        policy: Policy,
+        method: Method,
+        url: &str,
+    ) -> Result<RequestBuilder, HttpClientError> {
+        let url = Url::parse(url).ok().filter(Url::has_host).ok_or(HttpClientError::Url)?;
+        if !self.filter(policy).allows_url(&url) {
+            return Err(HttpClientError::PrivateAddress);
+        }
+        Ok(self.pool(policy)?.request(method, url))
     }
 
     /// Connects to the first allowed address of a host that accepts the connection.
-    pub async fn connect(&self, host: &str, port: u16) -> Result<tokio::net::TcpStream, HttpClientError> {
+    pub async fn connect(
+        &self,
+        policy: Policy,
+        host: &str,
+        port: u16,
+    ) -> Result<tokio::net::TcpStream, HttpClientError> {
         let failed = |error: std::io::Error| connection_error(&error);
         let found = tokio::net::lookup_host((host.trim_matches(['[', ']']), port)).await.map_err(failed)?;
-        let allowed: Vec<SocketAddr> = found.filter(|address| self.filter.allows(address.ip())).collect();
+        let allowed: Vec<SocketAddr> =
+            found.filter(|address| self.filter(policy).allows(address.ip())).collect();
         if allowed.is_empty() {
             return Err(HttpClientError::PrivateAddress);
         }
@@ -96,7 +131,7 @@ impl SafeHttpClient {
     ) -> Result<String, HttpClientError> {
         let method = if query.is_some() { "REPORT" } else { "GET" };
         let method = Method::from_bytes(method.as_bytes()).map_err(|_| HttpClientError::Url)?;
-        let mut request = self.calendar_client.request(method, self.allowed(url)?).timeout(timeout);
+        let mut request = self.request(Policy::Calendar, method, url)?.timeout(timeout);
         if let Some((user, password)) = auth {
             request = request.basic_auth(user, Some(password));
         }
@@ -113,19 +148,17 @@ impl SafeHttpClient {
             Err(error) => Err(error),
         }
     }
-
-    fn allowed(&self, url: &str) -> Result<Url, HttpClientError> {
-        let url = Url::parse(url).ok().filter(Url::has_host).ok_or(HttpClientError::Url)?;
-        if self.filter.allows_url(&url) { Ok(url) } else { Err(HttpClientError::PrivateAddress) }
-    }
 }
 
 /// Each hop of a redirect passes the same checks as the first URL.
-fn client(filter: &SsrfFilter, follow: Follow) -> Result<Client, HttpClientError> {
+fn client(filter: &SsrfFilter, follow: Follow, policy: Policy) -> Result<Client, HttpClientError> {
+    // Fails only if the same provider is already installed.
+    let _ = rustls::crypto::ring::default_provider().install_default();
     let builder = || {
         let hops = filter.clone();
-        let policy = redirect::policy(follow, move |url| hops.allows_url(url));
-        Client::builder().no_proxy().redirect(policy).dns_resolver(Arc::new(filter.clone()))
+        let redirects = redirect::policy(follow, move |url| hops.allows_url(url));
+        let builder = Client::builder().no_proxy().redirect(redirects).dns_resolver(Arc::new(filter.clone()));
+        if policy == Policy::Bucket { builder.http1_only() } else { builder }
     };
     // A host without CA certificates can still use plain HTTP.
     builder().build().or_else(|_| builder().tls_certs_only([]).build()).map_err(|error| root_cause(&error))
@@ -154,7 +187,7 @@ pub fn root_cause(error: &reqwest::Error) -> HttpClientError {
     }
     match cause.downcast_ref::<PrivateAddressError>() {
         Some(_) => HttpClientError::PrivateAddress,
-        None if error.is_timeout() => HttpClientError::Connection("the request timed out".to_owned()),
+        None if error.is_timeout() => HttpClientError::Connection(TIMED_OUT.to_owned()),
         None => connection_error(cause),
     }
 }
@@ -170,7 +203,13 @@ fn connection_error(cause: &dyn std::error::Error) -> HttpClientError {
 }
 
 #[derive(Clone)]
-struct SsrfFilter(Arc<AllowPrivate>);
+struct SsrfFilter(Arc<dyn Fn(IpAddr) -> bool + Send + Sync>);
+
+impl Default for SsrfFilter {
+    fn default() -> SsrfFilter {
+        SsrfFilter(Arc::new(|_| false))
+    }
+}
 
 #[derive(Debug, thiserror::Error)]
 #[error("the host has only private addresses")]
@@ -253,8 +292,8 @@ mod tests {
 
     use super::*;
 
-    async fn post(web: &SafeHttpClient, url: &str, timeout: Duration) -> Result<Value, HttpClientError> {
-        let request = web.request(Method::POST, url)?.json(&Value::Null).timeout(timeout);
+    async fn post(web: &HttpClient, url: &str, timeout: Duration) -> Result<Value, HttpClientError> {
+        let request = web.request(Policy::Tenant, Method::POST, url)?.json(&Value::Null).timeout(timeout);
         serde_json::from_slice(&read(request, 1024).await?).map_err(|_| HttpClientError::InvalidResponse)
     }
 
@@ -314,7 +353,7 @@ mod tests {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let port = listener.local_addr().unwrap().port();
-        let web = SafeHttpClient::new(Arc::new(|_| false)).unwrap();
+        let web = HttpClient::new(|_| false);
         for host in ["localhost", "127.0.0.1", "[::ffff:127.0.0.1]", "2130706433", "0x7f.1"] {
             let url = format!("http://{host}:{port}/");
             let result = post(&web, &url, Duration::from_secs(5)).await;
@@ -324,6 +363,20 @@ mod tests {
             );
         }
         assert!(listener.accept().is_err(), "no connection was attempted");
+    }
+
+    #[tokio::test]
+    async fn only_the_providers_policies_reach_a_private_address() {
+        let (web, base) = (HttpClient::default(), redirecting_server("127.0.0.1"));
+        let url = format!("{}/end", base.replace("127.0.0.1", "localhost"));
+        for policy in [Policy::Provider, Policy::Bucket, Policy::Tenant, Policy::Calendar, Policy::Untrusted]
+        {
+            let result = read(web.request(policy, Method::GET, &url).unwrap().timeout(TIMEOUT), 1024).await;
+            match policy {
+                Policy::Provider | Policy::Bucket => assert!(result.is_ok(), "{policy:?}"),
+                _ => assert!(matches!(result, Err(HttpClientError::PrivateAddress)), "{policy:?}"),
+            }
+        }
     }
 
     /// Redirects `/STATUS/URL` to that URL with that status. Answers any other path with the method, as JSON.
@@ -354,7 +407,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_redirect_never_turns_a_post_into_a_get_and_a_calendar_follows_any() {
-        let (web, base) = (SafeHttpClient::new(Arc::new(|_| true)).unwrap(), redirecting_server("127.0.0.1"));
+        let (web, base) = (HttpClient::new(|_| true), redirecting_server("127.0.0.1"));
         for status in [301, 302, 303, 307, 308] {
             let url = format!("{base}/{status}/{base}/end");
             match post(&web, &url, TIMEOUT).await {
@@ -369,7 +422,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_post_does_not_follow_a_redirect_to_another_origin_and_a_calendar_does() {
-        let web = SafeHttpClient::new(Arc::new(|_| true)).unwrap();
+        let web = HttpClient::new(|_| true);
         let url = format!("{}/307/{}/end", redirecting_server("127.0.0.1"), redirecting_server("127.0.0.1"));
         assert!(matches!(post(&web, &url, TIMEOUT).await, Err(HttpClientError::Status(307))));
         assert_eq!(web.calendar(&url, None, None, TIMEOUT).await.unwrap(), "\"GET\"");
@@ -377,7 +430,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_redirect_to_an_internal_address_is_not_followed() {
-        let web = SafeHttpClient::new(Arc::new(|address| address == Ipv4Addr::LOCALHOST)).unwrap();
+        let web = HttpClient::new(|address| address == Ipv4Addr::LOCALHOST);
         let url = format!("{}/307/{}/end", redirecting_server("127.0.0.1"), redirecting_server("127.0.0.2"));
         assert!(matches!(post(&web, &url, TIMEOUT).await, Err(HttpClientError::Status(307))));
         assert!(matches!(web.calendar(&url, None, None, TIMEOUT).await, Err(HttpClientError::Status(307))));
@@ -393,7 +446,7 @@ mod tests {
             assert!(stream.read(&mut [0; 4096]).unwrap() > 0);
             stream.write_all(b"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nJ\xf6rg").unwrap();
         });
-        let web = SafeHttpClient::new(Arc::new(|_| true)).unwrap();
+        let web = HttpClient::new(|_| true);
         assert_eq!(web.calendar(&url, None, None, TIMEOUT).await.unwrap(), "J\u{fffd}rg");
     }
 }

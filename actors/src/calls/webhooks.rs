@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value, json};
 use tandem_callflow::{Span, WebhookReply, WebhookRequest};
-use tandem_integrations::{Egress, Method};
+use tandem_integrations::{Egress, Method, RemoteError};
 use tandem_state::{CallId, Party, TenantId};
 
 /// The call that a webhook is sent for.
@@ -34,7 +34,11 @@ pub(crate) async fn send(egress: &Egress, call_info: WebhookCall, webhook: Webho
     }
 }
 
-async fn post(egress: &Egress, call_info: &WebhookCall, webhook: &WebhookRequest) -> Result<Value, String> {
+async fn post(
+    egress: &Egress,
+    call_info: &WebhookCall,
+    webhook: &WebhookRequest,
+) -> Result<Value, RemoteError> {
     let values: Map<String, Value> =
         webhook.values.iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
     let (call, from, to) = (call_info.call.to_string(), &call_info.from.number, &call_info.to.number);

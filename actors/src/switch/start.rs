@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ractor::{Actor, ActorRef};
-use tandem_cluster::Cluster;
+use tandem_integrations::Egress;
 use tandem_media::srtp::Secret;
 use tandem_sip::digest::NonceKey;
 use tandem_sip::sdp::webrtc;
@@ -121,12 +121,12 @@ pub enum StartError {
 }
 
 /// Starts SIP, RTP and the supervision tree on a node of a cluster.
-pub async fn start(cluster: Cluster, services: &Services, config: Config) -> Result<Switch, StartError> {
-    let node = Arc::new(LocalNode::new(cluster));
+pub async fn start(egress: Egress, services: &Services, config: Config) -> Result<Switch, StartError> {
+    let node = Arc::new(LocalNode::new(egress.cluster().clone()));
     let (media, media_events) = start_media(&node, &config)?;
     let dialogs = Arc::new(Dialogs::default());
     let (sockets, incoming) = bind_sip(&node, &dialogs, &config)?;
-    let handles = assemble(node, Arc::new(sockets), dialogs, media, config);
+    let handles = assemble(node, egress, Arc::new(sockets), dialogs, media, config);
     let (dispatch, followers) = (Arc::clone(&handles.dispatch), Arc::clone(&handles.followers));
     let (root, _) = Actor::spawn(None, Node, handles).await?;
     let peers =
@@ -188,6 +188,7 @@ fn bind_sip(
 /// Builds the services from the bottom up: each one holds only handles that are built before it.
 fn assemble(
     node: Arc<LocalNode>,
+    egress: Egress,
     sockets: Arc<Sockets>,
     dialogs: Arc<Dialogs>,
     media: Media,
@@ -247,7 +248,7 @@ fn assemble(
         propagation: Default::default(),
     });
     let calls = Arc::new(Calls {
-        egress: tandem_integrations::Egress::new(node.cluster.clone()),
+        egress: egress.clone(),
         node: node.clone(),
         env,
         sockets,
@@ -259,9 +260,7 @@ fn assemble(
         registry: call_registry,
         unnotified: Default::default(),
         pushes: Default::default(),
-        verifier: tandem_integrations::stir::Verifier::new(tandem_integrations::Egress::new(
-            node.cluster.clone(),
-        )),
+        verifier: tandem_integrations::stir::Verifier::new(egress.clone()),
     });
     let followers = Arc::new(Followers {
         client: client.clone(),
@@ -272,8 +271,10 @@ fn assemble(
         #[cfg(feature = "faults")]
         fault: Default::default(),
     });
-    let (pings, trunk_registrations) =
-        (Arc::new(TrunkPings::new(client.clone())), Arc::new(TrunkRegistrations::new(client.clone())));
+    let (pings, trunk_registrations) = (
+        Arc::new(TrunkPings::new(client.clone(), egress)),
+        Arc::new(TrunkRegistrations::new(client.clone())),
+    );
     let dispatch = Arc::new(Dispatch {
         client,
         admission,

@@ -20,6 +20,7 @@ use crate::sip::client::Client;
 
 pub(crate) struct TrunkPings {
     client: Client,
+    egress: Egress,
     /// The OPTIONS requests without a response.
     open: Mutex<HashMap<DialogId, OpenPing>>,
 }
@@ -38,8 +39,8 @@ const SCAN_INTERVAL: Duration = Duration::from_secs(1);
 const PING_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl TrunkPings {
-    pub(crate) fn new(client: Client) -> TrunkPings {
-        TrunkPings { client, open: Mutex::default() }
+    pub(crate) fn new(client: Client, egress: Egress) -> TrunkPings {
+        TrunkPings { client, egress, open: Mutex::default() }
     }
 
     fn with<T>(&self, act: impl FnOnce(&mut HashMap<DialogId, OpenPing>) -> T) -> T {
@@ -104,14 +105,8 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
             }
         });
     }
-    let cluster = &pings.client.node.cluster;
-    if cluster.is_leader() {
-        tokio::spawn(report(
-            Egress::new(cluster.clone()),
-            trunk.name.clone(),
-            trunk.teams.is_some(),
-            best_status,
-        ));
+    if pings.client.node.cluster.is_leader() {
+        tokio::spawn(report(pings.egress.clone(), trunk.name.clone(), trunk.teams.is_some(), best_status));
     }
 }
 

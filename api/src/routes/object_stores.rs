@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde::Serialize;
-use tandem_integrations::buckets::Buckets;
+use tandem_integrations::buckets::Bucket;
 use tandem_state::integrations::IntegrationAction;
 use tandem_state::integrations::object_store::ObjectStoreAction;
 use utoipa::ToSchema;
@@ -45,7 +45,7 @@ async fn try_store(
     let store = session.view.object_store(&name);
     let store = store.ok_or_else(|| Problem::not_found(format!("no object store {name}")))?;
     let unique = format!("{}-{}", api.cluster.node_id(), api.cluster.now().0);
-    let error = match Buckets::default().open(store) {
+    let error = match Bucket::open(api.egress.http(), store) {
         Ok(bucket) => {
             let result = tokio::time::timeout(TEST_TIMEOUT, bucket.test(store.read_only, &unique)).await;
             result.unwrap_or_else(|_| Err("the test timed out".to_owned())).err()

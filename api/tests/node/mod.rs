@@ -14,6 +14,7 @@ use metrics_exporter_prometheus::PrometheusBuilder;
 use serde_json::{Value, json};
 use tandem_api::{Api, Limits, LinkMail, MailFuture, Mailer, NoSwitch, token};
 use tandem_cluster::{Cluster, NodeConfig};
+use tandem_integrations::Egress;
 use tandem_state::config::ConfigChange;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{ClusterTime, Command, PhoneAccess, Principal, Transport};
@@ -112,7 +113,8 @@ impl Node {
         let address = listener.local_addr().unwrap();
         let prometheus = PrometheusBuilder::new().build_recorder().handle();
         let mailbox = Arc::new(Mailbox::default());
-        let api = Api::new(cluster.clone(), Arc::new(NoSwitch), mailbox.clone(), prometheus, limits);
+        let api =
+            Api::new(Egress::new(cluster.clone()), Arc::new(NoSwitch), mailbox.clone(), prometheus, limits);
         let suppliers = Arc::new(suppliers::FakeSuppliers::default());
         let api = api.with_suppliers(suppliers.clone());
         tokio::spawn(tandem_api::serve(api.clone(), listener, None));

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_util::future::BoxFuture;
-use tandem_cluster::{Cluster, RemoteFiles};
+use tandem_cluster::RemoteFiles;
 use tandem_state::config::ObjectStore;
 use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::object_store::ObjectId;
@@ -12,7 +12,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::cache::Cache;
-use super::{BucketError, Buckets, TIMEOUT};
+use super::{Bucket, BucketError, TIMEOUT};
 use crate::Egress;
 
 /// The downloads that a node runs at once. Each is in memory until it is verified.
@@ -21,7 +21,6 @@ const DOWNLOADS_MAX: usize = 8;
 /// A node's reader of moved files.
 pub struct MovedFileReader {
     egress: Egress,
-    buckets: Buckets,
     cache: Arc<Mutex<Cache>>,
     downloads: Semaphore,
 }
@@ -34,10 +33,9 @@ impl RemoteFiles for MovedFileReader {
 
 impl MovedFileReader {
     /// Makes the cluster read moved files from their buckets.
-    pub fn install(cluster: &Cluster) {
-        cluster.read_moved_files_with(Arc::new(MovedFileReader {
-            egress: Egress::new(cluster.clone()),
-            buckets: Buckets::default(),
+    pub fn install(egress: &Egress) {
+        egress.cluster().read_moved_files_with(Arc::new(MovedFileReader {
+            egress: egress.clone(),
             cache: Arc::default(),
             downloads: Semaphore::new(DOWNLOADS_MAX),
         }));
@@ -75,7 +73,7 @@ impl MovedFileReader {
     }
 
     async fn file(&self, store: &ObjectStore, id: ObjectId) -> Result<Vec<u8>, BucketError> {
-        self.buckets.open(store)?.file(id).await
+        Bucket::open(self.egress.http(), store)?.file(id).await
     }
 }
 

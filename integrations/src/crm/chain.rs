@@ -9,30 +9,13 @@ use tokio::time::Instant;
 use super::placeholders::fill;
 use super::session::{Session, Token};
 use super::{Variables, display_line, json_path, request, value};
-use crate::{Egress, Response, send};
+use crate::{Egress, ErrorKind, RemoteError, Response, send};
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 const RESPONSE_BYTES_MAX: usize = 1024 * 1024;
 const MESSAGE_BYTES_MAX: usize = 200;
 /// The lifetime of a token whose response gives none, and the most that is believed.
 const TOKEN_S_MAX: u64 = 3_600;
-
-/// Why a chain failed.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Failure {
-    /// The error for the tenant, without secrets.
-    pub text: String,
-    /// The status of the response, if the content of this very request may have caused it.
-    pub status: Option<u16>,
-    /// The wait that the CRM asks for.
-    pub retry_after: Option<Duration>,
-}
-
-impl From<String> for Failure {
-    fn from(text: String) -> Failure {
-        Failure { text, status: None, retry_after: None }
-    }
-}
 
 impl Session {
     /// Runs steps on `variables`, to which it adds the connection's own.
@@ -41,7 +24,7 @@ impl Session {
         egress: &Egress,
         steps: &[CrmRequest],
         mut variables: Variables,
-    ) -> Result<Variables, Failure> {
+    ) -> Result<Variables, RemoteError> {
         variables.extend(self.connection.variables());
         for step in steps {
             if request::is_due(step, &variables) {
@@ -61,7 +44,7 @@ impl Session {
         egress: &Egress,
         step: &CrmRequest,
         variables: &Variables,
-    ) -> Result<Response, Failure> {
+    ) -> Result<Response, RemoteError> {
         let mut refused = None;
         loop {
             let token = self.token(egress, refused.as_deref()).await?;
@@ -98,7 +81,7 @@ impl Session {
     }
 
     /// The OAuth token, other than the `refused` one. It is empty for other kinds of authentication.
-    async fn token(&self, egress: &Egress, refused: Option<&str>) -> Result<String, Failure> {
+    async fn token(&self, egress: &Egress, refused: Option<&str>) -> Result<String, RemoteError> {
         if self.connection.template.auth.kind != CrmAuthKind::Oauth2 {
             return Ok(String::new());
         }
@@ -109,11 +92,12 @@ impl Session {
         if let Some(token) = known.as_ref().filter(is_usable) {
             return Ok(token.text.clone());
         }
-        let failed = |failure: Failure| Failure::from(format!("the login failed: {}", failure.text));
+        // Without a status, no call is suspected of the failure.
+        let failed = |error: RemoteError| RemoteError::from(format!("the login failed: {error}"));
         Ok(known.insert(self.log_in(egress).await.map_err(failed)?).text.clone())
     }
 
-    async fn log_in(&self, egress: &Egress) -> Result<Token, Failure> {
+    async fn log_in(&self, egress: &Egress) -> Result<Token, RemoteError> {
         let mut variables = self.connection.variables();
         for step in &self.connection.template.auth.token {
             if request::is_due(step, &variables) {
@@ -136,7 +120,7 @@ impl Session {
         step: &CrmRequest,
         response: Option<Response>,
         variables: &mut Variables,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RemoteError> {
         let is_ignored = |response: &Response| step.ignore.contains(&response.status.as_u16().into());
         if let Some(response) = response.filter(|response| !is_ignored(response)) {
             if !response.status.is_success() {
@@ -156,7 +140,7 @@ impl Session {
     }
 
     /// Adds the CRM's own message, without any secret that it repeats.
-    fn failure(&self, response: &Response, mut text: String) -> Failure {
+    fn failure(&self, response: &Response, mut text: String) -> RemoteError {
         let json = response.json().unwrap_or_default();
         if let Some(message) = json_path::texts(&json, &self.connection.template.error).next() {
             let secrets = self.connection.crm.secrets.values().filter(|secret| !secret.0.is_empty());
@@ -164,7 +148,8 @@ impl Session {
             text = format!("{text}: {}", display_line(&message, MESSAGE_BYTES_MAX));
         }
         let text = with_advice(text, response.status);
-        Failure { text, status: Some(response.status.as_u16()), retry_after: response.retry_after() }
+        let error = response.error(text);
+        if response.status == StatusCode::CONFLICT { error.with_kind(ErrorKind::Rejected) } else { error }
     }
 }
 

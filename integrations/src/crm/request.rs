@@ -9,7 +9,7 @@ use tandem_state::integrations::crm::{CrmMethod, CrmRequest};
 
 use super::placeholders::{fill, fill_json, fill_path, percent_encode};
 use super::{Connection, Variables, json_path, number, value};
-use crate::Egress;
+use crate::{Egress, RemoteError};
 
 /// The most bytes of a value from a response.
 const VALUE_BYTES_MAX: usize = 8 * 1024;
@@ -24,7 +24,7 @@ pub(super) fn build(
     connection: &Connection,
     step: &CrmRequest,
     variables: &Variables,
-) -> Result<RequestBuilder, String> {
+) -> Result<RequestBuilder, RemoteError> {
     let method = match step.method {
         CrmMethod::Get => Method::GET,
         CrmMethod::Post => Method::POST,

@@ -12,8 +12,8 @@ use tokio::time::Instant;
 
 use super::check::log_needs_lookup;
 use super::lookup::Cache;
-use super::{CallFacts, Connection, Failure, value};
-use crate::Egress;
+use super::{CallFacts, Connection, value};
+use crate::{Egress, ErrorKind, RemoteError};
 
 const SESSIONS_MAX: usize = 10_000;
 /// A session that is not used for this long is dropped when another one starts.
@@ -82,7 +82,12 @@ impl Session {
     }
 
     /// Sends a live event of a call.
-    pub async fn announce(&self, egress: &Egress, stage: CallStage, call: &CallFacts) -> Result<(), Failure> {
+    pub async fn announce(
+        &self,
+        egress: &Egress,
+        stage: CallStage,
+        call: &CallFacts,
+    ) -> Result<(), RemoteError> {
         let steps = match stage {
             CallStage::Started => &self.connection.template.started,
             CallStage::Answered => &self.connection.template.answered,
@@ -91,11 +96,12 @@ impl Session {
     }
 
     /// Logs an ended call. The lookup bypasses the cache, because people create the record during the call.
-    pub async fn log(&self, egress: &Egress, call: &CallFacts) -> Result<(), Failure> {
+    pub async fn log(&self, egress: &Egress, call: &CallFacts) -> Result<(), RemoteError> {
         let (template, mut variables) = (&self.connection.template, call.variables());
         if !value(&variables, "number").is_empty() && log_needs_lookup(template) {
-            let not_of_this_call = |failure| Failure { status: None, ..failure };
-            variables = self.run(egress, &template.lookup, variables).await.map_err(not_of_this_call)?;
+            // A refused search may be the template's fault, and so gives no call up.
+            let not_final = |error: RemoteError| error.with_kind(ErrorKind::Retry);
+            variables = self.run(egress, &template.lookup, variables).await.map_err(not_final)?;
         }
         self.run(egress, &template.log, variables).await.map(drop)
     }

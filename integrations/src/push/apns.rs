@@ -7,13 +7,14 @@ use serde_json::{Value, json};
 use tandem_state::TenantId;
 
 use super::{Delivery, Push, RESPONSE_BYTES_MAX, TIMEOUT, keys};
+use crate::RemoteError;
 use crate::access_token::{AccessToken, error_code};
 
 const URL: &str = "https://api.push.apple.com";
 /// Apple refuses a token that is older than an hour, and a new one within 20 minutes.
 const TOKEN_LIFETIME: Duration = Duration::from_secs(40 * 60);
 
-pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
+pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, RemoteError> {
     let service = push.service;
     let account = [service.team_id.as_str(), &service.key_id, &service.private_key.0];
     let token = push.tokens.get(&account, async { sign(push) }).await?;
@@ -35,12 +36,12 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
             if reason == "ExpiredProviderToken" {
                 push.tokens.forget(&account).await;
             }
-            Err(format!("APNs responded with {}{}", response.status, error_code(reason)))
+            Err(response.error(format!("APNs responded with {}{}", response.status, error_code(reason))))
         }
     }
 }
 
-fn sign(push: &Push<'_>) -> Result<AccessToken, String> {
+fn sign(push: &Push<'_>) -> Result<AccessToken, RemoteError> {
     let header = json!({"alg": "ES256", "kid": push.service.key_id});
     let claims = json!({"iss": push.service.team_id, "iat": push.now_s()});
     Ok(AccessToken::new(keys::es256(&push.service.private_key, &header, &claims)?, TOKEN_LIFETIME))

@@ -5,13 +5,14 @@ use serde_json::{Value, json};
 use tandem_state::TenantId;
 
 use super::{Delivery, Push, RESPONSE_BYTES_MAX, TIMEOUT, keys};
+use crate::RemoteError;
 use crate::access_token::{AccessToken, error_code};
 
 const URL: &str = "https://fcm.googleapis.com";
 const TOKEN_URL: &str = "https://oauth2.googleapis.com/token";
 const SCOPE: &str = "https://www.googleapis.com/auth/firebase.messaging";
 
-pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
+pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, RemoteError> {
     let service = push.service;
     let account = [service.email.as_str(), &service.token_url, &service.private_key.0];
     let token = push.tokens.get(&account, log_in(push)).await?;
@@ -26,7 +27,9 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
         (200, _) => Ok(Delivery::Accepted),
         // A 404 without this code means that the project is unknown.
         (404, "UNREGISTERED") => Ok(Delivery::DeadToken),
-        (_, reason) => Err(format!("FCM responded with {}{}", response.status, error_code(reason))),
+        (_, reason) => {
+            Err(response.error(format!("FCM responded with {}{}", response.status, error_code(reason))))
+        }
     }
 }
 
@@ -43,7 +46,7 @@ fn reason(body: &Value) -> &str {
 }
 
 /// Exchanges a signed assertion for an access token (RFC 7523).
-async fn log_in(push: &Push<'_>) -> Result<AccessToken, String> {
+async fn log_in(push: &Push<'_>) -> Result<AccessToken, RemoteError> {
     let (service, now_s) = (push.service, push.now_s());
     let url = if service.token_url.is_empty() { TOKEN_URL } else { &service.token_url };
     let claims =

@@ -5,10 +5,11 @@ use serde_json::json;
 
 use super::encryption::Receiver;
 use super::{Delivery, Push, RESPONSE_BYTES_MAX, TIMEOUT, keys};
+use crate::RemoteError;
 
 const VAPID_LIFETIME_S: u64 = 12 * 3_600;
 
-pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
+pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, RemoteError> {
     let mut request = push
         .egress
         .request(push.tenant, Method::POST, &push.address.token)?

@@ -1,19 +1,24 @@
 //! Grandstream's GDMS. It has no redirect entries: a phone in the account gets a configuration that names its server.
 
 use md5::{Digest, Md5};
-use reqwest::{Method, RequestBuilder};
+use reqwest::RequestBuilder;
 use serde_json::{Value, json};
 use tandem_state::config::RedirectService;
 
-use super::{Entry, url_of};
-use crate::http::{self, Response, TaskError};
+use super::{Entry, post};
+use crate::http::{ApiResponse, call_api};
 use crate::wire::{FilePart, hex, items, multipart, scalar, sha256, text};
+use crate::{ErrorKind, HttpClient, RemoteError};
 
 const PUBLIC_URL: &str = "https://www.gdms.cloud/oapi";
 
 /// Adds a handset to the site and sets its provisioning server, or clears the server of a former device.
-pub(super) async fn update(service: &RedirectService, entry: &Entry) -> Result<(), TaskError> {
-    let (session, mac) = (Session::open(service).await?, with_colons(&entry.mac));
+pub(super) async fn update(
+    http: &HttpClient,
+    service: &RedirectService,
+    entry: &Entry,
+) -> Result<(), RemoteError> {
+    let (session, mac) = (Session::open(http, service).await?, with_colons(&entry.mac));
     if !session.has(&mac).await? {
         if entry.url.is_none() {
             return Ok(());
@@ -48,12 +53,13 @@ fn md5(bytes: &[u8]) -> String {
 }
 
 struct Session<'a> {
+    http: &'a HttpClient,
     service: &'a RedirectService,
     token: String,
 }
 
 impl<'a> Session<'a> {
-    async fn open(service: &'a RedirectService) -> Result<Session<'a>, TaskError> {
+    async fn open(http: &'a HttpClient, service: &'a RedirectService) -> Result<Session<'a>, RemoteError> {
         let form = json!({
             "grant_type": "password",
             "username": service.username,
@@ -61,11 +67,11 @@ impl<'a> Session<'a> {
             "client_id": service.client_id,
             "client_secret": service.client_secret.0,
         });
-        let request = http::request(Method::POST, &url_of(service, PUBLIC_URL, "/oauth/token"))?;
-        let Response { status, body } = http::send(request.form(&form)).await?;
+        let request = post(http, service, PUBLIC_URL, "/oauth/token")?;
+        let ApiResponse { status, body } = call_api(request.form(&form)).await?;
         match text(&body, "/access_token") {
             "" => Err(format!("the service refused the login ({status}); check its credentials").into()),
-            token => Ok(Session { service, token: token.to_owned() }),
+            token => Ok(Session { http, service, token: token.to_owned() }),
         }
     }
 
@@ -85,19 +91,19 @@ impl<'a> Session<'a> {
         path: &str,
         fields: &[(&str, &str)],
         body: Option<&str>,
-    ) -> Result<RequestBuilder, TaskError> {
+    ) -> Result<RequestBuilder, RemoteError> {
         let timestamp = jiff::Timestamp::now().as_millisecond().to_string();
         let signature = sha256(self.signed_text(&timestamp, fields, body).as_bytes());
         let query = [("access_token", &self.token), ("timestamp", &timestamp), ("signature", &signature)];
-        Ok(http::request(Method::POST, &url_of(self.service, PUBLIC_URL, path))?.query(&query))
+        Ok(post(self.http, self.service, PUBLIC_URL, path)?.query(&query))
     }
 
-    async fn post(&self, path: &str, body: &Value) -> Result<Value, TaskError> {
+    async fn post(&self, path: &str, body: &Value) -> Result<Value, RemoteError> {
         let request = self.request(path, &[], Some(&body.to_string()))?.json(body);
-        accepted(http::send(request).await?)
+        accepted(call_api(request).await?)
     }
 
-    async fn has(&self, mac: &str) -> Result<bool, TaskError> {
+    async fn has(&self, mac: &str) -> Result<bool, RemoteError> {
         let listed =
             self.post("/v1.0.0/device/list", &json!({"mac": mac, "pageNum": 1, "pageSize": 10})).await?;
         Ok(items(&listed, "/data/result")
@@ -105,17 +111,17 @@ impl<'a> Session<'a> {
             .any(|one| with_colons(&text(one, "/mac").replace(':', "")) == mac))
     }
 
-    async fn configure(&self, mac: &str, xml: &str) -> Result<(), TaskError> {
+    async fn configure(&self, mac: &str, xml: &str) -> Result<(), RemoteError> {
         let request =
             self.request("/v1.0.0/device/config/xml", &[("mac", mac), ("xml", &md5(xml.as_bytes()))], None)?;
         let file =
             FilePart { field: "xml", name: "cfg.xml", media_type: "application/xml", bytes: xml.as_bytes() };
-        accepted(http::send(multipart(request, &[("mac", mac)], &file)).await?).map(drop)
+        accepted(call_api(multipart(request, &[("mac", mac)], &file)).await?).map(drop)
     }
 }
 
 /// A `retCode` of 0 can come with a list of phones that were refused.
-fn accepted(Response { status, body }: Response) -> Result<Value, TaskError> {
+fn accepted(ApiResponse { status, body }: ApiResponse) -> Result<Value, RemoteError> {
     let code = scalar(&body, "/retCode");
     if !status.is_success() || code != "0" {
         return Err(
@@ -124,7 +130,8 @@ fn accepted(Response { status, body }: Response) -> Result<Value, TaskError> {
     }
     match items(&body, "/data/errorDeviceList").first().map(|one| scalar(one, "/errorMsg")) {
         Some(why) => {
-            Err(format!("the service refused the phone ({why}); check its serial number and owner").into())
+            let text = format!("the service refused the phone ({why}); check its serial number and owner");
+            Err(RemoteError::new(ErrorKind::Rejected, text))
         }
         None => Ok(body),
     }
@@ -144,7 +151,7 @@ mod tests {
             client_secret: Secret("s".into()),
             ..Default::default()
         };
-        let session = Session { service: &service, token: "t".into() };
+        let session = Session { http: &HttpClient::default(), service: &service, token: "t".into() };
         let empty = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
         let start = "&access_token=t&client_id=7&client_secret=s";
         assert_eq!(session.signed_text("1", &[], Some("")), format!("{start}&timestamp=1&{empty}&"));
@@ -164,9 +171,9 @@ mod tests {
 
     #[test]
     fn a_refused_phone_is_found_behind_a_code_of_success() {
-        let result = |body| accepted(Response { status: StatusCode::OK, body });
+        let result = |body| accepted(ApiResponse { status: StatusCode::OK, body });
         let refused = json!({"retCode": 0, "data": {"errorDeviceList": [{"errorMsg": "30010"}]}});
-        assert!(result(refused).unwrap_err().why.contains("30010"));
+        assert!(result(refused).unwrap_err().text.contains("30010"));
         assert!(result(Value::Null).is_err());
         assert!(result(json!({"retCode": 0, "data": {"errorDeviceList": []}})).is_ok());
     }

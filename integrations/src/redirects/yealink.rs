@@ -1,21 +1,26 @@
 //! Yealink's redirect service (RPS), through the YMCS API.
 
-use reqwest::{Method, RequestBuilder};
+use reqwest::RequestBuilder;
 use ring::rand::SystemRandom;
 use serde_json::{Value, json};
 use tandem_state::config::RedirectService;
 
-use super::{Entry, url_of};
-use crate::http::{self, Response, TaskError};
+use super::{Entry, post};
+use crate::http::{ApiResponse, call_api};
 use crate::wire::{hex, items, scalar, text};
+use crate::{ErrorKind, HttpClient, RemoteError};
 
 const PUBLIC_URL: &str = "https://eu-api.ymcs.yealink.com";
 /// The error code for a phone that is in another organisation's account.
 const FOREIGN: &str = "800004";
 
 /// Replaces or removes a handset's entry.
-pub(super) async fn update(service: &RedirectService, entry: &Entry) -> Result<(), TaskError> {
-    let session = Session::open(service).await?;
+pub(super) async fn update(
+    http: &HttpClient,
+    service: &RedirectService,
+    entry: &Entry,
+) -> Result<(), RemoteError> {
+    let session = Session::open(http, service).await?;
     if session.has(&entry.mac).await? {
         session.post("/v2/rps/delDevices", &json!({"deviceIdType": "mac", "deviceIds": [entry.mac]})).await?;
     }
@@ -33,26 +38,27 @@ fn registration(Entry { mac, serial, .. }: &Entry, url: &str) -> (&'static str, 
 }
 
 struct Session<'a> {
+    http: &'a HttpClient,
     service: &'a RedirectService,
     token: String,
 }
 
 impl<'a> Session<'a> {
-    async fn open(service: &'a RedirectService) -> Result<Session<'a>, TaskError> {
-        let request =
-            request(service, "/v2/token")?.basic_auth(&service.client_id, Some(&service.client_secret.0));
-        let body = accepted(http::send(request.json(&json!({"grant_type": "client_credentials"}))).await?)?;
+    async fn open(http: &'a HttpClient, service: &'a RedirectService) -> Result<Session<'a>, RemoteError> {
+        let request = request(http, service, "/v2/token")?
+            .basic_auth(&service.client_id, Some(&service.client_secret.0));
+        let body = accepted(call_api(request.json(&json!({"grant_type": "client_credentials"}))).await?)?;
         match text(&body, "/access_token") {
             "" => Err("the service gave no access token; check its url".into()),
-            token => Ok(Session { service, token: token.to_owned() }),
+            token => Ok(Session { http, service, token: token.to_owned() }),
         }
     }
 
-    async fn post(&self, path: &str, body: &Value) -> Result<Value, TaskError> {
-        accepted(http::send(request(self.service, path)?.bearer_auth(&self.token).json(body)).await?)
+    async fn post(&self, path: &str, body: &Value) -> Result<Value, RemoteError> {
+        accepted(call_api(request(self.http, self.service, path)?.bearer_auth(&self.token).json(body)).await?)
     }
 
-    async fn has(&self, mac: &str) -> Result<bool, TaskError> {
+    async fn has(&self, mac: &str) -> Result<bool, RemoteError> {
         let listed = self
             .post("/v2/rps/listDevices", &json!({"skip": 0, "limit": 10, "filter": {"mac": mac}}))
             .await?;
@@ -62,21 +68,24 @@ impl<'a> Session<'a> {
     }
 }
 
-fn request(service: &RedirectService, path: &str) -> Result<RequestBuilder, TaskError> {
+fn request(http: &HttpClient, service: &RedirectService, path: &str) -> Result<RequestBuilder, RemoteError> {
     let nonce: [u8; 16] =
         ring::rand::generate(&SystemRandom::new()).map_err(|_| "no random numbers")?.expose();
-    let request = http::request(Method::POST, &url_of(service, PUBLIC_URL, path))?;
+    let request = post(http, service, PUBLIC_URL, path)?;
     Ok(request.header("timestamp", jiff::Timestamp::now().as_millisecond()).header("nonce", hex(&nonce)))
 }
 
 /// A bulk operation reports its failures in the body of a successful response.
-fn accepted(Response { status, body }: Response) -> Result<Value, TaskError> {
+fn accepted(ApiResponse { status, body }: ApiResponse) -> Result<Value, RemoteError> {
     if status.is_success() && body.get("failureCount").and_then(Value::as_u64).unwrap_or(0) == 0 {
         return Ok(body);
     }
     let code = scalar(&body, "/code");
     if code == FOREIGN {
-        return Err("the phone is in another organisation's account; ask Yealink to release it".into());
+        return Err(RemoteError::new(
+            ErrorKind::Rejected,
+            "the phone is in another organisation's account; ask Yealink to release it",
+        ));
     }
     let parts = [
         code.as_str(),
@@ -105,12 +114,12 @@ mod tests {
 
     #[test]
     fn a_failure_is_found_in_a_refusal_and_in_a_bulk_result() {
-        let why = |status, body| accepted(Response { status, body }).unwrap_err().why;
+        let why = |status, body| accepted(ApiResponse { status, body }).unwrap_err().text;
         assert!(why(StatusCode::BAD_REQUEST, json!({"code": "800004"})).contains("another organisation"));
         assert!(
             why(StatusCode::OK, json!({"failureCount": 1, "errors": [{"msg": "Bad MAC"}]}))
                 .ends_with("Bad MAC")
         );
-        assert!(accepted(Response { status: StatusCode::OK, body: json!({"failureCount": 0}) }).is_ok());
+        assert!(accepted(ApiResponse { status: StatusCode::OK, body: json!({"failureCount": 0}) }).is_ok());
     }
 }

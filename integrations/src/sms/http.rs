@@ -8,10 +8,9 @@ use tandem_state::TenantId;
 use tandem_state::config::SmsGatewayKind;
 use tandem_state::integrations::sms::OutboundSms;
 use tandem_state::messaging::chat::MessageId;
-use tandem_transport::http::root_cause;
 
 use super::{Carrier, Submitted, text};
-use crate::Response;
+use crate::{ErrorKind, RemoteError, Response};
 
 const TIMEOUT: Duration = Duration::from_secs(15);
 const RESPONSE_BYTES_MAX: usize = 64 * 1024;
@@ -22,22 +21,15 @@ const TWILIO_RETRIES: &str = "#rc=5&rp=ct,rt,5xx";
 pub(super) async fn submit(carrier: &Carrier, id: MessageId, sms: &OutboundSms) -> Submitted {
     let request = match request(carrier, id, sms) {
         Ok(request) => request,
-        Err(why) => return Submitted::Unavailable(why),
+        Err(error) => return Submitted::Unavailable(error.text),
     };
-    let mut response = match request.timeout(TIMEOUT).send().await {
-        Ok(response) => response,
-        Err(error) if error.is_connect() || error.is_builder() => {
-            return Submitted::Unavailable(format!("cannot connect to the gateway: {}", root_cause(&error)));
+    match request.timeout(TIMEOUT).send().await.map_err(RemoteError::from) {
+        Ok(head) => interpret(&Response::truncated(head, RESPONSE_BYTES_MAX).await),
+        Err(error) if error.kind == ErrorKind::Retry => {
+            Submitted::Unavailable(format!("cannot connect to the gateway: {error}"))
         }
-        Err(error) => return Submitted::Lost(format!("the gateway did not respond: {}", root_cause(&error))),
-    };
-    let mut body = Vec::new();
-    while body.len() < RESPONSE_BYTES_MAX
-        && let Ok(Some(chunk)) = response.chunk().await
-    {
-        body.extend_from_slice(&chunk);
+        Err(error) => Submitted::Lost(format!("the gateway did not respond: {error}")),
     }
-    interpret(&Response { status: response.status(), headers: response.headers().clone(), body })
 }
 
 /// The status webhook's URL names the message, so that a webhook can make up for a lost response.
@@ -45,7 +37,7 @@ fn request(
     Carrier { egress, gateway }: &Carrier,
     id: MessageId,
     sms: &OutboundSms,
-) -> Result<RequestBuilder, String> {
+) -> Result<RequestBuilder, RemoteError> {
     let callback = format!("{}?sms={}-{}", gateway.webhook_url().unwrap_or_default(), id.thread, id.number);
     let post = |public: &str, path: &str| {
         let base = if gateway.url.is_empty() { public } else { gateway.url.trim_end_matches('/') };

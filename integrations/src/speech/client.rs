@@ -11,7 +11,7 @@ use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::speech::Language;
 use tandem_state::{State, TenantId};
 
-use crate::{Egress, Response, send};
+use crate::{Egress, RemoteError, Response, send};
 
 /// The time limit of one request.
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -22,20 +22,6 @@ const JSON_BYTES_MAX: usize = 1 << 20;
 const TEXT_CHARACTERS_MAX: usize = 4_000;
 /// Long enough not to occur in audio.
 const BOUNDARY: &str = "tandem-7f3a9c51e8d24b06a1c5d97e40b8f263";
-
-/// A failed request. The text never quotes the server, whose errors can repeat the input or the API key.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SpeechError {
-    pub text: String,
-    /// The server refused this input, so a retry is useless.
-    pub is_final: bool,
-}
-
-impl From<String> for SpeechError {
-    fn from(text: String) -> SpeechError {
-        SpeechError { text, is_final: false }
-    }
-}
 
 /// A speech service, as one tenant uses it. Each request reports its result to that tenant.
 #[derive(Clone)]
@@ -73,41 +59,40 @@ impl SpeechClient {
     }
 
     /// Speaks a text. Returns a WAV file that calls can play.
-    pub async fn speak(&self, text: &str) -> Result<Vec<u8>, SpeechError> {
+    pub async fn speak(&self, text: &str) -> Result<Vec<u8>, RemoteError> {
         self.reported("text-to-speech", self.request_speech(text).await)
     }
 
     /// Transcribes a WAV file.
-    pub async fn transcribe(&self, wav: &[u8]) -> Result<String, SpeechError> {
+    pub async fn transcribe(&self, wav: &[u8]) -> Result<String, RemoteError> {
         self.reported("transcription", self.request_transcript(wav).await)
     }
 
-    fn reported<T>(&self, task: &str, result: Result<T, SpeechError>) -> Result<T, SpeechError> {
-        let result =
-            result.map_err(|error| SpeechError { text: format!("{task} failed: {}", error.text), ..error });
+    fn reported<T>(&self, task: &str, result: Result<T, RemoteError>) -> Result<T, RemoteError> {
+        let result = result.map_err(|error| error.context(&format!("{task} failed")));
         self.report(result.as_ref().err().map(|error| error.text.as_str()));
         result
     }
 
-    async fn request_speech(&self, text: &str) -> Result<Vec<u8>, SpeechError> {
+    async fn request_speech(&self, text: &str) -> Result<Vec<u8>, RemoteError> {
         let model = &self.service.speech_model;
         let body = json!({"model": model, "voice": self.voice, "input": text, "response_format": "wav"});
         let request = self.post("speech")?.json(&body);
         let response = accepted(send(request, TIMEOUT, AUDIO_BYTES_MAX).await?, self.tenant)?;
         let converted = tokio::task::spawn_blocking(move || to_prompt(&response.body)).await;
-        converted.ok().flatten().ok_or_else(|| "the response is not a WAV file with audio".to_owned().into())
+        converted.ok().flatten().ok_or_else(|| "the response is not a WAV file with audio".into())
     }
 
-    async fn request_transcript(&self, wav: &[u8]) -> Result<String, SpeechError> {
+    async fn request_transcript(&self, wav: &[u8]) -> Result<String, RemoteError> {
         let request =
             self.post("transcriptions")?.body(form(&self.service.transcription_model, self.language, wav));
         let request = request.header("content-type", format!("multipart/form-data; boundary={BOUNDARY}"));
         let json = accepted(send(request, TIMEOUT, JSON_BYTES_MAX).await?, self.tenant)?.json()?;
         let text = json.get("text").and_then(|text| text.as_str());
-        text.map(cleaned).ok_or_else(|| "the response has no text".to_owned().into())
+        text.map(cleaned).ok_or_else(|| "the response has no text".into())
     }
 
-    fn post(&self, path: &str) -> Result<RequestBuilder, String> {
+    fn post(&self, path: &str) -> Result<RequestBuilder, RemoteError> {
         let url = format!("{}/audio/{path}", self.service.url.trim_end_matches('/'));
         let (request, key) =
             (self.egress.request(TenantId::PROVIDER, Method::POST, &url)?, &self.service.api_key.0);
@@ -115,17 +100,18 @@ impl SpeechClient {
     }
 }
 
-/// Only the provider can change the service, so a tenant gets other advice.
-fn accepted(response: Response, tenant: TenantId) -> Result<Response, SpeechError> {
-    let (advice, is_final) = match (response.status.as_u16(), tenant == TenantId::PROVIDER) {
-        (401 | 403, true) => ("; check the API key", false),
-        (404, true) => ("; check the URL and the model", false),
-        (401 | 403 | 404, false) => ("; ask your provider to check the speech service", false),
-        (400 | 413 | 415 | 422, true) => ("; check the model, the voice and the language", true),
-        (400 | 413 | 415 | 422, false) => ("; check the voice and the language, or ask your provider", true),
-        _ => ("", false),
+/// Only the provider can change the service, so a tenant gets other advice. The text never quotes the server, whose
+/// errors can repeat the input or the API key.
+fn accepted(response: Response, tenant: TenantId) -> Result<Response, RemoteError> {
+    let advice = match (response.status.as_u16(), tenant == TenantId::PROVIDER) {
+        (401 | 403, true) => "; check the API key",
+        (404, true) => "; check the URL and the model",
+        (401 | 403 | 404, false) => "; ask your provider to check the speech service",
+        (400 | 413 | 415 | 422, true) => "; check the model, the voice and the language",
+        (400 | 413 | 415 | 422, false) => "; check the voice and the language, or ask your provider",
+        _ => "",
     };
-    response.success().map_err(|error| SpeechError { text: error + advice, is_final })
+    response.success().map_err(|error| RemoteError { text: error.text + advice, ..error })
 }
 
 fn form(model: &str, language: Option<Language>, wav: &[u8]) -> Vec<u8> {

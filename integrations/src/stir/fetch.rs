@@ -3,13 +3,14 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
-use reqwest::Url;
+use reqwest::{Method, Url};
 use tandem_state::TenantId;
 use tandem_state::config::StirShaken;
 use tandem_state::integrations::Counterpart;
+use tandem_transport::http::Policy;
 
 use super::cache::Fetch;
-use crate::{Egress, send};
+use crate::{Egress, RemoteError, send};
 
 /// Longer than a call waits, so that a slow repository serves the next call.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -62,8 +63,10 @@ async fn download(egress: Egress, document: Document, url: String) -> Result<Vec
         check_x5u(&url, |address| egress.cluster().view().allows_inner_address(address))?;
     }
     // The first request builds the client, which reads the system's CA certificates.
-    let request = tokio::task::spawn_blocking(move || egress.get_untrusted(&url)).await;
-    let request = request.map_err(|error| error.to_string())??;
+    let request =
+        tokio::task::spawn_blocking(move || egress.http().request(Policy::Untrusted, Method::GET, &url))
+            .await;
+    let request = request.map_err(|error| error.to_string())?.map_err(RemoteError::from)?;
     Ok(send(request, TIMEOUT, document.facts().2).await?.success()?.body)
 }
 

@@ -1,42 +1,27 @@
 //! Classifies the suppliers' failures, and words them for customers.
 
-use reqwest::{RequestBuilder, StatusCode};
+use reqwest::RequestBuilder;
 use serde_json::Value;
 
-use crate::http::{self, Response, TaskError};
+use crate::http::{ApiResponse, call_api};
 use crate::wire::{items, text};
+use crate::{ErrorKind, RemoteError};
 
 pub const UNAVAILABLE: &str = "the carrier could not deliver the number; choose another one";
 pub(super) const BAD_ADDRESS: &str = "the carrier does not accept the address; correct it and order again";
 pub(super) const BAD_ANSWERS: &str = "the carrier does not accept the regulatory information";
 pub const UNREACHABLE: &str = "the carrier could not be reached; try again later";
 
-pub type Result<T> = std::result::Result<T, Error>;
+pub type Result<T> = std::result::Result<T, RemoteError>;
 
-#[derive(Debug)]
-pub enum Error {
-    /// The supplier definitely refused the request, with this explanation.
-    Refused(StatusCode, String),
-    /// The order cannot succeed, for this reason, which the customer sees.
-    Declined(&'static str),
-    /// The outcome is unknown, or the provider's account needs attention.
-    Retry(TaskError),
+/// The supplier's own explanation, if it has definitely refused the request.
+pub(super) fn refusal(error: &RemoteError) -> Option<&str> {
+    error.text.split_once(": ").filter(|_| error.is_rejected()).map(|(_, explanation)| explanation)
 }
 
-impl From<TaskError> for Error {
-    fn from(error: TaskError) -> Error {
-        Error::Retry(error)
-    }
-}
-
-impl From<Error> for TaskError {
-    fn from(error: Error) -> TaskError {
-        match error {
-            Error::Refused(status, why) => format!("the supplier responded with {status}: {why}").into(),
-            Error::Declined(why) => why.into(),
-            Error::Retry(error) => error,
-        }
-    }
+/// The reason for the customer, if [`Refusals::or_decline`] has failed the order.
+pub fn decline_reason(error: &RemoteError) -> Option<&'static str> {
+    [UNAVAILABLE, BAD_ADDRESS, BAD_ANSWERS].into_iter().find(|reason| error.text == *reason)
 }
 
 /// Ways to handle a supplier's refusal.
@@ -54,8 +39,10 @@ pub trait Refusals<T> {
 
 impl<T> Refusals<T> for Result<T> {
     fn unless_refused(self, step: &str) -> Result<Option<T>> {
-        if let Err(Error::Refused(status, why)) = &self {
-            tracing::warn!(%status, why, step, "a number supplier refused a request");
+        if let Err(error) = &self
+            && let Some(why) = refusal(error)
+        {
+            tracing::warn!(status = error.status, why, step, "a number supplier refused a request");
             return Ok(None);
         }
         self.map(Some)
@@ -63,28 +50,29 @@ impl<T> Refusals<T> for Result<T> {
 
     fn unless_missing(self) -> Result<Option<T>> {
         match self {
-            Err(Error::Refused(StatusCode::NOT_FOUND, _)) => Ok(None),
+            Err(error) if error.is_rejected() && error.status == Some(404) => Ok(None),
             other => other.map(Some),
         }
     }
 
     fn or_decline(self, reason: &'static str) -> Result<T> {
-        self.unless_refused("order")?.ok_or(Error::Declined(reason))
+        self.unless_refused("order")?.ok_or_else(|| RemoteError::new(ErrorKind::Rejected, reason))
     }
 }
 
 /// Sends a request, and returns the body of a successful response.
 pub(super) async fn exchange(request: RequestBuilder) -> Result<Value> {
-    classify(http::send(request).await?)
+    classify(call_api(request).await?)
 }
 
-fn classify(Response { status, body }: Response) -> Result<Value> {
+fn classify(ApiResponse { status, body }: ApiResponse) -> Result<Value> {
     if status.is_success() {
         return Ok(body);
     }
-    let refusal = Error::Refused(status, explanation(&body));
+    let text = format!("the supplier responded with {status}: {}", explanation(&body));
     // Wrong credentials and an empty account are the provider's to repair, and say nothing about the number.
-    Err(if matches!(status.as_u16(), 401..=403) { Error::Retry(refusal.into()) } else { refusal })
+    let kind = if matches!(status.as_u16(), 401..=403) { ErrorKind::Retry } else { ErrorKind::Rejected };
+    Err(RemoteError::of_status(status.as_u16(), text).with_kind(kind))
 }
 
 /// Reads Telnyx's `errors` or Twilio's `message`.
@@ -98,8 +86,11 @@ fn explanation(body: &Value) -> String {
 }
 
 /// The error for a successful response that lacks a field.
-pub(super) fn malformed(pointer: &str) -> Error {
-    Error::Retry(format!("the supplier's response lacks {pointer}; check the supplier's url").into())
+pub(super) fn malformed(pointer: &str) -> RemoteError {
+    RemoteError::new(
+        ErrorKind::OutcomeUnknown,
+        format!("the supplier's response lacks {pointer}; check the supplier's url"),
+    )
 }
 
 /// A text that a response must have.
@@ -127,19 +118,22 @@ pub(super) fn anonymous(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use reqwest::StatusCode;
     use serde_json::json;
 
     use super::*;
 
     fn classified(status: u16, body: Value) -> Result<Value> {
-        classify(Response { status: StatusCode::from_u16(status).unwrap(), body })
+        classify(ApiResponse { status: StatusCode::from_u16(status).unwrap(), body })
     }
 
     #[test]
     fn a_problem_with_the_providers_account_does_not_fail_an_order() {
         for status in [401, 402, 403] {
             let result = classified(status, json!({"message": "Authenticate"})).or_decline(UNAVAILABLE);
-            assert!(matches!(result, Err(Error::Retry(error)) if error.why.ends_with("Authenticate")));
+            assert!(
+                matches!(result, Err(error) if !error.is_rejected() && error.text.ends_with("Authenticate"))
+            );
         }
     }
 
@@ -147,9 +141,9 @@ mod tests {
     fn a_refusal_keeps_the_suppliers_explanation() {
         let body =
             json!({"errors": [{"title": "Invalid", "detail": "Not available"}, {"title": "Too late"}]});
-        assert!(
-            matches!(classified(422, body), Err(Error::Refused(_, why)) if why == "Not available; Too late")
-        );
+        assert_eq!(refusal(&classified(422, body).unwrap_err()), Some("Not available; Too late"));
+        let declined = classified(422, Value::Null).or_decline(BAD_ADDRESS).unwrap_err();
+        assert_eq!((decline_reason(&declined), refusal(&declined)), (Some(BAD_ADDRESS), None));
         assert!(matches!(classified(404, Value::Null).unless_missing(), Ok(None)));
         assert!(classified(422, Value::Null).unless_missing().is_err());
     }

@@ -9,24 +9,24 @@ use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::config::{NumberSupplier, PostalAddress};
+use tandem_transport::http::{HttpClient, Policy};
 
 pub use self::porting::PortOut;
 use super::api::{Destination, NumberRequest, OwnedNumber, Purchase, Supplier};
 use super::country::country_of;
 use super::error::{BAD_ADDRESS, BAD_ANSWERS, Refusals, Result, exchange, required, required_list};
-use crate::http;
 use crate::wire::{flag, items, scalar, text, without_blanks};
 
 const PUBLIC_URL: &str = "https://api.telnyx.com/v2";
 const PAGE_SIZE: &str = "250";
 const PAGES_MAX: u64 = 40;
 
-pub struct Telnyx(pub NumberSupplier);
+pub struct Telnyx(pub NumberSupplier, pub HttpClient);
 
 impl Telnyx {
     fn request(&self, method: Method, path: &str) -> Result<RequestBuilder> {
         let base = if self.0.url.is_empty() { PUBLIC_URL } else { self.0.url.trim_end_matches('/') };
-        Ok(http::request(method, &format!("{base}{path}"))?.bearer_auth(&self.0.api_key.0))
+        Ok(self.1.request(Policy::Provider, method, &format!("{base}{path}"))?.bearer_auth(&self.0.api_key.0))
     }
 
     async fn write(&self, method: Method, path: &str, body: &Value) -> Result<Value> {

@@ -9,18 +9,18 @@ use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::config::{NumberSupplier, PostalAddress};
+use tandem_transport::http::{HttpClient, Policy};
 
 use self::numbers::NumberType;
 use super::api::{Destination, NumberRequest, OwnedNumber, Purchase, Supplier};
 use super::country::country_of;
 use super::error::{BAD_ADDRESS, Refusals, Result, exchange, required, required_list};
-use crate::http;
 use crate::wire::{items, text, without_blanks};
 
 /// The largest page of a list.
 const PAGE_SIZE: (&str, &str) = ("PageSize", "1000");
 
-pub struct Twilio(pub NumberSupplier);
+pub struct Twilio(pub NumberSupplier, pub HttpClient);
 
 impl Twilio {
     /// Starts a request to a subdomain of `twilio.com`. A configured URL stands for all of them.
@@ -29,7 +29,10 @@ impl Twilio {
             "" | "https://api.twilio.com" => format!("https://{subdomain}.twilio.com{path}"),
             base => format!("{base}{path}"),
         };
-        Ok(http::request(method, &url)?.basic_auth(&self.0.account, Some(&self.0.api_key.0)))
+        Ok(self
+            .1
+            .request(Policy::Provider, method, &url)?
+            .basic_auth(&self.0.account, Some(&self.0.api_key.0)))
     }
 
     fn account(&self, method: Method, resource: &str) -> Result<RequestBuilder> {

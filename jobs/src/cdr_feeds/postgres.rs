@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tandem_billing::cdr::CdrView;
-use tandem_integrations::Egress;
+use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::TenantId;
 use tandem_state::config::{CdrFeed, DatabaseUrl};
 use tokio::task::JoinHandle;
@@ -65,7 +65,7 @@ impl Drop for SocketTask {
 
 impl Database {
     /// Logs in, and creates the feed's table if it does not exist.
-    pub(super) async fn open(egress: &Egress, feed: &CdrFeed) -> Result<Database, String> {
+    pub(super) async fn open(egress: &Egress, feed: &CdrFeed) -> Result<Database, RemoteError> {
         within_timeout(async {
             let database = Database::connect(egress, feed).await?;
             database.check_encoding().await?;
@@ -75,10 +75,10 @@ impl Database {
         .await
     }
 
-    async fn connect(egress: &Egress, feed: &CdrFeed) -> Result<Database, String> {
+    async fn connect(egress: &Egress, feed: &CdrFeed) -> Result<Database, RemoteError> {
         let url = DatabaseUrl::parse(&feed.url).map_err(|error| error.why)?;
         let tcp = egress.connect(TenantId::PROVIDER, &url.host, url.port).await;
-        let tcp = tcp.map_err(|why| format!("cannot connect to the database: {why}"))?;
+        let tcp = tcp.map_err(|error| error.context("cannot connect to the database"))?;
         let stream = tls::negotiate(tcp, &url, &feed.ca).await?;
         let mut config = Config::new();
         config.user(&url.user).dbname(&url.database).application_name("tandem");
@@ -92,10 +92,10 @@ impl Database {
     }
 
     /// In another encoding, the first caller's name that it cannot store would stop the feed. `SQL_ASCII` stores any.
-    async fn check_encoding(&self) -> Result<(), String> {
+    async fn check_encoding(&self) -> Result<(), RemoteError> {
         let query = "SELECT 1 WHERE current_setting('server_encoding') IN ('UTF8', 'SQL_ASCII')";
         if self.client.query_typed(query, &[]).await.map_err(describe)?.is_empty() {
-            return Err("the database does not use UTF-8: create one with ENCODING 'UTF8'".to_owned());
+            return Err("the database does not use UTF-8: create one with ENCODING 'UTF8'".into());
         }
         Ok(())
     }
@@ -115,7 +115,7 @@ impl Database {
     }
 
     /// Returns once the CDRs are committed.
-    pub(super) async fn insert(&self, cdrs: &[CdrView]) -> Result<(), String> {
+    pub(super) async fn insert(&self, cdrs: &[CdrView]) -> Result<(), RemoteError> {
         let mut json = serde_json::to_value(cdrs).map_err(|error| error.to_string())?;
         replace_nul(&mut json);
         let json = json.to_string();
@@ -130,8 +130,9 @@ impl Database {
     }
 }
 
-async fn within_timeout<T>(work: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    let late = |_| format!("the database did not answer within {} s", TIMEOUT.as_secs());
+async fn within_timeout<T>(work: impl Future<Output = Result<T, RemoteError>>) -> Result<T, RemoteError> {
+    let text = format!("the database did not answer within {} s", TIMEOUT.as_secs());
+    let late = |_| RemoteError::new(ErrorKind::OutcomeUnknown, text);
     tokio::time::timeout(TIMEOUT, work).await.map_err(late)?
 }
 
@@ -167,15 +168,22 @@ fn replace_nul(json: &mut Value) {
 }
 
 /// Leaves out the server's `DETAIL`, which can quote a CDR.
-fn describe(error: tokio_postgres::Error) -> String {
-    match (error.as_db_error(), error.source().map(ToString::to_string)) {
+fn describe(error: tokio_postgres::Error) -> RemoteError {
+    let kind = match error.code().and_then(|state| state.code().get(..2)) {
+        // The SQLSTATE classes for bad data and for a violated constraint.
+        Some("22" | "23") => ErrorKind::Rejected,
+        Some(_) => ErrorKind::Retry,
+        None => ErrorKind::OutcomeUnknown,
+    };
+    let text: String = match (error.as_db_error(), error.source().map(ToString::to_string)) {
         (Some(refusal), _) => format!("the database refused: {}", refusal.message()),
         (None, Some(cause)) if cause == "password missing" => {
             "the database asks for a password: set `secret`".into()
         }
         (None, Some(cause)) => format!("the connection to the database failed: {cause}"),
         (None, None) => format!("the connection to the database failed: {error}"),
-    }
+    };
+    RemoteError::new(kind, text)
 }
 
 #[cfg(test)]

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use tandem_cluster::Cluster;
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::TenantId;
 use tandem_state::config::MailRelay;
-use tandem_transport::smtp::{Attachment, Email, MailError};
+use tandem_transport::smtp::{Attachment, Email};
 
-use super::{NO_RELAY, submit};
+use super::{error_of_all, submit};
 
 /// The timeout for each relay. It is short, because somebody is waiting for the result.
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -27,15 +27,6 @@ pub struct TextMail {
     pub text: String,
 }
 
-/// The failure of all relays.
-#[derive(Debug)]
-pub(crate) struct NotSent {
-    /// The error of the last relay.
-    pub(crate) why: String,
-    /// Every relay has rejected this mail, so a retry is useless.
-    pub(crate) is_permanent: bool,
-}
-
 impl TextMail {
     fn via(&self, relay: &MailRelay) -> Email {
         let TextMail { id, sender, to, subject, text } = self.clone();
@@ -44,30 +35,29 @@ impl TextMail {
         Email { id, from: relay.from.clone(), from_name: sender, to, subject, text, attachment: None }
     }
 
-    /// Submits the mail to the first relay that accepts it. The error is that of the last relay.
-    pub async fn send(&self, cluster: &Cluster) -> Result<(), String> {
-        self.send_with(cluster, &[], TIMEOUT).await.map_err(|error| error.why)
+    /// Submits the mail to the first relay that accepts it.
+    pub async fn send(&self, egress: &Egress) -> Result<(), RemoteError> {
+        self.send_with(egress, &[], TIMEOUT).await
     }
 
     /// Like [`TextMail::send`], with attachments and a timeout for each relay.
     pub(crate) async fn send_with(
         &self,
-        cluster: &Cluster,
+        egress: &Egress,
         attachments: &[Attachment],
         timeout: Duration,
-    ) -> Result<(), NotSent> {
-        let view = cluster.view();
+    ) -> Result<(), RemoteError> {
+        let view = egress.cluster().view();
         let relays: Vec<&MailRelay> = view.all_of(TenantId::PROVIDER).collect();
-        let (mut why, mut is_permanent) = (NO_RELAY.to_owned(), !relays.is_empty());
+        let mut errors = Vec::new();
         for relay in relays {
-            let Err(error) = submit(cluster, relay, self.via(relay), attachments.to_vec(), timeout).await
+            let Err(error) = submit(egress, relay, self.via(relay), attachments.to_vec(), timeout).await
             else {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 return Ok(());
             };
-            is_permanent &= matches!(error, MailError::Rejected(_) | MailError::InvalidMessage(_));
-            why = format!("{}: {error}", relay.name);
+            errors.push(RemoteError::from(&error).context(&relay.name));
         }
-        Err(NotSent { why, is_permanent })
+        Err(error_of_all(errors))
     }
 }

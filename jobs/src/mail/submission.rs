@@ -1,34 +1,28 @@
 //! Submits one mail to one relay, and records the result as the relay's last error.
 
-use std::sync::LazyLock;
 use std::time::Duration;
 
-use tandem_cluster::Cluster;
 use tandem_integrations::Egress;
-use tandem_integrations::mail_token::MailTokens;
 use tandem_state::TenantId;
 use tandem_state::config::{MailRelay, MailTls};
 use tandem_state::integrations::Counterpart;
 use tandem_transport::smtp::{self, Attachment, Email, Login, MailError, Relay};
 
-/// The jobs and the API share the process's tokens.
-static TOKENS: LazyLock<MailTokens> = LazyLock::new(MailTokens::default);
-
 /// A relay that rejects one mail for its recipient or size is working.
 pub(super) async fn submit(
-    cluster: &Cluster,
+    egress: &Egress,
     relay: &MailRelay,
     email: Email,
     attachments: Vec<Attachment>,
     timeout: Duration,
 ) -> Result<(), MailError> {
-    let (egress, recipient) = (Egress::new(cluster.clone()), email.to.clone());
-    let result = match server_of(&egress, relay, timeout).await {
+    let recipient = email.to.clone();
+    let result = match server_of(egress, relay, timeout).await {
         Ok(server) => smtp::send_with(&server, email, attachments, timeout).await,
         Err(why) => Err(MailError::Refused(why)),
     };
     if let (Err(MailError::LoginRefused(_)), Some(oauth)) = (&result, &relay.oauth) {
-        TOKENS.forget(oauth).await;
+        egress.mail_tokens().forget(oauth).await;
     }
     let error = match &result {
         Err(MailError::InvalidMessage(_)) => return result,
@@ -48,9 +42,10 @@ async fn server_of(egress: &Egress, relay: &MailRelay, timeout: Duration) -> Res
         MailTls::Implicit => smtp::MailTls::Implicit,
     };
     let login = match (&relay.oauth, &relay.auth) {
-        (Some(oauth), _) => {
-            Some(Login::Token(oauth.username.clone(), TOKENS.get(egress, oauth, timeout).await?))
-        }
+        (Some(oauth), _) => Some(Login::Token(
+            oauth.username.clone(),
+            egress.mail_tokens().get(egress, oauth, timeout).await?,
+        )),
         (None, Some(auth)) => Some(Login::Password(auth.username.clone(), auth.password.0.clone())),
         (None, None) => None,
     };

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use tandem_cluster::Cluster;
 use tandem_integrations::Egress;
-use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, BucketError, Buckets, Hasher, Upload};
+use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, BucketError, Hasher, Upload};
 use tandem_state::config::ObjectStore;
 use tandem_state::integrations::CounterpartError;
 use tandem_state::integrations::object_store::{ObjectStoreAction, StoredBackup};
@@ -21,7 +21,6 @@ type Key = (String, Option<ClusterTime>);
 
 pub(crate) struct Backups {
     egress: Egress,
-    buckets: Buckets,
     gauges: Gauges,
 }
 
@@ -69,12 +68,8 @@ impl Job for Backups {
 }
 
 impl Backups {
-    pub(crate) fn new(cluster: &Cluster) -> Backups {
-        Backups {
-            egress: Egress::new(cluster.clone()),
-            buckets: Buckets::default(),
-            gauges: Gauges::default(),
-        }
+    pub(crate) fn new(egress: &Egress) -> Backups {
+        Backups { egress: egress.clone(), gauges: Gauges::default() }
     }
 
     fn cluster(&self) -> &Cluster {
@@ -82,7 +77,7 @@ impl Backups {
     }
 
     async fn back_up(&self, store: &ObjectStore) -> Result<(), BucketError> {
-        let bucket = self.buckets.open(store)?;
+        let bucket = Bucket::open(self.egress.http(), store)?;
         // The listing comes first, so that an unreachable bucket costs no backup.
         let older = bucket.backups().await;
         let older =

@@ -5,11 +5,11 @@
 
 use serde_json::Value;
 use tandem_billing::stripe::{self, text};
+use tandem_integrations::RemoteError;
 use tandem_integrations::stripe::{Answer, Form, form};
 use tandem_state::commerce::{GatewayReport, PaymentState};
 
 use super::run::{Run, Step, id_of};
-use crate::outbox::TaskError;
 
 impl Run<'_> {
     pub(super) async fn charge(&mut self) -> Step {
@@ -64,7 +64,7 @@ impl Run<'_> {
         }
     }
 
-    async fn send_confirmation(&self, path: &str) -> Result<Answer, TaskError> {
+    async fn send_confirmation(&self, path: &str) -> Result<Answer, RemoteError> {
         let path = format!("{path}/confirm");
         match self.stripe.act(&path, &form([("off_session", "true")])).await? {
             // Some servers with Stripe's API, such as localstripe, do not know the parameter here.

@@ -4,11 +4,11 @@
 
 use serde_json::Value;
 use tandem_billing::stripe::{self, TENANT_KEY, text};
+use tandem_integrations::RemoteError;
 use tandem_integrations::stripe::{Answer, Form, Rejection, form};
 use tandem_state::commerce::{GatewayReport, PaymentMethod, PaymentState};
 
 use super::run::{Run, Step, id_of};
-use crate::outbox::TaskError;
 
 impl Run<'_> {
     pub(super) async fn check_out(&mut self) -> Step {
@@ -44,7 +44,7 @@ impl Run<'_> {
     }
 
     /// The gateway's ID of the tenant. It is empty unless a card is saved, which is all that needs it.
-    async fn customer(&mut self) -> Result<Result<String, Rejection>, TaskError> {
+    async fn customer(&mut self) -> Result<Result<String, Rejection>, RemoteError> {
         if !self.saves_card() {
             return Ok(Ok(String::new()));
         }
@@ -60,7 +60,7 @@ impl Run<'_> {
     }
 
     /// The recorded ID, unless the gateway has lost it, as after a change from a test key to a live one.
-    async fn known_customer(&self) -> Result<Option<String>, TaskError> {
+    async fn known_customer(&self) -> Result<Option<String>, RemoteError> {
         let known = self.cluster.view().customer(self.tenant).gateway_customer.clone();
         if known.is_empty() {
             return Ok(None);
@@ -69,7 +69,7 @@ impl Run<'_> {
         Ok(found.is_ok_and(|customer| customer.get("deleted").is_none()).then_some(known))
     }
 
-    async fn create_customer(&self) -> Result<Answer, TaskError> {
+    async fn create_customer(&self) -> Result<Answer, RemoteError> {
         let (name, id) = (self.cluster.view().tenant_name(self.tenant), self.tenant.to_string());
         let fields = form([("name", &name), (&format!("metadata[{TENANT_KEY}]"), &id)]);
         self.stripe.create("customers", &self.key("customer"), &fields).await

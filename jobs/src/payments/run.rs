@@ -3,16 +3,17 @@
 use serde_json::Value;
 use tandem_billing::stripe::{self, PAYMENT_KEY, Reading, TENANT_KEY, WrongAmount};
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_integrations::stripe::{Form, Rejection, Stripe};
 use tandem_state::TenantId;
 use tandem_state::commerce::{GatewayReport, Payment, PaymentMethod, PaymentState, TenantAction};
 
-use crate::outbox::{TaskError, report};
+use crate::outbox::report;
 
 /// A payment that the gateway does not know is given up at this age, when its page would long have expired.
 const LOST_AFTER_MS: u64 = 2 * 24 * 3_600_000;
 
-pub(super) type Step = Result<(), TaskError>;
+pub(super) type Step = Result<(), RemoteError>;
 
 pub(super) struct Run<'a> {
     pub(super) cluster: &'a Cluster,
@@ -73,7 +74,7 @@ impl Run<'_> {
     }
 
     /// Reads an object of the payment. `None` if the gateway has lost it, and the payment was ended for that reason.
-    pub(super) async fn fetch(&mut self, path: &str) -> Result<Option<Value>, TaskError> {
+    pub(super) async fn fetch(&mut self, path: &str) -> Result<Option<Value>, RemoteError> {
         let is_old = self.cluster.view().time.since_ms(self.payment.created) > LOST_AFTER_MS;
         match self.stripe.get(path).await? {
             Err(rejection) if rejection.is_not_found() && (is_old || self.payment.is_cancelling) => {
@@ -95,7 +96,7 @@ impl Run<'_> {
     }
 
     /// The payment's amount in the gateway's unit. `None` if it has none, and the payment has failed for that reason.
-    pub(super) async fn units(&mut self) -> Result<Option<String>, TaskError> {
+    pub(super) async fn units(&mut self) -> Result<Option<String>, RemoteError> {
         let units = stripe::to_units(self.payment.request.amount, &self.payment.currency);
         if units.is_none() {
             self.fail("The payment gateway takes no such fraction of this currency. Pay a whole amount.")
@@ -106,7 +107,7 @@ impl Run<'_> {
 }
 
 /// The ID of an object that the gateway has created.
-pub(super) fn id_of(object: &Value) -> Result<String, TaskError> {
+pub(super) fn id_of(object: &Value) -> Result<String, RemoteError> {
     let id = Some(stripe::text(object, "/id")).filter(|id| !id.is_empty());
     Ok(id.ok_or("the gateway's response has no id")?.to_owned())
 }

@@ -4,15 +4,14 @@
 
 use std::time::Duration;
 
-use tandem_cluster::Cluster;
 use tandem_integrations::suppliers::api::{EmergencyStatus, OwnedNumber, Supplier};
 use tandem_integrations::suppliers::error::{Refusals, Result};
 use tandem_integrations::suppliers::{Telnyx, Twilio};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::config::{NumberSupplier, SupplierKind};
 use tandem_state::emergency::registration::{AddressRegistration, DidAddress, RegistrationStage};
 use tandem_state::{Command, State, TenantId};
 
-use crate::outbox::TaskError;
 use crate::runner::{Failure, Job};
 
 /// The most DIDs that are under way. The others wait for their turn.
@@ -28,7 +27,7 @@ const UNTRACKED: &str =
     "The carrier has an address for this number. Your provider has to check that it is this one.";
 
 /// The job, with one task for each DID.
-pub(crate) struct EmergencyAddresses(pub(crate) Cluster);
+pub(crate) struct EmergencyAddresses(pub(crate) Egress);
 
 /// The registration of one DID, as of the start of a run.
 struct Task {
@@ -106,7 +105,7 @@ impl Job for EmergencyAddresses {
     const CONCURRENCY: usize = 4;
 
     fn keys(&self) -> Vec<(TenantId, String)> {
-        let view = self.0.view();
+        let view = self.0.cluster().view();
         let state: &State = &view;
         if !state.all_of::<NumberSupplier>(TenantId::PROVIDER).any(NumberSupplier::has_api) {
             return Vec::new();
@@ -120,19 +119,23 @@ impl Job for EmergencyAddresses {
     /// Goes through the stages until the supplier makes it wait.
     async fn run(&self, key: &(TenantId, String), _: u32) -> std::result::Result<(), String> {
         loop {
-            let Some(task) = Task::open(&self.0.view(), key.0, &key.1) else { return Ok(()) };
+            let Some(task) = Task::open(&self.0.cluster().view(), key.0, &key.1) else { return Ok(()) };
             let result = match task.supplier.kind {
-                SupplierKind::Telnyx => task.advance(Telnyx(task.supplier.clone())).await,
-                SupplierKind::Twilio => task.advance(Twilio(task.supplier.clone())).await,
+                SupplierKind::Telnyx => {
+                    task.advance(Telnyx(task.supplier.clone(), self.0.http().clone())).await
+                }
+                SupplierKind::Twilio => {
+                    task.advance(Twilio(task.supplier.clone(), self.0.http().clone())).await
+                }
                 SupplierKind::Email => Ok(None),
             };
             let next = match result {
                 Ok(Some(next)) => next,
                 Ok(None) | Err(_) if task.is_overdue => task.failed(OVERDUE),
                 Ok(None) => return Ok(()),
-                Err(error) => return Err(TaskError::from(error).why),
+                Err(error) => return Err(error.text),
             };
-            crate::commit(&self.0, Command::RegisterAddress(Box::new(next))).await?;
+            crate::commit(self.0.cluster(), Command::RegisterAddress(Box::new(next))).await?;
         }
     }
 

@@ -8,8 +8,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::ErrorKind;
 use tandem_integrations::suppliers::api::{NumberRequest, OwnedNumber, Purchase, Supplier};
-use tandem_integrations::suppliers::error::{Error, Refusals, Result, UNAVAILABLE, UNREACHABLE};
+use tandem_integrations::suppliers::error::{Refusals, Result, UNAVAILABLE, UNREACHABLE, decline_reason};
 use tandem_state::commerce::{Delivery, DeliveryReport, OrderItem, OrderState, TenantAction, Work};
 use tandem_state::{State, TenantId, emergency};
 use tokio::time::Instant;
@@ -97,7 +98,7 @@ impl Item {
 
     pub(super) async fn report(&self, cluster: &Cluster, news: DeliveryReport) -> Result<()> {
         let action = TenantAction::ReportDelivery { order: self.order, item: self.index, report: news };
-        Ok(report(cluster, self.tenant, action).await?)
+        report(cluster, self.tenant, action).await
     }
 }
 
@@ -127,20 +128,17 @@ impl<S: Supplier> Run<'_, S> {
         if failure.is_some() || !item.is_wanted || item.is_overdue {
             return Ok(Purchase::Failed(failure.unwrap_or(UNREACHABLE)));
         }
-        match self.send(item).await {
-            // A proxy may have sent the request twice, and the first one can still be pending.
-            Err(Error::Declined(reason)) => {
-                Ok(self.api.look_up(&item.request).await?.unwrap_or(Purchase::Failed(reason)))
-            }
-            other => other,
-        }
+        let result = self.send(item).await;
+        let Some(reason) = result.as_ref().err().and_then(decline_reason) else { return result };
+        // A proxy may have sent the request twice, and the first one can still be pending.
+        Ok(self.api.look_up(&item.request).await?.unwrap_or(Purchase::Failed(reason)))
     }
 
     async fn send(&self, item: &Item) -> Result<Purchase> {
         let prepared = self.api.prepare(&item.request, &self.connection().await?).await?;
         item.report(self.cluster, DeliveryReport::Sending).await?;
         let result = self.api.order(&item.request, &prepared).await;
-        if matches!(result, Err(Error::Retry(_))) {
+        if result.as_ref().is_err_and(|error| error.kind == ErrorKind::OutcomeUnknown) {
             self.worker.doubts.renew(&item.request.reference);
         }
         result.or_decline(UNAVAILABLE)

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use tandem_cluster::Cluster;
 use tandem_integrations::suppliers::api::{RemotePort, Stage, open_numbers};
 use tandem_integrations::suppliers::error::Result;
 use tandem_integrations::suppliers::port_updates::updates;
 use tandem_integrations::suppliers::{PortOut, Telnyx};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
 use tandem_state::commerce::{
     Action, NumberState, PortDirection, PortForm, PortHolder, PortOrder, PortState, TenantAction,
@@ -17,20 +17,23 @@ use tandem_state::{ClusterTime, Reply, State, TenantId};
 
 use super::Run;
 use super::ports::report_port;
-use crate::outbox::{TaskError, report};
+use crate::outbox::report;
 use crate::runner::{Failure, Job};
 
 /// The job looks this far back for new port-outs.
 const HORIZON_MS: u64 = 60 * 24 * 3_600_000;
 
 /// The job that opens a port order for each new port-out.
-pub(crate) struct PortOuts(pub(crate) Cluster);
+pub(crate) struct PortOuts(pub(crate) Egress);
 
 impl PortOuts {
     async fn discover(&self, supplier: &NumberSupplier) -> Result<()> {
-        let since = ClusterTime(self.0.now().0.saturating_sub(HORIZON_MS)).rfc3339();
-        for announced in Telnyx(supplier.clone()).port_outs(&[("filter[inserted_at][gte]", &since)]).await? {
-            for (tenant, form) in forms(&self.0.view(), &supplier.name, &announced) {
+        let since = ClusterTime(self.0.cluster().now().0.saturating_sub(HORIZON_MS)).rfc3339();
+        for announced in Telnyx(supplier.clone(), self.0.http().clone())
+            .port_outs(&[("filter[inserted_at][gte]", &since)])
+            .await?
+        {
+            for (tenant, form) in forms(&self.0.cluster().view(), &supplier.name, &announced) {
                 self.open(tenant, form).await?;
             }
         }
@@ -38,11 +41,12 @@ impl PortOuts {
     }
 
     /// The state creates one port order for each reference, so this can be repeated.
-    async fn open(&self, tenant: TenantId, form: PortForm) -> std::result::Result<(), TaskError> {
+    async fn open(&self, tenant: TenantId, form: PortForm) -> std::result::Result<(), RemoteError> {
         let create = Action::Tenant(tenant, TenantAction::CreatePort(Box::new(form)));
-        let reply = crate::propose(&self.0, create.into()).await?.map_err(|refusal| refusal.to_string())?;
+        let reply =
+            crate::propose(self.0.cluster(), create.into()).await?.map_err(|refusal| refusal.to_string())?;
         let Reply::Placed(id) = reply else { return Ok(()) };
-        report(&self.0, tenant, TenantAction::SubmitPort(id)).await
+        report(self.0.cluster(), tenant, TenantAction::SubmitPort(id)).await
     }
 }
 
@@ -85,7 +89,7 @@ impl Job for PortOuts {
     const RETRY: Duration = Duration::from_secs(300);
 
     fn keys(&self) -> Vec<String> {
-        let view = self.0.view();
+        let view = self.0.cluster().view();
         let all = view.all_of::<NumberSupplier>(TenantId::PROVIDER);
         let has_numbers = |name: &String| view.commerce.numbers.values().any(|held| held.supplier == *name);
         all.filter(|one| one.kind == SupplierKind::Telnyx && has_numbers(&one.name))
@@ -94,8 +98,8 @@ impl Job for PortOuts {
     }
 
     async fn run(&self, name: &String, _: u32) -> std::result::Result<(), String> {
-        let Some(supplier) = super::supplier(&self.0.view(), name) else { return Ok(()) };
-        self.discover(&supplier).await.map_err(|error| TaskError::from(error).why)
+        let Some(supplier) = super::supplier(&self.0.cluster().view(), name) else { return Ok(()) };
+        self.discover(&supplier).await.map_err(String::from)
     }
 
     fn log_failure(&self, supplier: &String, failure: &Failure, is_repeat: bool) {

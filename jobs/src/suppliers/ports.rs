@@ -1,6 +1,7 @@
 //! Submits, follows and cancels port-ins, and exchanges their comments.
 
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_integrations::suppliers::api::{Porting, RemotePort, Stage, Submission};
 use tandem_integrations::suppliers::error::{Refusals, Result};
 use tandem_integrations::suppliers::port_updates::{changes, incoming, outgoing, updates};
@@ -10,7 +11,7 @@ use tandem_state::commerce::{
 use tandem_state::{State, TenantId};
 
 use super::Run;
-use crate::outbox::{TaskError, report};
+use crate::outbox::report;
 
 /// The state's limit for comments.
 const COMMENTS_MAX: usize = 200;
@@ -55,8 +56,8 @@ impl<S: Porting> Run<'_, S> {
 
     async fn document(&self, port: &PortOrder, kind: PortDocumentKind) -> Result<(PortDocument, Vec<u8>)> {
         let document =
-            port.document(kind).ok_or_else(|| TaskError::from("the port order lacks its LOA or bill"))?;
-        let unreadable = |why: String| TaskError::from(format!("cannot read {}: {why}", document.name));
+            port.document(kind).ok_or_else(|| RemoteError::from("the port order lacks its LOA or bill"))?;
+        let unreadable = |why: String| RemoteError::from(format!("cannot read {}: {why}", document.name));
         let bytes = self.cluster.file(document.file).await.map_err(|error| unreadable(error.to_string()))?;
         Ok((document.clone(), bytes.ok_or_else(|| unreadable("no reachable node has it".to_owned()))?))
     }
@@ -119,7 +120,7 @@ pub(super) async fn report_port(
         return Ok(());
     }
     let action = TenantAction::UpdatePort { port: port.id, revision: Some(port.revision), updates };
-    Ok(report(cluster, tenant, action).await?)
+    report(cluster, tenant, action).await
 }
 
 fn billing_email(view: &State, tenant: TenantId) -> String {

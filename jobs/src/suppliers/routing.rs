@@ -5,13 +5,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_integrations::suppliers::api::{Destination, Supplier};
 use tandem_integrations::suppliers::error::Result;
 use tandem_state::config::NumberSupplier;
 use tandem_state::{NodeRecord, Role, Transport};
 use tokio::time::Instant;
-
-use crate::outbox::TaskError;
 
 /// The time after which a connection that Tandem manages is checked again.
 const CHECK_INTERVAL: Duration = Duration::from_secs(600);
@@ -62,7 +61,7 @@ impl Connections {
             return Ok(supplier.connection.clone());
         }
         let no_address =
-            || TaskError::from("no node has a SIP address for carriers; set the supplier's connection");
+            || RemoteError::from("no node has a SIP address for carriers; set the supplier's connection");
         let settings = (supplier.clone(), destination(cluster).ok_or_else(no_address)?);
         let slot = self.slot(&supplier.name);
         let mut known = slot.lock().await;

@@ -138,7 +138,7 @@ fn events_after(
 }
 
 /// Adds a try to the report.
-fn note(progress: &mut Progress, backlog: &Backlog, Attempt { delivery, retry_after }: Attempt) {
+fn note(progress: &mut Progress, backlog: &Backlog, Attempt { delivery, error }: Attempt) {
     let before = backlog.failing.as_ref().filter(|failing| failing.event == delivery.event);
     let tries = before.map_or(1, |before| before.tries.saturating_add(1));
     let delivery = Delivery { tries, is_replay: progress.range != Backlog::LIVE, ..delivery };
@@ -146,7 +146,8 @@ fn note(progress: &mut Progress, backlog: &Backlog, Attempt { delivery, retry_af
         return progress.delivered.push(delivery);
     }
     progress.failed = Some(Delivery { state: DeliveryState::Retrying, ..delivery });
-    progress.wait_ms = u64::try_from(backoff(tries, retry_after).as_millis()).unwrap_or(u64::MAX);
+    progress.wait_ms =
+        u64::try_from(backoff(tries, error.map(|error| error.retry_after)).as_millis()).unwrap_or(u64::MAX);
 }
 
 fn backoff(tries: u32, retry_after: Option<Duration>) -> Duration {

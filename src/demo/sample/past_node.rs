@@ -8,6 +8,7 @@ use metrics_exporter_prometheus::PrometheusBuilder;
 use serde_json::Value;
 use tandem_api::{Api, Limits, NoSwitch};
 use tandem_cluster::{Cluster, set_wall_clock_offset};
+use tandem_integrations::Egress;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{ClusterTime, Command, Principal};
 use tokio::net::TcpListener;
@@ -50,8 +51,9 @@ impl PastNode {
         let listener = TcpListener::bind((layout.host(1)?, 0)).await?;
         let client = Client::new(&format!("http://{}", listener.local_addr()?), token.to_owned())?;
         let metrics = PrometheusBuilder::new().build_recorder().handle();
-        let mailer = Arc::new(RelayMailer(self.cluster.clone()));
-        let api = Api::new(self.cluster.clone(), Arc::new(NoSwitch), mailer, metrics, Limits::default());
+        let egress = Egress::new(self.cluster.clone());
+        let mailer = Arc::new(RelayMailer(egress.clone()));
+        let api = Api::new(egress, Arc::new(NoSwitch), mailer, metrics, Limits::default());
         tokio::spawn(tandem_api::serve(api.clone(), listener, None));
         for file in files {
             client.post::<Value>("/v1/config", &[], file).await.context("cannot apply the configuration")?;

@@ -4,9 +4,10 @@ use serde_json::{Value, json};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::config::PostalAddress;
 
+use crate::RemoteError;
 use crate::suppliers::api::{EmergencyStatus, NumberRequest, OwnedNumber, Purchase};
 use crate::suppliers::country::{country_of, national_digits};
-use crate::suppliers::error::{Error, UNAVAILABLE, anonymous};
+use crate::suppliers::error::{UNAVAILABLE, anonymous};
 use crate::wire::{flag, items, scalar, text, without_blanks};
 
 const IN_REVIEW: &str = "The carrier is reviewing the regulatory information.";
@@ -41,8 +42,8 @@ pub(super) fn search_filter(search: &NumberSearch) -> Option<Vec<(&'static str, 
 }
 
 /// Telnyx refuses a search that matches nothing, or whose filter it cannot apply in a country.
-pub(super) fn means_no_match(error: &Error) -> bool {
-    matches!(error, Error::Refused(status, _) if matches!(status.as_u16(), 400 | 422))
+pub(super) fn means_no_match(error: &RemoteError) -> bool {
+    error.is_rejected() && matches!(error.status, Some(400 | 422))
 }
 
 /// `None` for a number that cannot take calls.

@@ -11,7 +11,7 @@ use super::Telnyx;
 use crate::suppliers::api::{
     Porting, RemoteComment, RemoteNumber, RemotePort, Stage, Submission, locate, open_numbers, unsent_numbers,
 };
-use crate::suppliers::error::{Error, Refusals, Result, required, required_list};
+use crate::suppliers::error::{Refusals, Result, refusal, required, required_list};
 use crate::wire::{flag, items, text, time, without_blanks};
 
 fn reference(port: &PortOrder) -> String {
@@ -107,11 +107,11 @@ impl Porting for Telnyx {
         let unsent = unsent_numbers(port, found);
         let created = if unsent.is_empty() { Ok(()) } else { self.create_drafts(port, unsent, found).await };
         match created {
-            Err(Error::Refused(_, why)) => {
+            Err(error) if error.is_rejected() => {
                 found.push(RemotePort::refused(
                     &unsent_numbers(port, found),
                     PortState::ActionRequired,
-                    &why,
+                    refusal(&error).unwrap_or_default(),
                 ));
             }
             other => other?,
@@ -120,7 +120,9 @@ impl Porting for Telnyx {
         for remote in found {
             if due.contains(&remote.id) {
                 match self.confirm(submission, remote).await {
-                    Err(Error::Refused(_, why)) => remote.object(PortState::ActionRequired, &why),
+                    Err(error) if error.is_rejected() => {
+                        remote.object(PortState::ActionRequired, refusal(&error).unwrap_or_default())
+                    }
                     other => *remote = other?,
                 }
             }

@@ -13,7 +13,7 @@ use super::numbers::region;
 use crate::suppliers::api::{
     Porting, RemoteComment, RemoteNumber, RemotePort, Stage, Submission, open_numbers, unsent_numbers,
 };
-use crate::suppliers::error::{Error, Refusals, Result, exchange, required};
+use crate::suppliers::error::{Refusals, Result, exchange, refusal, required};
 use crate::wire::{FilePart, flag, items, multipart, text, time, without_blanks};
 
 const PORT_IN: &str = "/v1/Porting/PortIn";
@@ -104,7 +104,7 @@ impl Porting for Twilio {
             return Ok(());
         }
         found.push(match self.create_request(submission, &unsent).await {
-            Err(Error::Refused(_, why)) => objection(&why),
+            Err(error) if error.is_rejected() => objection(refusal(&error).unwrap_or_default()),
             other => other?,
         });
         Ok(())
@@ -119,7 +119,7 @@ impl Porting for Twilio {
     }
 
     async fn add_comment(&self, _: &str, _: &str) -> Result<()> {
-        Err(Error::Retry("port-in requests at Twilio have no comments".into()))
+        Err("port-in requests at Twilio have no comments".into())
     }
 }
 

@@ -7,11 +7,14 @@ use crate::suppliers::samples::{FIRST, FOC, SECOND, address, port, submission};
 
 #[test]
 fn a_configured_url_stands_for_all_hosts() {
-    let twilio = Twilio(NumberSupplier {
-        url: "http://127.0.0.1:9/twilio/".into(),
-        account: "AC1".into(),
-        ..Default::default()
-    });
+    let twilio = Twilio(
+        NumberSupplier {
+            url: "http://127.0.0.1:9/twilio/".into(),
+            account: "AC1".into(),
+            ..Default::default()
+        },
+        HttpClient::default(),
+    );
     let url = |request: Result<RequestBuilder>| request.unwrap().build().unwrap().url().to_string();
     assert_eq!(
         url(twilio.request(Method::GET, "trunking", "/v1/Trunks")),
@@ -25,7 +28,7 @@ fn a_configured_url_stands_for_all_hosts() {
 
 #[test]
 fn an_address_is_sent_as_a_form_with_a_region() {
-    let request = http::request(Method::POST, "http://127.0.0.1/").unwrap();
+    let request = HttpClient::default().request(Policy::Provider, Method::POST, "http://127.0.0.1/").unwrap();
     let request = request.form(&numbers::address_form(&address(), true)).build().unwrap();
     let form = String::from_utf8_lossy(request.body().unwrap().as_bytes().unwrap());
     let mut fields: Vec<&str> = form.split('&').collect();

@@ -1,0 +1,117 @@
+//! The error of every exchange with another system.
+
+use std::fmt;
+use std::time::Duration;
+
+use tandem_transport::http::HttpClientError;
+use tandem_transport::smtp::MailError;
+
+/// What a failure means for the request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ErrorKind {
+    /// The request was not carried out, for a reason that can pass or that an administrator can repair.
+    Retry,
+    /// The other system refuses this very request, and would refuse it again. Other requests may succeed.
+    Rejected,
+    /// The request may have been carried out. An action that must happen once is looked up before it is repeated.
+    OutcomeUnknown,
+}
+
+/// A failed exchange with another system.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RemoteError {
+    pub kind: ErrorKind,
+    /// The cause, without a secret.
+    pub text: String,
+    /// The HTTP status, if the request got a response.
+    pub status: Option<u16>,
+    /// The least wait that the other system has asked for.
+    pub retry_after: Duration,
+}
+
+impl RemoteError {
+    pub fn new(kind: ErrorKind, text: impl Into<String>) -> RemoteError {
+        RemoteError { kind, text: text.into(), status: None, retry_after: Duration::ZERO }
+    }
+
+    /// The error for a response. Only a 4xx status says that the request was not carried out: a server error can come
+    /// from a proxy, and a redirect can lead to the result.
+    pub fn of_status(status: u16, text: impl Into<String>) -> RemoteError {
+        let kind = match status {
+            400 | 413 | 415 | 422 => ErrorKind::Rejected,
+            400..=499 => ErrorKind::Retry,
+            _ => ErrorKind::OutcomeUnknown,
+        };
+        RemoteError { status: Some(status), ..RemoteError::new(kind, text) }
+    }
+
+    pub fn is_rejected(&self) -> bool {
+        self.kind == ErrorKind::Rejected
+    }
+
+    /// The same error, for a client that knows better what its system means.
+    #[must_use]
+    pub fn with_kind(self, kind: ErrorKind) -> RemoteError {
+        RemoteError { kind, ..self }
+    }
+
+    /// The same error with the step that failed before its text.
+    #[must_use]
+    pub fn context(self, step: &str) -> RemoteError {
+        RemoteError { text: format!("{step}: {}", self.text), ..self }
+    }
+}
+
+impl fmt::Display for RemoteError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.text)
+    }
+}
+
+/// A bare text is a failure on Tandem's side, such as a wrong setting or an unreadable file.
+impl From<String> for RemoteError {
+    fn from(text: String) -> RemoteError {
+        RemoteError::new(ErrorKind::Retry, text)
+    }
+}
+
+impl From<&str> for RemoteError {
+    fn from(text: &str) -> RemoteError {
+        RemoteError::new(ErrorKind::Retry, text)
+    }
+}
+
+/// For a caller that never repeats the request, and only shows the error.
+impl From<RemoteError> for String {
+    fn from(error: RemoteError) -> String {
+        error.text
+    }
+}
+
+/// The request could not be started.
+impl From<HttpClientError> for RemoteError {
+    fn from(error: HttpClientError) -> RemoteError {
+        error.to_string().into()
+    }
+}
+
+/// Only a request that never had a connection is known not to have arrived.
+impl From<reqwest::Error> for RemoteError {
+    fn from(error: reqwest::Error) -> RemoteError {
+        let is_unsent = error.is_connect() || error.is_builder();
+        let kind = if is_unsent { ErrorKind::Retry } else { ErrorKind::OutcomeUnknown };
+        RemoteError::new(kind, tandem_transport::http::root_cause(&error).to_string())
+    }
+}
+
+impl From<&MailError> for RemoteError {
+    fn from(error: &MailError) -> RemoteError {
+        let kind = match error {
+            MailError::InvalidMessage(_) | MailError::Rejected(_) => ErrorKind::Rejected,
+            MailError::LoginRefused(_) => ErrorKind::Retry,
+            // `Refused` includes a connection that broke after the message.
+            MailError::Refused(_) | MailError::TimedOut(_) => ErrorKind::OutcomeUnknown,
+        };
+        RemoteError::new(kind, error.to_string())
+    }
+}
