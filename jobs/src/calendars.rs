@@ -20,8 +20,6 @@ use crate::runner::{Failure, Job};
 
 /// The timeout of one HTTP request.
 const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
-/// The most concurrent fetches per tenant, so that its unresponsive servers delay no other tenant.
-const CONCURRENCY_PER_TENANT: usize = 5;
 /// How far ahead events are read. They still apply while the calendar server is down.
 const LOOKAHEAD_MS: u64 = 24 * 3_600_000;
 /// The most bytes of an error that are stored.
@@ -175,6 +173,7 @@ impl Job for Fetch {
     const RETRY: Duration = Duration::from_secs(30);
     const RETRY_MAX: Duration = Self::PAUSE;
     const CONCURRENCY: usize = 50;
+    const PER_TENANT: usize = 5;
 
     fn keys(&self) -> Vec<Source> {
         let view = self.0.cluster.view();
@@ -186,8 +185,8 @@ impl Job for Fetch {
             .collect()
     }
 
-    fn may_start<'a>(source: &Source, running: impl Iterator<Item = &'a Source>) -> bool {
-        running.filter(|other| other.tenant == source.tenant).count() < CONCURRENCY_PER_TENANT
+    fn tenant(source: &Source) -> Option<TenantId> {
+        Some(source.tenant)
     }
 
     async fn run(&self, source: &Source, _: u32) -> Result<(), String> {

@@ -35,7 +35,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Egress;
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::{Command, Outcome, Principal, Role};
 
@@ -54,22 +54,22 @@ pub struct Service {
 }
 
 impl Service {
-    fn of<J: Job>(cluster: &Cluster, job: J) -> Service {
+    fn of<J: Job<E>, E: Into<RemoteError> + 'static>(cluster: &Cluster, job: J) -> Service {
         let (cluster, job) = (cluster.clone(), Arc::new(job));
         let start = move || -> JobFuture {
             let (cluster, own) = (cluster.clone(), cluster.clone());
             let alert = move |error: Option<&str>| {
-                own.alert_board().set(J::NAME, error.map(|error| failing::<J>(&own, error)))
+                own.alert_board().set(J::NAME, error.map(|error| failing(&own, J::NAME, error)))
             };
-            Box::pin(runner::run(Arc::clone(&job), move || runs_leader_jobs(&cluster), alert))
+            Box::pin(runner::run::<J, E>(Arc::clone(&job), move || runs_leader_jobs(&cluster), alert))
         };
         Service { name: J::NAME, start: Box::new(start) }
     }
 }
 
-fn failing<J: Job>(cluster: &Cluster, error: &str) -> Alert {
-    let message = format!("The job {} keeps failing on node {}: {error}", J::NAME, cluster.node_name());
-    Alert::warning(AlertKind::JobFailing, J::NAME, message)
+fn failing(cluster: &Cluster, job: &'static str, error: &str) -> Alert {
+    let message = format!("The job {job} keeps failing on node {}: {error}", cluster.node_name());
+    Alert::warning(AlertKind::JobFailing, job, message)
 }
 
 /// A witness leads only until a full node takes over, and starts no job meanwhile.

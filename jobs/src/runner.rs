@@ -1,17 +1,23 @@
 //! The loop that runs every job.
 //!
 //! Each task has a key and runs independently, so a slow destination delays no other. A key never runs twice
-//! concurrently.
+//! concurrently. Tenants take turns in a job's pool, and its last quarter is kept for those without a running task.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::stream::{self, BoxStream, StreamExt};
+use tandem_integrations::RemoteError;
+use tandem_state::TenantId;
 use tokio::task::{Id, JoinError, JoinSet};
 use tokio::time::Instant;
 
 /// Recurring work. Its progress is in the replicated state or on disk, so that the next leader continues it.
-pub trait Job: Send + Sync + 'static {
+///
+/// A job that delivers to other systems fails with a [`RemoteError`], whose `retry_after` lengthens the back-off.
+pub trait Job<E = String>: Send + Sync + 'static {
     /// Names one task, such as a feed or an e-mail.
     type Key: Clone + Ord + Send + Sync + 'static;
 
@@ -28,14 +34,33 @@ pub trait Job: Send + Sync + 'static {
     const RETRY_MAX: Duration = Self::RETRY;
     /// The most tasks that run at once.
     const CONCURRENCY: usize = usize::MAX;
+    /// The most tasks of one tenant that run at once.
+    const PER_TENANT: usize = usize::MAX;
+    /// The most tasks that run at once after a failure, so that dead servers leave room for working ones.
+    const RETRIES_MAX: usize = usize::MAX;
     /// Whether a failure shows in an alert of its own. If not, a task that keeps failing raises `job_failing`.
     const HAS_OWN_ALERT: bool = false;
 
-    /// The tasks that exist now, in the order in which they start.
+    /// The tasks that exist now, in the order in which each tenant's start.
     fn keys(&self) -> Vec<Self::Key>;
 
     /// Runs one task, which has failed `failures` times in a row. The task bounds its own time.
-    fn run(&self, key: &Self::Key, failures: u32) -> impl Future<Output = Result<(), String>> + Send;
+    fn run(&self, key: &Self::Key, failures: u32) -> impl Future<Output = Result<(), E>> + Send;
+
+    /// The tenant whose share of the pool a task uses.
+    fn tenant(_key: &Self::Key) -> Option<TenantId> {
+        None
+    }
+
+    /// Whether a task is a retry, for a job that stores its failures itself.
+    fn is_retry(_key: &Self::Key) -> bool {
+        false
+    }
+
+    /// Each item starts a round at once, for tasks that cannot wait for the interval.
+    fn wakeups(&self) -> BoxStream<'static, ()> {
+        stream::pending().boxed()
+    }
 
     /// Whether a task may start while these tasks are running.
     fn may_start<'a>(_key: &Self::Key, _running: impl Iterator<Item = &'a Self::Key>) -> bool {
@@ -73,73 +98,130 @@ struct Finished {
 /// A task that has failed for this long raises an alert. A shorter failure is often an election.
 const FAILING_MAX: Duration = Duration::from_secs(10);
 
-struct Runner<J: Job> {
+struct Runner<J: Job<E>, E> {
     job: Arc<J>,
-    tasks: JoinSet<Result<(), String>>,
+    tasks: JoinSet<Result<(), RemoteError>>,
     running: HashMap<Id, J::Key>,
+    /// The keys of `running` that are retries.
+    retrying: BTreeSet<J::Key>,
     finished: BTreeMap<J::Key, Finished>,
+    /// The number of the last start of each tenant that has tasks.
+    last_start: BTreeMap<Option<TenantId>, u64>,
+    starts: u64,
     next_round: Instant,
+    error: PhantomData<fn() -> E>,
 }
 
 /// Runs a job for ever. Dropping the future cancels its tasks. After each round, `alert` gets the error of a task that
 /// keeps failing.
-pub async fn run<J: Job>(job: Arc<J>, is_leader: impl Fn() -> bool, alert: impl Fn(Option<&str>)) {
-    let mut runner = Runner {
+pub async fn run<J: Job<E>, E: Into<RemoteError> + 'static>(
+    job: Arc<J>,
+    is_leader: impl Fn() -> bool,
+    alert: impl Fn(Option<&str>),
+) {
+    let mut wakeups = job.wakeups().fuse();
+    let mut runner = Runner::<J, E> {
         job,
         tasks: JoinSet::new(),
         running: HashMap::new(),
+        retrying: BTreeSet::new(),
         finished: BTreeMap::new(),
+        last_start: BTreeMap::new(),
+        starts: 0,
         next_round: Instant::now() + J::INTERVAL,
+        error: PhantomData,
     };
     // The series start at 0, so that an alert sees the first failure as an increase.
-    ["ok", "error"].into_iter().for_each(|result| count::<J>(result, 0));
+    ["ok", "error"].into_iter().for_each(|result| count(J::NAME, result, 0));
     loop {
         tokio::select! {
             Some(joined) = runner.tasks.join_next_with_id() => runner.finish(joined),
+            Some(()) = wakeups.next() => {}
             () = tokio::time::sleep_until(runner.next_round) => runner.next_round = Instant::now() + J::INTERVAL,
+        }
+        while let Some(joined) = runner.tasks.try_join_next_with_id() {
+            runner.finish(joined);
         }
         runner.start_due(!J::LEADER_ONLY || is_leader());
         alert(runner.lasting_error().filter(|_| !J::HAS_OWN_ALERT));
     }
 }
 
-impl<J: Job> Runner<J> {
+impl<J: Job<E>, E: Into<RemoteError> + 'static> Runner<J, E> {
     fn start_due(&mut self, is_active: bool) {
         if !is_active {
             self.job.stand_by();
         }
         let keys = if is_active { self.job.keys() } else { Vec::new() };
-        let present: BTreeSet<&J::Key> = keys.iter().collect();
+        let mut present: BTreeSet<&J::Key> = keys.iter().collect();
         self.finished.retain(|key, _| present.contains(key));
         let failures = self.finished.iter().filter_map(|(key, last)| Some((key, last.failure.as_ref()?)));
         self.job.report(failures.collect());
-        let now = Instant::now();
-        for key in keys {
-            if self.running.len() >= J::CONCURRENCY {
-                return;
-            }
-            let is_due = self.finished.get(&key).is_none_or(|last| last.not_before <= now);
-            if is_due
-                && !self.running.values().any(|other| *other == key)
-                && J::may_start(&key, self.running.values())
-            {
-                self.start(key);
+        let (now, busy) = (Instant::now(), BTreeSet::from_iter(self.running.values()));
+        let mut due: BTreeMap<Option<TenantId>, VecDeque<J::Key>> = BTreeMap::new();
+        // A key that is listed twice starts once.
+        for key in keys.iter().filter(|key| present.remove(*key)) {
+            let queue = due.entry(J::tenant(key)).or_default();
+            if !busy.contains(key) && self.finished.get(key).is_none_or(|last| last.not_before <= now) {
+                queue.push_back(key.clone());
             }
         }
+        self.last_start.retain(|tenant, _| due.contains_key(tenant));
+        self.start_in_turns(due);
+    }
+
+    /// The tenant with the fewest running tasks goes first, and among equals the one that has waited longest.
+    fn start_in_turns(&mut self, mut due: BTreeMap<Option<TenantId>, VecDeque<J::Key>>) {
+        let mut counts: BTreeMap<Option<TenantId>, usize> = BTreeMap::new();
+        self.running.values().for_each(|key| *counts.entry(J::tenant(key)).or_default() += 1);
+        let turn = |tenant: &Option<TenantId>| {
+            (counts.get(tenant).copied().unwrap_or(0), self.last_start.get(tenant).copied(), *tenant)
+        };
+        let mut turns: BTreeSet<_> = due.keys().map(turn).collect();
+        while let Some((running, _, tenant)) = turns.pop_first() {
+            let Some(queue) = due.get_mut(&tenant).filter(|_| self.has_room(tenant, running)) else {
+                continue;
+            };
+            let Some(key) = std::iter::from_fn(|| queue.pop_front()).find(|key| self.may_start(key)) else {
+                continue;
+            };
+            self.start(key);
+            turns.insert((running + 1, Some(self.starts), tenant));
+        }
+    }
+
+    fn has_room(&self, tenant: Option<TenantId>, running: usize) -> bool {
+        let reserve = if tenant.is_some() && running > 0 { J::CONCURRENCY / 4 } else { 0 };
+        self.running.len() < J::CONCURRENCY - reserve && (tenant.is_none() || running < J::PER_TENANT)
+    }
+
+    fn may_start(&self, key: &J::Key) -> bool {
+        (self.retrying.len() < J::RETRIES_MAX || !self.is_retry(key))
+            && J::may_start(key, self.running.values())
+    }
+
+    fn is_retry(&self, key: &J::Key) -> bool {
+        J::is_retry(key) || self.last_failure(key).is_some()
     }
 
     fn start(&mut self, key: J::Key) {
         let failures = self.last_failure(&key).map_or(0, |failure| failure.count);
         let (job, task_key) = (Arc::clone(&self.job), key.clone());
-        let task = self.tasks.spawn(async move { job.run(&task_key, failures).await });
+        let task = self.tasks.spawn(async move { job.run(&task_key, failures).await.map_err(E::into) });
+        if self.is_retry(&key) {
+            self.retrying.insert(key.clone());
+        }
+        self.starts += 1;
+        self.last_start.insert(J::tenant(&key), self.starts);
         self.running.insert(task.id(), key);
     }
 
     /// A panic in a task counts as its failure.
-    fn finish(&mut self, joined: Result<(Id, Result<(), String>), JoinError>) {
-        let (id, result) = joined.unwrap_or_else(|panic| (panic.id(), Err(panic.to_string())));
+    fn finish(&mut self, joined: Result<(Id, Result<(), RemoteError>), JoinError>) {
+        let (id, result) = joined.unwrap_or_else(|panic| (panic.id(), Err(panic.to_string().into())));
         let Some(key) = self.running.remove(&id) else { return };
-        count::<J>(if result.is_ok() { "ok" } else { "error" }, 1);
+        self.retrying.remove(&key);
+        count(J::NAME, if result.is_ok() { "ok" } else { "error" }, 1);
         let failure = result.err().map(|error| self.failure_of(&key, error));
         let wait = failure.as_ref().map_or(J::PAUSE, |failure| failure.wait);
         // Never before the next round: a task that ends at once must not spin.
@@ -155,11 +237,11 @@ impl<J: Job> Runner<J> {
         failures.find(|failure| failure.count > 1).map(|failure| failure.error.as_str())
     }
 
-    fn failure_of(&self, key: &J::Key, error: String) -> Failure {
+    fn failure_of(&self, key: &J::Key, error: RemoteError) -> Failure {
         let last = self.last_failure(key);
         let before = last.map_or(0, |last| last.count);
-        let wait = J::RETRY.saturating_mul(1 << before.min(16)).min(J::RETRY_MAX);
-        let failure = Failure { error, count: before.saturating_add(1), wait };
+        let wait = J::RETRY.saturating_mul(1 << before.min(16)).max(error.retry_after).min(J::RETRY_MAX);
+        let failure = Failure { error: error.text, count: before.saturating_add(1), wait };
         self.job.log_failure(key, &failure, last.is_some_and(|last| last.error == failure.error));
         failure
     }
@@ -169,107 +251,9 @@ impl<J: Job> Runner<J> {
     }
 }
 
-fn count<J: Job>(result: &'static str, tasks: u64) {
-    metrics::counter!("tandem_job_tasks_total", "service" => J::NAME, "result" => result).increment(tasks);
+fn count(service: &'static str, result: &'static str, tasks: u64) {
+    metrics::counter!("tandem_job_tasks_total", "service" => service, "result" => result).increment(tasks);
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::Mutex;
-    use std::sync::atomic::{AtomicBool, Ordering};
-
-    use super::*;
-
-    /// A job whose keys select how their tasks behave.
-    struct Scripted {
-        keys: Vec<&'static str>,
-        began: Instant,
-        starts: Mutex<Vec<(&'static str, u64)>>,
-        reported: Mutex<Vec<(&'static str, u32)>>,
-        is_leader: AtomicBool,
-    }
-
-    impl Job for Scripted {
-        type Key = &'static str;
-        const NAME: &'static str = "scripted";
-        const INTERVAL: Duration = Duration::from_secs(1);
-        const RETRY: Duration = Duration::from_secs(2);
-        const RETRY_MAX: Duration = Duration::from_secs(8);
-        const CONCURRENCY: usize = 2;
-
-        fn keys(&self) -> Vec<&'static str> {
-            self.keys.clone()
-        }
-
-        async fn run(&self, key: &&'static str, _: u32) -> Result<(), String> {
-            self.starts.lock().unwrap().push((key, self.began.elapsed().as_secs()));
-            match *key {
-                "fails" => Err("refused".to_owned()),
-                "panics" => panic!("a fault in the task"),
-                "succeeds" => Ok(()),
-                _ => std::future::pending().await,
-            }
-        }
-
-        fn log_failure(&self, _: &&'static str, _: &Failure, _: bool) {}
-
-        fn report(&self, failures: Vec<(&&'static str, &Failure)>) {
-            *self.reported.lock().unwrap() =
-                failures.iter().map(|(key, failure)| (**key, failure.count)).collect();
-        }
-    }
-
-    impl Scripted {
-        fn start(keys: &[&'static str]) -> Arc<Scripted> {
-            let job = Arc::new(Scripted {
-                keys: keys.to_vec(),
-                began: Instant::now(),
-                starts: Mutex::default(),
-                reported: Mutex::default(),
-                is_leader: AtomicBool::new(true),
-            });
-            let shared_job = Arc::clone(&job);
-            tokio::spawn(run(Arc::clone(&job), move || shared_job.is_leader.load(Ordering::SeqCst), |_| ()));
-            job
-        }
-
-        /// The seconds at which a key has started, up to `second`.
-        async fn starts_until(&self, key: &str, second: u64) -> Vec<u64> {
-            tokio::time::sleep_until(self.began + Duration::from_millis(second * 1_000 + 500)).await;
-            self.starts.lock().unwrap().iter().filter(|(of, _)| *of == key).map(|(_, at)| *at).collect()
-        }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn the_backoff_doubles_up_to_its_limit_after_an_error_or_a_panic() {
-        let job = Scripted::start(&["fails", "panics"]);
-        assert_eq!(job.starts_until("fails", 24).await, [1, 3, 7, 15, 23]);
-        assert_eq!(job.starts_until("panics", 24).await, [1, 3, 7, 15, 23]);
-        assert_eq!(*job.reported.lock().unwrap(), [("fails", 5), ("panics", 5)]);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_task_that_hangs_runs_once_and_delays_no_other() {
-        let job = Scripted::start(&["hangs", "succeeds"]);
-        assert_eq!(job.starts_until("succeeds", 3).await, [1, 2, 3]);
-        assert_eq!(job.starts_until("hangs", 3).await, [1]);
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn no_more_tasks_run_than_the_job_allows() {
-        let job = Scripted::start(&["hangs", "hangs too", "succeeds"]);
-        assert_eq!(job.starts_until("hangs too", 3).await, [1]);
-        assert!(job.starts_until("succeeds", 3).await.is_empty());
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn only_the_leader_starts_tasks_and_a_new_term_has_no_backoff() {
-        let job = Scripted::start(&["fails"]);
-        assert_eq!(job.starts_until("fails", 7).await, [1, 3, 7]);
-        job.is_leader.store(false, Ordering::SeqCst);
-        assert_eq!(job.starts_until("fails", 9).await, [1, 3, 7]);
-        assert!(job.reported.lock().unwrap().is_empty());
-        job.is_leader.store(true, Ordering::SeqCst);
-        assert_eq!(job.starts_until("fails", 10).await, [1, 3, 7, 10]);
-    }
-}
+mod tests;
