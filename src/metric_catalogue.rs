@@ -747,6 +747,11 @@ const ACTORS: &[Metric] = &[
     )
     .by(&["service"]),
     counter(
+        "tandem_deliveries_set_aside_total",
+        "Items that a background job has given up, so that it can deliver the others. `service` is the job's name.",
+    )
+    .by(&["service"]),
+    counter(
         "tandem_job_tasks_total",
         "Finished tasks of a background job. `service` is `account-reviews`, `backups`, \
          `billing-periods`, `calendars`, \

@@ -27,6 +27,7 @@ mod reviews;
 pub mod runner;
 mod sms;
 mod suppliers;
+mod tasks;
 mod transcripts;
 mod webhooks;
 
@@ -149,6 +150,10 @@ async fn run_once(job: impl Job) -> Result<(), String> {
         job.run(&key, 0).await?;
     }
     Ok(())
+}
+
+fn count_set_aside(service: &'static str) {
+    metrics::counter!("tandem_deliveries_set_aside_total", "service" => service).increment(1);
 }
 
 /// Proposes a command with this node as the principal. After an error, the command may or may not have been applied.

@@ -20,6 +20,7 @@ use tandem_transport::smtp::{Attachment, Email, MailError};
 use self::rejections::Rejections;
 use self::submission::submit;
 use crate::runner::{Failure, Job};
+use crate::tasks::{self, Tasks};
 
 /// The timeout of a mail's first SMTP exchange. It doubles with each retry, so that a slow server eventually accepts
 /// the mail.
@@ -48,7 +49,15 @@ impl Outbox {
     }
 }
 
-impl Job for Outbox {
+/// A mail that every relay rejects stays in the outbox, where `tandem doctor` shows it. [`Rejections`] keeps its retries
+/// away from the relays.
+impl Tasks for Outbox {
+    async fn perform(&self, key: &MailKey, failures: u32) -> Result<(), RemoteError> {
+        send(self, key, TIMEOUT.saturating_mul(1 << failures.min(8)).min(TIMEOUT_MAX)).await
+    }
+}
+
+impl Job<RemoteError> for Outbox {
     type Key = MailKey;
     const NAME: &'static str = "mail";
     const INTERVAL: Duration = Duration::from_secs(1);
@@ -57,6 +66,7 @@ impl Job for Outbox {
     const RETRY: Duration = Duration::from_secs(5);
     const RETRY_MAX: Duration = Duration::from_secs(1_800);
     const CONCURRENCY: usize = 8;
+    const PER_TENANT: usize = 4;
 
     fn keys(&self) -> Vec<MailKey> {
         let view = self.egress.cluster().view();
@@ -68,9 +78,12 @@ impl Job for Outbox {
             .collect()
     }
 
-    async fn run(&self, key: &MailKey, failures: u32) -> Result<(), String> {
-        let timeout = TIMEOUT.saturating_mul(1 << failures.min(8)).min(TIMEOUT_MAX);
-        Ok(send(self, key, timeout).await?)
+    fn tenant((tenant, _): &MailKey) -> Option<TenantId> {
+        Some(*tenant)
+    }
+
+    async fn run(&self, task: &MailKey, failures: u32) -> Result<(), RemoteError> {
+        tasks::run(self, self.egress.cluster(), task, failures).await
     }
 
     fn log_failure(&self, (tenant, id): &MailKey, failure: &Failure, _: bool) {

@@ -44,19 +44,17 @@ impl Worker for Notices {
         let mail = Reader::new(&view, *tenant, node_url).and_then(|reader| compose(&reader, *id, topic));
         let Some(mail) = mail else { return Ok(()) };
         let attachments = attachments(cluster, documents(&view, *tenant, topic)).await?;
-        match mail.send_with(egress, &attachments, TIMEOUT).await {
-            Ok(()) => Ok(()),
-            // A supplier's mail stays in the outbox, because the customer would otherwise wait for a lost order.
-            Err(error) if error.is_rejected() && !is_for_supplier(topic) => {
-                metrics::counter!("tandem_mails_refused_total").increment(1);
-                tracing::warn!(alert = "message_lost", %tenant, ?topic, why = error.text, "a notice was rejected, and is dropped");
-                Ok(())
-            }
-            Err(error) => {
-                metrics::counter!("tandem_mails_refused_total").increment(1);
-                Err(error)
-            }
+        let Err(error) = mail.send_with(egress, &attachments, TIMEOUT).await else { return Ok(()) };
+        metrics::counter!("tandem_mails_refused_total").increment(1);
+        if Notices::drops(work, &error) {
+            tracing::warn!(alert = "message_lost", %tenant, ?topic, why = error.text, "a notice was rejected, and is dropped");
         }
+        Err(error)
+    }
+
+    /// A supplier's mail stays in the outbox, because the customer would otherwise wait for a lost order.
+    fn drops(work: &Work, error: &RemoteError) -> bool {
+        error.is_rejected() && matches!(work, Work::Mail(_, _, topic) if !is_for_supplier(topic))
     }
 }
 

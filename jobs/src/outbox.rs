@@ -1,4 +1,4 @@
-//! Runs the tasks of the replicated outbox, which act at other systems.
+//! Runs the tasks of the commerce outbox, which act at suppliers, gateways, redirect services and mail relays.
 //!
 //! A [`Worker`] advances one task as far as it can. This module records its last error in the state, polls a task that
 //! waits for the other system, and removes one that is done.
@@ -14,11 +14,13 @@ use tandem_state::{State, TenantId};
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
+use crate::tasks::{self, Tasks};
 
 /// The most tasks that run at once for one supplier, gateway or service.
 const PER_DESTINATION: usize = 4;
 /// The limit for one run, beyond the timeouts of its requests.
 const RUN_TIMEOUT: Duration = Duration::from_secs(300);
+const RETRY_MAX: Duration = Duration::from_secs(600);
 /// A waiting task is polled at a twentieth of its age, within these bounds.
 const POLL_MIN: Duration = Duration::from_secs(1);
 const POLL_MAX: Duration = Duration::from_secs(300);
@@ -36,6 +38,11 @@ pub(crate) trait Worker: Send + Sync + 'static {
     /// Advances a task. It may run again at any point, also on another node, so it must look an action up before it
     /// repeats it. After `Ok`, the task is removed unless [`State::is_outstanding`] holds; then it is polled.
     fn perform(&self, egress: &Egress, work: &Work) -> impl Future<Output = Result<(), RemoteError>> + Send;
+
+    /// Whether a task ends with this failure, which `perform` has made visible.
+    fn drops(_work: &Work, _error: &RemoteError) -> bool {
+        false
+    }
 }
 
 /// Commits a command for a tenant. Once this returns, this node's view has its result.
@@ -91,21 +98,55 @@ impl<W: Worker> Outbox<W> {
     }
 }
 
-impl<W: Worker> Job for Outbox<W> {
+impl<W: Worker> Tasks for Outbox<W> {
+    async fn perform(&self, (work, version, _): &Key, _: u32) -> Result<(), RemoteError> {
+        if !self.cluster.view().commerce.work.contains_key(work) {
+            return Ok(());
+        }
+        let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.egress, work)).await;
+        let result =
+            result.unwrap_or_else(|_| Err(RemoteError::new(ErrorKind::OutcomeUnknown, "the task timed out")));
+        if result.as_ref().is_err_and(|error| W::drops(work, error)) {
+            return result;
+        }
+        let poll = self.conclude(work, *version, &result).await?;
+        match result {
+            Ok(()) => {
+                self.waits().insert((work.clone(), *version), Instant::now() + poll);
+                Ok(())
+            }
+            // A rate limit concerns all tasks for the destination, so this one keeps its place while it waits.
+            Err(error) if error.status == Some(429) => {
+                tokio::time::sleep(error.retry_after.min(RETRY_MAX)).await;
+                Err(RemoteError { retry_after: Duration::ZERO, ..error })
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Any other failing task stays in `GET /v1/tasks` with its error, for an operator.
+    async fn set_aside(&self, (work, version, _): &Key, error: &RemoteError, _: u32) -> Result<bool, String> {
+        if !W::drops(work, error) {
+            return Ok(false);
+        }
+        crate::commit(&self.cluster, Action::Finish(work.clone(), *version).into()).await.map(|()| true)
+    }
+}
+
+impl<W: Worker> Job<RemoteError> for Outbox<W> {
     type Key = Key;
     const NAME: &'static str = W::NAME;
     const HAS_OWN_ALERT: bool = true;
     const INTERVAL: Duration = Duration::from_millis(250);
     const RETRY: Duration = Duration::from_secs(1);
-    const RETRY_MAX: Duration = Duration::from_secs(600);
+    const RETRY_MAX: Duration = RETRY_MAX;
     const CONCURRENCY: usize = 32;
 
     fn keys(&self) -> Vec<Key> {
         let (view, now, mut waits) = (self.cluster.view(), Instant::now(), self.waits());
         waits.retain(|_, until| *until > now);
         // A failing task stays listed, so that the runner keeps its back-off.
-        let tasks = view.commerce.work.iter();
-        let due = tasks.filter(|(work, status)| {
+        let due = view.commerce.work.iter().filter(|(work, status)| {
             !status.error.is_empty() || !waits.contains_key(&((*work).clone(), status.version))
         });
         due.filter_map(|(work, status)| {
@@ -119,26 +160,18 @@ impl<W: Worker> Job for Outbox<W> {
         same.len() < PER_DESTINATION && same.iter().all(|other| other.0 != *work)
     }
 
-    async fn run(&self, (work, version, _): &Key, _: u32) -> Result<(), String> {
-        // A deposed leader must not act, and a new one must see all that its predecessor committed.
-        let position = self.cluster.read_index().await.map_err(|error| error.to_string())?;
-        if !self.cluster.wait_applied(position, RUN_TIMEOUT).await
-            || !self.cluster.view().commerce.work.contains_key(work)
-        {
-            return Ok(());
+    fn tenant((work, ..): &Key) -> Option<TenantId> {
+        match work {
+            Work::Order(tenant, _)
+            | Work::Port(tenant, _)
+            | Work::Payment(tenant, _)
+            | Work::Mail(_, tenant, _) => Some(*tenant),
+            Work::Release(_) | Work::DetachCard(..) | Work::Redirect(_) => None,
         }
-        let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.egress, work)).await;
-        let result =
-            result.unwrap_or_else(|_| Err(RemoteError::new(ErrorKind::OutcomeUnknown, "the task timed out")));
-        let poll = self.conclude(work, *version, &result).await?;
-        match result {
-            Ok(()) => drop(self.waits().insert((work.clone(), *version), Instant::now() + poll)),
-            Err(error) => {
-                tokio::time::sleep(error.retry_after.min(Self::RETRY_MAX)).await;
-                return Err(error.text);
-            }
-        }
-        Ok(())
+    }
+
+    async fn run(&self, task: &Key, failures: u32) -> Result<(), RemoteError> {
+        tasks::run(self, &self.cluster, task, failures).await
     }
 
     fn log_failure(&self, (work, _, destination): &Key, failure: &Failure, is_repeat: bool) {

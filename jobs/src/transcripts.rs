@@ -13,6 +13,7 @@ use tandem_state::integrations::speech::{AudioKey, AudioKind, SpeechAction, Tran
 use tandem_state::{ClusterTime, FileHash, TenantId};
 
 use crate::runner::{Failure, Job};
+use crate::tasks::{self, Tasks};
 
 /// With the back-off, this many tries take about an hour.
 const TRIES_MAX: u32 = 12;
@@ -20,6 +21,8 @@ const TRIES_MAX: u32 = 12;
 const LANE_MAX: usize = 2;
 /// The files of one tenant and kind that are considered in a round.
 const TENANT_TASKS_MAX: usize = 4;
+/// The files that fail by themselves, and are considered in addition.
+const SUSPECTS_MAX: usize = 16;
 
 /// One file. Tasks sort by their time in the queue.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,9 +38,45 @@ pub(crate) struct Transcripts {
     egress: Egress,
     /// The turns that each task has finished, so that a retry does not send them again.
     progress: Mutex<BTreeMap<Task, Vec<Segment>>>,
+    /// The files that cannot be read, or that the service has answered with 500.
+    suspects: Mutex<BTreeSet<AudioKey>>,
 }
 
-impl Job for Transcripts {
+/// The first files of one tenant and kind. The others wait, so that an outage of the service uses up none of their tries.
+#[derive(Default)]
+struct Window {
+    files: usize,
+    suspects: usize,
+}
+
+impl Window {
+    fn admits(&mut self, is_suspect: bool) -> bool {
+        if is_suspect && self.suspects < SUSPECTS_MAX {
+            self.suspects += 1;
+            return true;
+        }
+        self.files += 1;
+        self.files <= TENANT_TASKS_MAX
+    }
+}
+
+impl Tasks for Transcripts {
+    async fn perform(&self, task: &Task, _: u32) -> Result<(), RemoteError> {
+        let Some(segments) = self.transcribe(task).await? else { return Ok(()) };
+        Ok(self.finish(task, self.store(task, &segments).await?).await?)
+    }
+
+    /// The error takes the transcript's place.
+    async fn set_aside(&self, task: &Task, error: &RemoteError, failures: u32) -> Result<bool, String> {
+        if !error.is_rejected() && failures + 1 < TRIES_MAX {
+            return Ok(false);
+        }
+        let failed = Transcript { sound: task.file, error: error.text.clone(), ..Transcript::default() };
+        self.finish(task, failed).await.map(|()| true)
+    }
+}
+
+impl Job<RemoteError> for Transcripts {
     type Key = Task;
     const NAME: &'static str = "transcripts";
     const HAS_OWN_ALERT: bool = true;
@@ -48,11 +87,11 @@ impl Job for Transcripts {
 
     fn keys(&self) -> Vec<Task> {
         let view = self.cluster.view();
-        let (mut tasks, mut counts) = (BTreeSet::new(), BTreeMap::new());
+        let (mut tasks, mut windows) = (BTreeSet::new(), BTreeMap::<_, Window>::new());
+        let mut suspects = self.suspects();
+        suspects.retain(|audio| view.integrations.pending_transcripts.contains_key(audio));
         for (audio, pending) in &view.integrations.pending_transcripts {
-            let count = counts.entry((audio.tenant, audio.kind)).or_insert(0_usize);
-            *count += 1;
-            if *count <= TENANT_TASKS_MAX
+            if windows.entry((audio.tenant, audio.kind)).or_default().admits(suspects.contains(audio))
                 && let Some((file, (_, service))) = view.audio_of(audio).zip(view.speech_of(audio.tenant))
             {
                 tasks.insert(Task {
@@ -75,20 +114,12 @@ impl Job for Transcripts {
         lane.len() < LANE_MAX && lane.iter().all(|other| other.audio.tenant != task.audio.tenant)
     }
 
-    async fn run(&self, task: &Task, failures: u32) -> Result<(), String> {
-        let transcript = match self.transcribe(task).await {
-            Ok(Some(segments)) => self.store(task, &segments).await?,
-            Ok(None) => return Ok(()),
-            Err(error) if error.is_rejected() || failures + 1 >= TRIES_MAX => {
-                Transcript { sound: task.file, error: error.text, ..Transcript::default() }
-            }
-            Err(error) => return Err(error.text),
-        };
-        let result = if transcript.error.is_empty() { "ok" } else { "error" };
-        let finish = IntegrationAction::Speech(SpeechAction::Finish(task.audio.clone(), transcript));
-        crate::commit(&self.cluster, finish.into()).await?;
-        metrics::counter!("tandem_transcripts_total", "result" => result).increment(1);
-        Ok(())
+    fn tenant(task: &Task) -> Option<TenantId> {
+        Some(task.audio.tenant)
+    }
+
+    async fn run(&self, task: &Task, failures: u32) -> Result<(), RemoteError> {
+        tasks::run(self, &self.cluster, task, failures).await
     }
 
     fn log_failure(&self, task: &Task, failure: &Failure, is_repeat: bool) {
@@ -118,22 +149,43 @@ impl Job for Transcripts {
 
 impl Transcripts {
     pub(crate) fn new(egress: &Egress) -> Transcripts {
-        Transcripts { cluster: egress.cluster().clone(), egress: egress.clone(), progress: Mutex::default() }
+        Transcripts {
+            cluster: egress.cluster().clone(),
+            egress: egress.clone(),
+            progress: Mutex::default(),
+            suspects: Mutex::default(),
+        }
     }
 
     fn progress(&self) -> MutexGuard<'_, BTreeMap<Task, Vec<Segment>>> {
         self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn suspects(&self) -> MutexGuard<'_, BTreeSet<AudioKey>> {
+        self.suspects.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn finish(&self, task: &Task, transcript: Transcript) -> Result<(), String> {
+        let result = if transcript.error.is_empty() { "ok" } else { "error" };
+        let finish = IntegrationAction::Speech(SpeechAction::Finish(task.audio.clone(), transcript));
+        crate::commit(&self.cluster, finish.into()).await?;
+        metrics::counter!("tandem_transcripts_total", "result" => result).increment(1);
+        Ok(())
+    }
+
     /// Returns `None` if the task was withdrawn.
     async fn transcribe(&self, task: &Task) -> Result<Option<Vec<Segment>>, RemoteError> {
-        let (channels, turns) = self.read(task.file).await?;
+        let suspect = || _ = self.suspects().insert(task.audio.clone());
+        let (channels, turns) = self.read(task.file).await.inspect_err(|_| suspect())?;
         let mut segments = self.progress().get(task).cloned().unwrap_or_default();
         for turn in turns.into_iter().skip(segments.len()) {
             let Some(client) = self.client(task) else { return Ok(None) };
             match client.transcribe(&channels.wav(turn)).await {
                 Ok(text) => segments.push(turn.with_text(text)),
                 Err(error) => {
+                    if error.status == Some(500) {
+                        suspect();
+                    }
                     self.progress().insert(task.clone(), segments);
                     return Err(error);
                 }
@@ -171,5 +223,18 @@ impl Transcripts {
             transcript.file = Some(self.cluster.store_file(json).await.map_err(|error| error.to_string())?);
         }
         Ok(transcript)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_that_fail_by_themselves_hold_up_no_later_one() {
+        let mut window = Window::default();
+        assert!((0..SUSPECTS_MAX).all(|_| window.admits(true)));
+        assert_eq!((0..10).filter(|_| window.admits(false)).count(), TENANT_TASKS_MAX);
+        assert!(!window.admits(true));
     }
 }

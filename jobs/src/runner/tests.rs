@@ -1,4 +1,3 @@
-
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 

@@ -13,9 +13,13 @@ use tandem_state::emergency::registration::{AddressRegistration, DidAddress, Reg
 use tandem_state::{Command, State, TenantId};
 
 use crate::runner::{Failure, Job};
+use crate::tasks::{self, Tasks};
 
-/// The most DIDs that are under way. The others wait for their turn.
+/// The most DIDs that are under way, in all and for one tenant. The others wait for their turn.
 const TASKS_MAX: usize = 500;
+const TENANT_TASKS_MAX: usize = 100;
+/// With the back-off, this many tries take about four minutes.
+const REJECTIONS_MAX: u32 = 8;
 /// A stage that lasts longer fails, and so becomes an operator's task.
 const PATIENCE_MS: u64 = 3_600_000;
 
@@ -95,29 +99,9 @@ impl Task {
     }
 }
 
-impl Job for EmergencyAddresses {
-    type Key = (TenantId, String);
-    const NAME: &'static str = "emergency-addresses";
-    const INTERVAL: Duration = Duration::from_secs(2);
-    const PAUSE: Duration = Duration::from_secs(5);
-    const RETRY: Duration = Duration::from_secs(2);
-    const RETRY_MAX: Duration = Duration::from_secs(300);
-    const CONCURRENCY: usize = 4;
-
-    fn keys(&self) -> Vec<(TenantId, String)> {
-        let view = self.0.cluster().view();
-        let state: &State = &view;
-        if !state.all_of::<NumberSupplier>(TenantId::PROVIDER).any(NumberSupplier::has_api) {
-            return Vec::new();
-        }
-        let all = state.tenants.by_name.values().flat_map(|tenant| DidAddress::unregistered(state, *tenant));
-        // The supplier has a ported number only after the cut-over.
-        let due = all.filter(|did| did.pending_at().is_some() && state.find_hosted_did(did.number).is_some());
-        due.take(TASKS_MAX).map(|did| (did.tenant, did.number.to_owned())).collect()
-    }
-
+impl Tasks for EmergencyAddresses {
     /// Goes through the stages until the supplier makes it wait.
-    async fn run(&self, key: &(TenantId, String), _: u32) -> std::result::Result<(), String> {
+    async fn perform(&self, key: &(TenantId, String), _: u32) -> Result<()> {
         loop {
             let Some(task) = Task::open(&self.0.cluster().view(), key.0, &key.1) else { return Ok(()) };
             let result = match task.supplier.kind {
@@ -133,10 +117,60 @@ impl Job for EmergencyAddresses {
                 Ok(Some(next)) => next,
                 Ok(None) | Err(_) if task.is_overdue => task.failed(OVERDUE),
                 Ok(None) => return Ok(()),
-                Err(error) => return Err(error.text),
+                Err(error) => return Err(error),
             };
             crate::commit(self.0.cluster(), Command::RegisterAddress(Box::new(next))).await?;
         }
+    }
+
+    /// A DID that the supplier refuses to look up has no stage that could become overdue. It fails here instead.
+    async fn set_aside(
+        &self,
+        key: &(TenantId, String),
+        error: &RemoteError,
+        failures: u32,
+    ) -> std::result::Result<bool, String> {
+        let task = Task::open(&self.0.cluster().view(), key.0, &key.1);
+        let Some(task) = task.filter(|_| error.is_rejected() && failures + 1 >= REJECTIONS_MAX) else {
+            return Ok(false);
+        };
+        crate::commit(self.0.cluster(), Command::RegisterAddress(Box::new(task.failed(FAILED))))
+            .await
+            .map(|()| true)
+    }
+}
+
+impl Job<RemoteError> for EmergencyAddresses {
+    type Key = (TenantId, String);
+    const NAME: &'static str = "emergency-addresses";
+    const INTERVAL: Duration = Duration::from_secs(2);
+    const PAUSE: Duration = Duration::from_secs(5);
+    const RETRY: Duration = Duration::from_secs(2);
+    const RETRY_MAX: Duration = Duration::from_secs(300);
+    const CONCURRENCY: usize = 4;
+
+    fn keys(&self) -> Vec<(TenantId, String)> {
+        let view = self.0.cluster().view();
+        let state: &State = &view;
+        if !state.all_of::<NumberSupplier>(TenantId::PROVIDER).any(NumberSupplier::has_api) {
+            return Vec::new();
+        }
+        // The supplier has a ported number only after the cut-over.
+        let is_due =
+            |did: &DidAddress<'_>| did.pending_at().is_some() && state.find_hosted_did(did.number).is_some();
+        let of_tenant = |tenant: &TenantId| {
+            DidAddress::unregistered(state, *tenant).filter(is_due).take(TENANT_TASKS_MAX)
+        };
+        let due = state.tenants.by_name.values().flat_map(of_tenant);
+        due.take(TASKS_MAX).map(|did| (did.tenant, did.number.to_owned())).collect()
+    }
+
+    fn tenant((tenant, _): &(TenantId, String)) -> Option<TenantId> {
+        Some(*tenant)
+    }
+
+    async fn run(&self, key: &(TenantId, String), failures: u32) -> Result<()> {
+        tasks::run(self, self.0.cluster(), key, failures).await
     }
 
     fn log_failure(&self, key: &(TenantId, String), failure: &Failure, is_repeat: bool) {

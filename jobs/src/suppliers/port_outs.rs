@@ -27,17 +27,19 @@ const HORIZON_MS: u64 = 60 * 24 * 3_600_000;
 pub(crate) struct PortOuts(pub(crate) Egress);
 
 impl PortOuts {
+    /// A port order that the state refuses does not hide the later ones.
     async fn discover(&self, supplier: &NumberSupplier) -> Result<()> {
         let since = ClusterTime(self.0.cluster().now().0.saturating_sub(HORIZON_MS)).rfc3339();
+        let mut result = Ok(());
         for announced in Telnyx(supplier.clone(), self.0.http().clone())
             .port_outs(&[("filter[inserted_at][gte]", &since)])
             .await?
         {
             for (tenant, form) in forms(&self.0.cluster().view(), &supplier.name, &announced) {
-                self.open(tenant, form).await?;
+                result = result.and(self.open(tenant, form).await);
             }
         }
-        Ok(())
+        result
     }
 
     /// The state creates one port order for each reference, so this can be repeated.
