@@ -14,13 +14,13 @@ use jiff::tz::TimeZone;
 use ring::hmac;
 use tandem_billing::cdr::{CdrView, classic, csv};
 use tandem_cluster::Cluster;
-use tandem_cluster::archive::ArchiveError;
 use tandem_integrations::{Egress, Method, RemoteError, Response};
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
 use tandem_state::integrations::Counterpart;
 use tandem_state::{Command, State, TenantId};
 use tandem_transport::redirect;
 
+use crate::cursors::{self, Cursor};
 use crate::runner::{Failure, Job};
 use postgres::Database;
 
@@ -65,59 +65,50 @@ impl Feeds {
     }
 
     /// A database feed connects even without a pending CDR, so that wrong settings show at once.
-    async fn deliver(&self, key: &FeedKey, feed: &CdrFeed) -> Result<(), String> {
+    async fn deliver(&self, key: &FeedKey, feed: &CdrFeed, failures: u32) -> Result<(), RemoteError> {
         if !feed.writes_database() {
-            return self.send(key, None).await;
+            return self.send(key, None, failures).await;
         }
         let kept = self.databases().remove(key).filter(Database::is_open);
         let database = match kept {
             Some(database) => database,
             None => Database::open(&self.egress, feed).await?,
         };
-        self.send(key, Some(&database)).await?;
+        self.send(key, Some(&database), failures).await?;
         self.databases().insert(key.clone(), database);
         Ok(())
     }
 
     /// Sends all pending CDRs in batches, until the feed's settings change.
-    async fn send(&self, key: &FeedKey, database: Option<&Database>) -> Result<(), String> {
+    async fn send(
+        &self,
+        key: &FeedKey,
+        database: Option<&Database>,
+        failures: u32,
+    ) -> Result<(), RemoteError> {
         loop {
             let view = self.cluster.view();
             let position = view.billing.feed_positions.get(&key.name).copied();
             let Some((feed, from)) = key.find(&view).zip(position) else { return Ok(()) };
             // A database keeps the first row with an ID.
             let left_out = view.billing.restored_cdrs.filter(|_| database.is_none()).unwrap_or_default();
-            let (start, limit) = next_batch(from, left_out);
+            let (start, _) = next_batch(from, left_out);
+            let mut run = Run { feeds: self, key, feed, database, left_out, read_to: from };
             if start > from {
                 tracing::info!(
                     feed = key.name,
                     cdrs = start - from,
                     "left out the calls that the restore has ended"
                 );
-                crate::commit(&self.cluster, Command::AdvanceFeed { feed: key.name.clone(), next: start })
-                    .await?;
-                continue;
-            }
-            let cdrs = self.read(&view, from, limit).await?;
-            if cdrs.is_empty() {
+                self.advance(key, start).await?;
+            } else if !cursors::deliver(&mut run, failures).await? {
                 return Ok(());
             }
-            let next = from + cdrs.len() as u64;
-            match database {
-                Some(database) => database.insert(&cdrs).await?,
-                None => post(&self.egress, &view, feed, (from, next), cdrs).await?,
-            }
-            self.note(key, None);
-            crate::commit(&self.cluster, Command::AdvanceFeed { feed: key.name.clone(), next }).await?;
         }
     }
 
-    async fn read(&self, view: &State, from: u64, limit: usize) -> Result<Vec<CdrView>, String> {
-        let archive = self.cluster.archive();
-        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, limit)).await;
-        let cdrs =
-            read.map_err(|error| error.to_string())?.map_err(|error: ArchiveError| error.to_string())?;
-        Ok(cdrs.iter().map(|cdr| CdrView::for_operator(view, cdr)).collect())
+    async fn advance(&self, key: &FeedKey, next: u64) -> Result<(), String> {
+        crate::commit(&self.cluster, Command::AdvanceFeed { feed: key.name.clone(), next }).await
     }
 
     /// Sets or clears the feed's `last_error`, unless its settings have changed meanwhile.
@@ -125,6 +116,64 @@ impl Feeds {
         if key.find(&self.cluster.view()).is_some() {
             self.egress.report(counterpart(key), error);
         }
+    }
+}
+
+/// One feed, from its position on.
+struct Run<'a> {
+    feeds: &'a Feeds,
+    key: &'a FeedKey,
+    feed: &'a CdrFeed,
+    database: Option<&'a Database>,
+    left_out: (u64, u64),
+    read_to: u64,
+}
+
+impl Cursor for Run<'_> {
+    /// A CDR with its sequence number.
+    type Item = (u64, CdrView);
+    const NAME: &'static str = "cdr-feeds";
+    const BATCH_MAX: usize = BATCH_MAX;
+
+    async fn read(&mut self) -> Result<Option<Vec<(u64, CdrView)>>, RemoteError> {
+        let ((from, limit), archive) =
+            (next_batch(self.read_to, self.left_out), self.feeds.cluster.archive());
+        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, limit)).await;
+        let cdrs = read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        self.read_to = from + cdrs.len() as u64;
+        let view = self.feeds.cluster.view();
+        let page = (from..).zip(cdrs.iter().map(|cdr| CdrView::for_operator(&view, cdr)));
+        Ok((!cdrs.is_empty()).then(|| page.collect()))
+    }
+
+    fn may_send(&self, _: &(u64, CdrView)) -> bool {
+        self.key.find(&self.feeds.cluster.view()).is_some()
+    }
+
+    async fn send(&mut self, items: &[(u64, CdrView)]) -> Result<bool, RemoteError> {
+        let from = items.first().map_or(0, |(sequence, _)| *sequence);
+        let cdrs: Vec<CdrView> = items.iter().map(|(_, cdr)| cdr.clone()).collect();
+        let (range, view) = ((from, from + cdrs.len() as u64), self.feeds.cluster.view());
+        match self.database {
+            Some(database) => database.insert(&cdrs).await?,
+            None => post(&self.feeds.egress, &view, self.feed, range, cdrs).await?,
+        }
+        self.feeds.note(self.key, None);
+        Ok(true)
+    }
+
+    async fn pass(&mut self, items: &[(u64, CdrView)], _: Option<&RemoteError>) -> Result<(), String> {
+        let Some((last, _)) = items.last() else { return Ok(()) };
+        self.feeds.advance(self.key, last + 1).await
+    }
+
+    fn describe(&self, (sequence, cdr): &(u64, CdrView)) -> String {
+        format!("CDR {} (sequence number {sequence}) for the feed {}", cdr.id, self.key.name)
+    }
+
+    /// Somebody bills by these CDRs, so only a refusal of the content itself counts against one.
+    fn suspects_item(error: &RemoteError, failures: u32) -> bool {
+        error.is_rejected() && failures >= cursors::FAILURES_MIN
     }
 }
 
@@ -141,7 +190,7 @@ fn counterpart(key: &FeedKey) -> Counterpart {
     Counterpart::of::<CdrFeed>(TenantId::PROVIDER, &key.name)
 }
 
-impl Job for Feeds {
+impl Job<RemoteError> for Feeds {
     type Key = FeedKey;
     const NAME: &'static str = "cdr-feeds";
     const INTERVAL: Duration = Duration::from_secs(1);
@@ -156,11 +205,11 @@ impl Job for Feeds {
         keys
     }
 
-    async fn run(&self, key: &FeedKey, _: u32) -> Result<(), String> {
+    async fn run(&self, key: &FeedKey, failures: u32) -> Result<(), RemoteError> {
         let Some(feed) = key.find(&self.cluster.view()).cloned() else { return Ok(()) };
-        let result = self.deliver(key, &feed).await;
+        let result = self.deliver(key, &feed, failures).await;
         if result.is_err() || self.cluster.view().integrations.errors.contains_key(&counterpart(key)) {
-            self.note(key, result.as_ref().err().map(String::as_str));
+            self.note(key, result.as_ref().err().map(|error| error.text.as_str()));
         }
         result
     }

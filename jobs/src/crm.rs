@@ -4,7 +4,7 @@
 //! the template looks for the call's ID before it writes.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_integrations::crm::{CallFacts, Connection, Session, template};
@@ -12,8 +12,9 @@ use tandem_integrations::{Egress, RemoteError};
 use tandem_state::bounds::DAY_MS;
 use tandem_state::config::Crm;
 use tandem_state::integrations::crm::{CallStage, CrmAction};
-use tandem_state::{Call, CallId, Cdr, State, TenantId};
+use tandem_state::{Call, CallId, Cdr, ClusterTime, State, TenantId};
 
+use crate::cursors::{self, Cursor};
 use crate::runner::{self, Job};
 
 /// The most CDRs that one run reads. A call has far fewer.
@@ -22,19 +23,41 @@ const BATCH_MAX: usize = 1_000;
 const KEPT_MS: u64 = 7 * DAY_MS;
 /// A voicemail is committed after its call has ended. A call that may have left one waits this long.
 const VOICEMAIL_WAIT_MS: u64 = 3_000;
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(300);
 
-type Key = (TenantId, String);
+/// A CRM's tenant and name.
+type Name = (TenantId, String);
 
-pub(crate) struct CallLogging(Egress);
+/// The two tasks of a CRM. Each has its own back-off, so that a call that cannot be logged delays no live event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Part {
+    LiveEvents,
+    Log,
+}
+
+type Key = (Name, Part);
+
+pub(crate) struct CallLogging {
+    egress: Egress,
+    /// The active calls whose live events a CRM has refused. It gets them again with the ended call.
+    deferred: Mutex<BTreeSet<(Name, CallId)>>,
+}
 
 impl CallLogging {
     pub(crate) fn new(egress: &Egress) -> CallLogging {
-        CallLogging(egress.clone())
+        CallLogging { egress: egress.clone(), deferred: Mutex::default() }
+    }
+
+    fn deferred(&self) -> MutexGuard<'_, BTreeSet<(Name, CallId)>> {
+        self.deferred.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_due(&self, view: &State, crm: &Crm, call: &Call) -> bool {
+        has_live_news(view, crm, call)
+            && !self.deferred().contains(&((call.tenant, crm.name.clone()), call.id))
     }
 }
 
-impl Job for CallLogging {
+impl Job<RemoteError> for CallLogging {
     type Key = Key;
     const NAME: &'static str = "crm-logging";
     const HAS_OWN_ALERT: bool = true;
@@ -42,33 +65,53 @@ impl Job for CallLogging {
     const RETRY: Duration = Duration::from_secs(2);
     const RETRY_MAX: Duration = Duration::from_secs(300);
     const CONCURRENCY: usize = 256;
+    const RETRIES_MAX: usize = 128;
 
     fn keys(&self) -> Vec<Key> {
-        let view = self.0.cluster().view();
-        let mut keys: BTreeSet<Key> = view.integrations.crm.cursors.keys().cloned().collect();
+        let view = self.egress.cluster().view();
+        self.deferred().retain(|(_, call)| view.calls.active.contains_key(call));
+        let mut keys: BTreeSet<Key> =
+            view.integrations.crm.cursors.keys().map(|name| (name.clone(), Part::Log)).collect();
         for call in view.calls.active.values().take_while(|_| !view.config.crms.is_empty()) {
-            let due = view.all_of::<Crm>(call.tenant).filter(|crm| has_live_news(&view, crm, call));
-            keys.extend(due.map(|crm| (call.tenant, crm.name.clone())));
+            let due = view.all_of::<Crm>(call.tenant).filter(|crm| self.is_due(&view, crm, call));
+            keys.extend(due.map(|crm| ((call.tenant, crm.name.clone()), Part::LiveEvents)));
         }
         keys.into_iter().collect()
     }
 
-    async fn run(&self, key: &Key, failures: u32) -> Result<(), String> {
-        let view = self.0.cluster().view();
-        let connection = view.find::<Crm>(key.0, &key.1).and_then(|crm| Connection::of(&view, key.0, crm));
-        let Some(connection) = connection else { return Ok(()) };
-        let run = Run { egress: &self.0, session: Session::of(&self.0, connection), key, failures };
-        if run.send_live_events(&view).await? { run.log_calls().await } else { Ok(()) }
+    fn tenant(((tenant, _), _): &Key) -> Option<TenantId> {
+        Some(*tenant)
     }
 
-    fn log_failure(&self, (tenant, crm): &Key, failure: &runner::Failure, is_repeat: bool) {
+    /// Both tasks can send the live events of a call that is just ending.
+    fn may_start<'a>((name, _): &Key, mut running: impl Iterator<Item = &'a Key>) -> bool {
+        running.all(|(other, _)| other != name)
+    }
+
+    async fn run(&self, (name, part): &Key, failures: u32) -> Result<(), RemoteError> {
+        let view = self.egress.cluster().view();
+        let connection = view.find::<Crm>(name.0, &name.1).and_then(|crm| Connection::of(&view, name.0, crm));
+        let Some(connection) = connection else { return Ok(()) };
+        let client = Client { egress: &self.egress, session: Session::of(&self.egress, connection), name };
+        if *part == Part::LiveEvents {
+            return client.send_live_events(self, &view, failures).await;
+        }
+        let Some(range) = view.integrations.crm.cursors.get(name).copied() else { return Ok(()) };
+        let mut log = Log { client, until: range.until, read_to: range.next, committed: range.next };
+        if cursors::deliver(&mut log, failures).await? && log.read_to > log.committed {
+            log.client.advance(log.read_to, None).await?;
+        }
+        Ok(())
+    }
+
+    fn log_failure(&self, ((tenant, crm), _): &Key, failure: &runner::Failure, is_repeat: bool) {
         if !is_repeat {
             tracing::warn!(%tenant, crm, why = failure.error, "cannot log a call to a CRM; will retry");
         }
     }
 }
 
-fn announced(view: &State, (tenant, crm): &Key, call: CallId) -> Option<CallStage> {
+fn announced(view: &State, (tenant, crm): &Name, call: CallId) -> Option<CallStage> {
     view.integrations.crm.announced.get(&(*tenant, crm.clone(), call)).copied()
 }
 
@@ -89,103 +132,61 @@ fn has_live_news(view: &State, crm: &Crm, call: &Call) -> bool {
         && CallFacts::of_active(view, call).is_some_and(|facts| !due_stages(sent, &facts).is_empty())
 }
 
-/// The number of tries after which one call stops holding up the others. `None` if the fault is not the call's.
-fn tries_max(failure: &RemoteError) -> Option<u32> {
-    match failure.status? {
-        400 | 409 | 413 | 422 => Some(3),
-        500 => Some(10),
-        _ => None,
-    }
-}
-
 fn count(result: &'static str) {
     metrics::counter!("tandem_crm_calls_total", "result" => result).increment(1);
 }
 
-/// One run of the job for one CRM.
-struct Run<'a> {
+/// One CRM, during one run of the job.
+struct Client<'a> {
     egress: &'a Egress,
     session: Arc<Session>,
-    key: &'a Key,
-    /// Earlier runs that failed in a row. After those, a run ends at its first success, which resets the count.
-    failures: u32,
+    name: &'a Name,
 }
 
-impl Run<'_> {
+impl Client<'_> {
     /// Whether this node still leads, and the CRM is still as it was when the run began.
-    fn may_send(&self) -> bool {
+    fn is_current(&self) -> bool {
         let cluster = self.egress.cluster();
         cluster.is_leader()
-            && cluster.view().find::<Crm>(self.key.0, &self.key.1) == Some(&self.session.connection.crm)
+            && cluster.view().find::<Crm>(self.name.0, &self.name.1) == Some(&self.session.connection.crm)
     }
 
-    /// Returns whether the run may go on.
-    async fn send_live_events(&self, view: &State) -> Result<bool, String> {
-        let (tenant, crm) = (self.key.0, &self.session.connection.crm);
+    async fn send_live_events(
+        &self,
+        job: &CallLogging,
+        view: &State,
+        failures: u32,
+    ) -> Result<(), RemoteError> {
+        let (tenant, crm) = (self.name.0, &self.session.connection.crm);
         let calls =
-            view.calls.active.values().filter(|call| call.tenant == tenant && has_live_news(view, crm, call));
+            view.calls.active.values().filter(|call| call.tenant == tenant && job.is_due(view, crm, call));
         for call in calls.filter_map(|call| CallFacts::of_active(view, call)).collect::<Vec<_>>() {
-            if !self.may_send() {
-                return Ok(false);
+            if !self.is_current() {
+                break;
             }
-            self.announce(&call).await?;
-            if self.failures > 0 {
-                return Ok(false);
+            match self.announce(&call).await {
+                // Nothing is lost, so a refusal needs no second try.
+                Err(error) if Log::suspects_item(&error, failures.max(cursors::FAILURES_MIN)) => {
+                    job.deferred().insert((self.name.clone(), call.id));
+                }
+                other => other?,
             }
         }
-        Ok(true)
+        Ok(())
     }
 
-    async fn announce(&self, call: &CallFacts) -> Result<(), String> {
-        let (cluster, (tenant, crm)) = (self.egress.cluster(), self.key);
-        for stage in due_stages(announced(&cluster.view(), self.key, call.id), call) {
-            self.settle(call, self.session.announce(self.egress, stage, call).await).await?;
+    async fn announce(&self, call: &CallFacts) -> Result<(), RemoteError> {
+        let (cluster, (tenant, crm)) = (self.egress.cluster(), self.name);
+        for stage in due_stages(announced(&cluster.view(), self.name, call.id), call) {
+            self.reported(self.session.announce(self.egress, stage, call).await)?;
             let action = CrmAction::Announced { tenant: *tenant, crm: crm.clone(), call: call.id, stage };
             crate::commit(cluster, action.into()).await?;
         }
         Ok(())
     }
 
-    async fn log_calls(&self) -> Result<(), String> {
-        let cluster = self.egress.cluster();
-        let Some(cursor) = cluster.view().integrations.crm.cursors.get(self.key).copied() else {
-            return Ok(());
-        };
-        let wanted = usize::try_from(cursor.until.saturating_sub(cursor.next)).unwrap_or(usize::MAX);
-        let archive = cluster.archive();
-        let read =
-            tokio::task::spawn_blocking(move || archive.cdrs_from(cursor.next, wanted.min(BATCH_MAX))).await;
-        let cdrs = read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
-        let mut calls: Vec<&[Cdr]> = cdrs.chunk_by(|one, other| one.call == other.call).collect();
-        if cdrs.len() < wanted {
-            // The batch may end within a call.
-            calls.pop();
-        }
-        let (mut next, mut committed) = (cursor.next, cursor.next);
-        for cdrs in calls {
-            let own = cdrs.first().filter(|cdr| cdr.tenant == self.key.0);
-            let call = own.and_then(|_| CallFacts::of_cdrs(&cluster.view(), cdrs));
-            next += cdrs.len() as u64;
-            let Some(call) = call else { continue };
-            if !self.may_send() || self.awaits_voicemail(&call, cdrs) {
-                return Ok(());
-            }
-            self.log(&call).await?;
-            self.advance(next, Some(call.id)).await?;
-            committed = next;
-            if self.failures > 0 {
-                return Ok(());
-            }
-        }
-        if next > committed { self.advance(next, None).await } else { Ok(()) }
-    }
-
-    fn awaits_voicemail(&self, call: &CallFacts, cdrs: &[Cdr]) -> bool {
-        let is_recent = |cdr: &Cdr| self.egress.cluster().now().since_ms(cdr.end) < VOICEMAIL_WAIT_MS;
-        call.answer.is_none() && cdrs.iter().any(|cdr| cdr.answer.is_some() && is_recent(cdr))
-    }
-
-    async fn log(&self, call: &CallFacts) -> Result<(), String> {
+    /// Returns whether the CRM has taken the call.
+    async fn log(&self, call: &CallFacts) -> Result<bool, RemoteError> {
         let template = &self.session.connection.template;
         let now = self.egress.cluster().view().nodes.clock.confirmed(self.egress.cluster().now());
         if call.end.is_some_and(|end| now.since_ms(end) > KEPT_MS) {
@@ -194,37 +195,102 @@ impl Run<'_> {
                 alert = "message_lost",
                 "a call is not logged to its CRM, which has failed for seven days"
             );
-            return Ok(());
+            return Ok(false);
         }
         if !template.started.is_empty() || !template.answered.is_empty() {
-            self.announce(call).await?;
+            match self.announce(call).await {
+                // The CRM may take the ended call without its live events.
+                Err(error) if error.is_rejected() && !template.log.is_empty() => {}
+                other => other?,
+            }
         }
-        if !template.log.is_empty() {
-            let is_logged = self.settle(call, self.session.log(self.egress, call).await).await?;
-            count(if is_logged { "logged" } else { "refused" });
+        if template.log.is_empty() {
+            return Ok(true);
         }
-        Ok(())
+        self.reported(self.session.log(self.egress, call).await).inspect(|_| count("logged"))
     }
 
     async fn advance(&self, next: u64, call: Option<CallId>) -> Result<(), String> {
-        let action = CrmAction::Logged { tenant: self.key.0, crm: self.key.1.clone(), next, call };
+        let action = CrmAction::Logged { tenant: self.name.0, crm: self.name.1.clone(), next, call };
         crate::commit(self.egress.cluster(), action.into()).await
     }
 
-    /// Reports the result of an exchange. `Ok(false)` gives the exchange up, and an error has it tried again.
-    async fn settle(&self, call: &CallFacts, result: Result<(), RemoteError>) -> Result<bool, String> {
-        let counterpart = self.session.connection.counterpart();
-        let Err(failure) = result else {
-            self.egress.report(counterpart, None);
-            return Ok(true);
-        };
-        if tries_max(&failure).is_some_and(|tries| self.session.count_refusal(call.id) >= tries) {
-            let text = format!("the call with {} was not logged: {}", call.remote.number, failure.text);
-            self.egress.report(counterpart, Some(&text));
-            return Ok(false);
+    fn reported<T>(&self, result: Result<T, RemoteError>) -> Result<T, RemoteError> {
+        let text = result.as_ref().err().map(|error| format!("calls wait to be logged: {error}"));
+        self.egress.report(self.session.connection.counterpart(), text.as_deref());
+        result
+    }
+}
+
+/// The ended calls that a CRM lacks. The positions are sequence numbers of the cluster's CDRs.
+struct Log<'a> {
+    client: Client<'a>,
+    until: u64,
+    read_to: u64,
+    committed: u64,
+}
+
+struct EndedCall {
+    facts: CallFacts,
+    /// The position after its CDRs.
+    next: u64,
+    /// When it ended, if it may have left a voicemail.
+    voicemail_at: Option<ClusterTime>,
+}
+
+impl Cursor for Log<'_> {
+    type Item = EndedCall;
+    const NAME: &'static str = "crm-logging";
+
+    async fn read(&mut self) -> Result<Option<Vec<EndedCall>>, RemoteError> {
+        let (cluster, from) = (self.client.egress.cluster(), self.read_to);
+        let wanted = usize::try_from(self.until.saturating_sub(from)).unwrap_or(usize::MAX);
+        let archive = cluster.archive();
+        let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, wanted.min(BATCH_MAX))).await;
+        let cdrs = read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        let mut calls: Vec<&[Cdr]> = cdrs.chunk_by(|one, other| one.call == other.call).collect();
+        if cdrs.len() < wanted {
+            // The batch may end within a call.
+            calls.pop();
         }
-        self.egress.report(counterpart, Some(&format!("calls wait to be logged: {}", failure.text)));
-        tokio::time::sleep(failure.retry_after.min(RETRY_AFTER_MAX)).await;
-        Err(failure.text)
+        let (view, mut page) = (cluster.view(), Vec::new());
+        for cdrs in calls {
+            self.read_to += cdrs.len() as u64;
+            let own = cdrs.first().filter(|cdr| cdr.tenant == self.client.name.0);
+            let Some(facts) = own.and_then(|_| CallFacts::of_cdrs(&view, cdrs)) else { continue };
+            let by_mailbox = cdrs.iter().filter(|cdr| cdr.answer.is_some() && facts.answer.is_none());
+            let voicemail_at = by_mailbox.map(|cdr| cdr.end).max();
+            page.push(EndedCall { facts, next: self.read_to, voicemail_at });
+        }
+        Ok((self.read_to > from).then_some(page))
+    }
+
+    fn may_send(&self, call: &EndedCall) -> bool {
+        let now = self.client.egress.cluster().now();
+        self.client.is_current() && call.voicemail_at.is_none_or(|end| now.since_ms(end) >= VOICEMAIL_WAIT_MS)
+    }
+
+    async fn send(&mut self, calls: &[EndedCall]) -> Result<bool, RemoteError> {
+        let Some(call) = calls.first() else { return Ok(false) };
+        self.client.log(&call.facts).await
+    }
+
+    async fn pass(&mut self, calls: &[EndedCall], error: Option<&RemoteError>) -> Result<(), String> {
+        let Some(EndedCall { facts, next, .. }) = calls.first() else { return Ok(()) };
+        if let Some(error) = error {
+            count("refused");
+            let text = format!("the call with {} was not logged: {error}", facts.remote.number);
+            self.client.egress.report(self.client.session.connection.counterpart(), Some(&text));
+        }
+        self.committed = *next;
+        self.client.advance(*next, Some(facts.id)).await
+    }
+
+    fn describe(&self, call: &EndedCall) -> String {
+        format!("call {} for the CRM {} of tenant {}", call.facts.id, self.client.name.1, self.client.name.0)
+    }
+
+    fn gives_up(error: &RemoteError) -> bool {
+        error.is_rejected()
     }
 }

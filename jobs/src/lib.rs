@@ -3,7 +3,8 @@
 //!
 //! A job lists its due tasks and runs one. The [`runner`] handles everything else: leadership, the interval,
 //! concurrency, back-off and metrics. The binary runs each [`Service`] under its supervisor, which restarts it after a
-//! panic. Start reading at [`runner::Job`].
+//! panic. Start reading at [`runner::Job`]. Deliveries to other systems, except SMS, go through one of two drivers:
+//! `tasks` for independent items, and `cursors` for ordered ones.
 //!
 //! This crate never knows SIP, calls or actors.
 
@@ -13,6 +14,7 @@ mod cdr_catalog;
 mod cdr_feeds;
 mod cdr_files;
 mod crm;
+mod cursors;
 mod emergency;
 mod invoices;
 mod mail;

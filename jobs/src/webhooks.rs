@@ -1,72 +1,101 @@
 //! Webhooks. The leader runs one task for each webhook that has a backlog, so a slow URL delays no other.
 //!
-//! The runner sees a single task, the dispatcher. It follows the node's event feed, because a CRM's screen pop cannot
-//! wait for the runner's next round. Cursors and back-offs are replicated, so the next leader continues.
+//! The node's event feed wakes the runner, because a CRM's screen pop cannot wait for the next round. Cursors and
+//! back-offs are replicated, so the next leader continues.
 
 mod deliver;
 
-use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
+use futures_util::stream::{self, BoxStream};
+use futures_util::{FutureExt, StreamExt};
 use serde_json::Value;
-use tandem_cluster::{Cluster, FeedItem};
-use tandem_integrations::Egress;
-use tandem_state::config::Webhook;
-use tandem_state::{Event, State, TenantId};
-use tokio::task::{Id, JoinError, JoinSet};
-use tokio::time::MissedTickBehavior;
+use tandem_cluster::Cluster;
+use tandem_integrations::{Egress, RemoteError};
+use tandem_state::{Event, EventId, State, TenantId};
 
 use crate::runner::{Failure, Job};
-use deliver::Sender;
 
-/// The most webhooks that are served at once.
-const TASKS_MAX: usize = 1_024;
-/// Webhooks that are failing take at most this many of those tasks.
-const RETRIES_MAX: usize = 512;
+/// The events of this time share one round, which bounds the cost of a flood.
+const GATHER: Duration = Duration::from_millis(2);
 
 /// Renders an event as the API shows it.
 pub(crate) type RenderEvent = fn(&State, &Event) -> Value;
 
-/// A webhook's owner and name.
-type Name = (TenantId, String);
+/// A webhook at its cursor. Each committed batch gives a new key, so the next one starts at once.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Key {
+    owner: TenantId,
+    name: String,
+    range: u64,
+    after: EventId,
+    /// The failed tries of the next event.
+    failures: u32,
+}
 
 pub(crate) struct Webhooks {
     pub(crate) egress: Egress,
     pub(crate) render: RenderEvent,
 }
 
-impl Job for Webhooks {
-    type Key = ();
+impl Job<RemoteError> for Webhooks {
+    type Key = Key;
     const NAME: &'static str = "webhooks";
-    const INTERVAL: Duration = Duration::from_secs(1);
+    const INTERVAL: Duration = Duration::from_millis(250);
+    const CONCURRENCY: usize = 1_024;
+    const RETRIES_MAX: usize = 512;
 
-    fn keys(&self) -> Vec<()> {
-        Vec::from_iter(self.has_work().then_some(()))
+    /// The due backlogs, the longest overdue first.
+    fn keys(&self) -> Vec<Key> {
+        let (view, is_active) = (self.egress.cluster().view(), leads(self.egress.cluster()));
+        let backlogs = &view.integrations.webhook_backlogs;
+        let pending: f64 = backlogs.values().map(|backlog| f64::from(backlog.count)).sum();
+        metrics::gauge!("tandem_webhook_pending_events").set(pending);
+        let mut due: Vec<_> =
+            backlogs.iter().filter(|(_, backlog)| is_active && backlog.retry_at <= view.time).collect();
+        due.sort_by_key(|(_, backlog)| backlog.retry_at);
+        let keys = due.into_iter().filter_map(|((owner, name, _), _)| {
+            let (range, backlog) = deliver::due_backlog(&view, *owner, name)?;
+            let failures = backlog.failing.as_ref().map_or(0, |failing| failing.tries);
+            Some(Key { owner: *owner, name: name.clone(), range, after: backlog.after, failures })
+        });
+        keys.collect()
     }
 
-    async fn run(&self, (): &(), _: u32) -> Result<(), String> {
+    fn tenant(key: &Key) -> Option<TenantId> {
+        (key.owner != TenantId::PROVIDER).then_some(key.owner)
+    }
+
+    fn is_retry(key: &Key) -> bool {
+        key.failures > 0
+    }
+
+    fn may_start<'a>(key: &Key, mut running: impl Iterator<Item = &'a Key>) -> bool {
+        running.all(|other| other.owner != key.owner || other.name != key.name)
+    }
+
+    fn wakeups(&self) -> BoxStream<'static, ()> {
         let cluster = self.egress.cluster();
-        let (mut feed, mut rounds) = (cluster.feed(), tokio::time::interval(Self::INTERVAL));
-        rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut dispatcher =
-            Dispatcher { job: self, tasks: JoinSet::new(), running: HashMap::new(), busy: BTreeSet::new() };
-        while leads(cluster) && self.has_work() {
-            tokio::select! {
-                item = feed.next() => match item {
-                    Ok(FeedItem::Applied { events, .. }) => dispatcher.follow(&events),
-                    Ok(FeedItem::Reset) => {}
-                    Err(_) => break,
-                },
-                Some(joined) = dispatcher.tasks.join_next_with_id() => dispatcher.finish(joined),
-                _ = rounds.tick() => dispatcher.round(),
+        let rounds = stream::unfold((cluster.clone(), cluster.feed()), |(cluster, mut feed)| async move {
+            feed.next().await.ok()?;
+            while !cluster.is_leader() || cluster.view().integrations.webhook_backlogs.is_empty() {
+                feed.next().await.ok()?;
             }
-        }
-        self.stand_by();
-        Ok(())
+            tokio::time::sleep(GATHER).await;
+            while feed.next().now_or_never().is_some_and(|item| item.is_ok()) {}
+            Some(((), (cluster, feed)))
+        });
+        rounds.boxed()
     }
 
-    fn log_failure(&self, (): &(), failure: &Failure, _: bool) {
-        tracing::warn!(why = failure.error, "the webhook dispatcher failed; will restart");
+    async fn run(&self, key: &Key, _: u32) -> Result<(), RemoteError> {
+        deliver::send_batch(self, key).await
+    }
+
+    fn log_failure(&self, key: &Key, failure: &Failure, is_repeat: bool) {
+        if !is_repeat {
+            tracing::warn!(tenant = %key.owner, name = key.name, why = failure.error, "cannot serve a webhook; will retry");
+        }
     }
 
     fn stand_by(&self) {
@@ -77,65 +106,4 @@ impl Job for Webhooks {
 /// A former leader that was frozen or cut off does not know its successor yet, and would repeat old events.
 fn leads(cluster: &Cluster) -> bool {
     cluster.is_leader() && cluster.has_quorum()
-}
-
-impl Webhooks {
-    fn has_work(&self) -> bool {
-        !self.egress.cluster().view().config.webhooks.is_empty()
-    }
-}
-
-/// Starts the tasks. Dropping it cancels them.
-struct Dispatcher<'a> {
-    job: &'a Webhooks,
-    tasks: JoinSet<Result<(), String>>,
-    running: HashMap<Id, Name>,
-    /// The values of `running`.
-    busy: BTreeSet<Name>,
-}
-
-impl Dispatcher<'_> {
-    /// Serves the webhooks that may have got these events.
-    fn follow(&mut self, events: &[Event]) {
-        let view = self.job.egress.cluster().view();
-        let owners: BTreeSet<_> =
-            events.iter().filter_map(|event| event.tenant).chain([TenantId::PROVIDER]).collect();
-        for owner in owners {
-            view.all_of::<Webhook>(owner).for_each(|webhook| self.start(&view, owner, &webhook.name));
-        }
-    }
-
-    /// Serves all backlogs, the longest overdue first: retries, replays, and those that a former leader left.
-    fn round(&mut self) {
-        let view = self.job.egress.cluster().view();
-        let backlogs = &view.integrations.webhook_backlogs;
-        let pending: f64 = backlogs.values().map(|backlog| f64::from(backlog.count)).sum();
-        metrics::gauge!("tandem_webhook_pending_events").set(pending);
-        let mut due: Vec<_> = backlogs.iter().filter(|(_, backlog)| backlog.retry_at <= view.time).collect();
-        due.sort_by_key(|(_, backlog)| backlog.retry_at);
-        due.into_iter().for_each(|((owner, name, _), _)| self.start(&view, *owner, name));
-    }
-
-    fn start(&mut self, view: &State, owner: TenantId, name: &str) {
-        let Some((_, backlog)) = deliver::due_backlog(view, owner, name) else { return };
-        let limit = if backlog.failing.is_some() { RETRIES_MAX } else { TASKS_MAX };
-        if self.running.len() >= limit || !self.busy.insert((owner, name.to_owned())) {
-            return;
-        }
-        let Webhooks { egress, render } = self.job;
-        let sender = Sender { egress: egress.clone(), render: *render, owner, name: name.to_owned() };
-        self.running.insert(self.tasks.spawn(sender.send_batch()).id(), (owner, name.to_owned()));
-    }
-
-    /// After a batch, the webhook's next one starts at once. After an error, it waits for the next round.
-    fn finish(&mut self, joined: Result<(Id, Result<(), String>), JoinError>) {
-        let (id, result) = joined.unwrap_or_else(|panic| (panic.id(), Err(panic.to_string())));
-        let Some(key) = self.running.remove(&id) else { return };
-        self.busy.remove(&key);
-        let (owner, name) = key;
-        match result {
-            Ok(()) => self.start(&self.job.egress.cluster().view(), owner, &name),
-            Err(why) => tracing::warn!(tenant = %owner, name, why, "cannot serve a webhook; will retry"),
-        }
-    }
 }

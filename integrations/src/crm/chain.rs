@@ -25,17 +25,30 @@ impl Session {
         steps: &[CrmRequest],
         mut variables: Variables,
     ) -> Result<Variables, RemoteError> {
+        self.run_steps(egress, steps, &mut variables).await?;
+        Ok(variables)
+    }
+
+    /// Returns whether any step has sent a request.
+    pub(super) async fn run_steps(
+        &self,
+        egress: &Egress,
+        steps: &[CrmRequest],
+        variables: &mut Variables,
+    ) -> Result<bool, RemoteError> {
         variables.extend(self.connection.variables());
+        let mut has_sent = false;
         for step in steps {
-            if request::is_due(step, &variables) {
+            if request::is_due(step, variables) {
                 let response = match step.path.is_empty() {
                     true => None,
-                    false => Some(self.exchange(egress, step, &variables).await?),
+                    false => Some(self.exchange(egress, step, variables).await?),
                 };
-                self.finish_step(step, response, &mut variables)?;
+                has_sent |= response.is_some();
+                self.finish_step(step, response, variables)?;
             }
         }
-        Ok(variables)
+        Ok(has_sent)
     }
 
     /// Sends a request. After a 401, it fetches a new OAuth token and tries once more.

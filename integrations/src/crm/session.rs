@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use tandem_state::TenantId;
 use tandem_state::integrations::crm::CallStage;
-use tandem_state::{CallId, TenantId};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
@@ -36,8 +36,6 @@ pub struct Session {
     pub(super) token: tokio::sync::Mutex<Option<Token>>,
     pub(super) cache: Mutex<Cache>,
     pub(super) lookup_slots: Arc<Semaphore>,
-    /// The call that the CRM refused last, and how often.
-    refused: Mutex<Option<(CallId, u32)>>,
 }
 
 pub(super) struct Token {
@@ -69,16 +67,8 @@ impl Session {
     fn new(connection: Connection) -> Session {
         let slots = usize::try_from(connection.template.concurrency.unwrap_or(CONCURRENCY)).unwrap_or(1);
         let lookup_slots = Arc::new(Semaphore::new(slots));
-        let (token, cache, refused) = Default::default();
-        Session { connection, token, cache, lookup_slots, refused }
-    }
-
-    /// Counts a refusal of a call, and returns the number of its refusals in a row.
-    pub fn count_refusal(&self, call: CallId) -> u32 {
-        let mut refused = lock(&self.refused);
-        let count = refused.filter(|(last, _)| *last == call).map_or(1, |(_, count)| count.saturating_add(1));
-        *refused = Some((call, count));
-        count
+        let (token, cache) = Default::default();
+        Session { connection, token, cache, lookup_slots }
     }
 
     /// Sends a live event of a call.
@@ -96,27 +86,14 @@ impl Session {
     }
 
     /// Logs an ended call. The lookup bypasses the cache, because people create the record during the call.
-    pub async fn log(&self, egress: &Egress, call: &CallFacts) -> Result<(), RemoteError> {
+    /// Returns false if the template has sent nothing for this call, as some do for an unknown number.
+    pub async fn log(&self, egress: &Egress, call: &CallFacts) -> Result<bool, RemoteError> {
         let (template, mut variables) = (&self.connection.template, call.variables());
         if !value(&variables, "number").is_empty() && log_needs_lookup(template) {
             // A refused search may be the template's fault, and so gives no call up.
             let not_final = |error: RemoteError| error.with_kind(ErrorKind::Retry);
             variables = self.run(egress, &template.lookup, variables).await.map_err(not_final)?;
         }
-        self.run(egress, &template.log, variables).await.map(drop)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use tandem_state::config::Crm;
-
-    use super::*;
-
-    #[test]
-    fn each_call_has_its_own_count_of_refusals() {
-        let session =
-            Session::new(Connection { tenant: TenantId(1), crm: Crm::default(), template: Arc::default() });
-        assert_eq!([7, 7, 8].map(|call| session.count_refusal(CallId(call))), [1, 2, 1]);
+        self.run_steps(egress, &template.log, &mut variables).await
     }
 }

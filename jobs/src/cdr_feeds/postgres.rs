@@ -47,7 +47,7 @@ const COLUMNS: [(&str, &str, &str); 22] = [
     ("carrier_currency", "text", "carrier_currency"),
 ];
 
-/// An open connection whose table exists. After an error, drop it.
+/// An open connection whose table exists. After an error other than a rejection, drop it.
 pub(super) struct Database {
     client: Client,
     insert: String,
@@ -119,7 +119,14 @@ impl Database {
         let mut json = serde_json::to_value(cdrs).map_err(|error| error.to_string())?;
         replace_nul(&mut json);
         let json = json.to_string();
-        within_timeout(async { self.commit(&json).await.map_err(describe) }).await
+        within_timeout(async {
+            let result = self.commit(&json).await.map_err(describe);
+            if result.as_ref().is_err_and(RemoteError::is_rejected) {
+                self.client.batch_execute("ROLLBACK").await.map_err(describe)?;
+            }
+            result
+        })
+        .await
     }
 
     /// Uses no prepared statement and no session setting, so that a pooler may stand in between.

@@ -1,9 +1,10 @@
 //! Posts one batch of a webhook's backlog, and commits the new cursor with the entries for the delivery log.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use tandem_cluster::archive::{Archive, ArchiveError, EventsRead};
-use tandem_integrations::Egress;
+use tandem_integrations::RemoteError;
 use tandem_integrations::webhook::{self, Attempt, Message};
 use tandem_state::config::Webhook;
 use tandem_state::integrations::IntegrationAction;
@@ -13,7 +14,8 @@ use tandem_state::integrations::webhook::{
 use tandem_state::{Event, EventId, State, TenantId};
 use tokio::sync::Semaphore;
 
-use super::RenderEvent;
+use super::{Key, Webhooks};
+use crate::cursors::{self, Cursor};
 
 const BATCH_EVENTS_MAX: usize = 100;
 /// The cursor is committed after this time. A new leader repeats the events since the last commit.
@@ -33,82 +35,136 @@ pub(super) fn due_backlog<'a>(view: &'a State, owner: TenantId, name: &str) -> O
     view.backlogs_of(owner, name).find(|(_, backlog)| is_active && backlog.retry_at <= view.time)
 }
 
-pub(super) struct Sender {
-    pub(super) egress: Egress,
-    pub(super) render: RenderEvent,
-    pub(super) owner: TenantId,
-    pub(super) name: String,
+/// Fails if the archive or the cluster fails. A failure of the receiver is a result, and is committed.
+pub(super) async fn send_batch(job: &Webhooks, key: &Key) -> Result<(), RemoteError> {
+    let Some(mut batch) = Batch::open(job, key) else { return Ok(()) };
+    let result = cursors::deliver(&mut batch, key.failures).await;
+    let Batch { mut progress, mut attempts, read_to, .. } = batch;
+    if result == Ok(true) {
+        progress.to = read_to;
+    }
+    if let Some((event, Attempt { delivery, error: Some(error) })) = attempts.pop_first() {
+        progress.to = event.predecessor();
+        progress.wait_ms =
+            u64::try_from(backoff(delivery.tries, error.retry_after).as_millis()).unwrap_or(u64::MAX);
+        progress.failed = Some(Delivery { state: DeliveryState::Retrying, ..delivery });
+    }
+    let result = if progress.failed.is_some() { Ok(()) } else { result.map(drop) };
+    if progress.to != progress.from || progress.failed.is_some() {
+        let action = WebhookAction {
+            owner: key.owner,
+            name: key.name.clone(),
+            change: WebhookChange::Progress(progress),
+        };
+        // The only refusal says that the webhook was deleted.
+        crate::propose(job.egress.cluster(), IntegrationAction::Webhook(action).into()).await.map(drop)?;
+    }
+    result
 }
 
-impl Sender {
-    /// Fails if the archive or the cluster fails. A failure of the receiver is a result, and is committed.
-    pub(super) async fn send_batch(self) -> Result<(), String> {
-        let view = self.egress.cluster().view();
-        let Some((range, backlog)) = due_backlog(&view, self.owner, &self.name) else { return Ok(()) };
-        let (backlog, position) = (backlog.clone(), view.position);
-        drop(view);
-        let (events, end) = self.read(&backlog, position).await?;
-        let mut progress = Progress { range, from: backlog.after, to: end, ..Progress::default() };
-        if let Some(unsent) = self.post_all(&events, &backlog, &mut progress).await {
-            progress.to = unsent.predecessor();
-        }
-        if progress.to == progress.from && progress.failed.is_none() {
-            return Ok(());
-        }
-        let action =
-            WebhookAction { owner: self.owner, name: self.name, change: WebhookChange::Progress(progress) };
-        // The only refusal says that the webhook was deleted.
-        crate::propose(self.egress.cluster(), IntegrationAction::Webhook(action).into()).await.map(drop)
-    }
+/// One run for one webhook. Its cursor moves in `progress`, which is committed at the end.
+struct Batch<'a> {
+    job: &'a Webhooks,
+    key: &'a Key,
+    backlog: Backlog,
+    /// The last ID that the reads have covered, and the time of the last read.
+    read_to: EventId,
+    read_at: Instant,
+    progress: Progress,
+    /// The last try of each event that the cursor has not passed.
+    attempts: BTreeMap<EventId, Attempt>,
+}
 
-    /// The owner's next events in the range, and the last ID that the read has covered.
-    async fn read(&self, backlog: &Backlog, position: u64) -> Result<(Vec<Event>, EventId), String> {
-        let is_long = position.saturating_sub(backlog.after.position) > LONG_ENTRIES;
+impl<'a> Batch<'a> {
+    fn open(job: &'a Webhooks, key: &'a Key) -> Option<Batch<'a>> {
+        let backlog = key.backlog(&job.egress.cluster().view())?.clone();
+        let progress = Progress { range: key.range, from: key.after, to: key.after, ..Progress::default() };
+        Some(Batch {
+            job,
+            key,
+            backlog,
+            read_to: key.after,
+            read_at: Instant::now(),
+            progress,
+            attempts: BTreeMap::new(),
+        })
+    }
+}
+
+impl Key {
+    /// `None` after a pause or a skip, and for a replay when new events have arrived.
+    fn backlog<'a>(&self, view: &'a State) -> Option<&'a Backlog> {
+        let (range, backlog) = due_backlog(view, self.owner, &self.name)?;
+        (range == self.range && backlog.after == self.after).then_some(backlog)
+    }
+}
+
+impl Cursor for Batch<'_> {
+    type Item = Event;
+    const NAME: &'static str = "webhooks";
+
+    async fn read(&mut self) -> Result<Option<Vec<Event>>, RemoteError> {
+        let (cluster, after, last) = (self.job.egress.cluster(), self.read_to, self.backlog.last);
+        if after >= last {
+            return Ok(None);
+        }
+        let is_long = cluster.view().position.saturating_sub(after.position) > LONG_ENTRIES;
         let _permit = if is_long { LONG_READS.acquire().await.ok() } else { None };
-        let (archive, after) = (self.egress.cluster().archive(), backlog.after);
-        let tenant = Some(self.owner).filter(|owner| *owner != TenantId::PROVIDER);
-        let limit = read_limit(backlog);
+        let (archive, tenant) =
+            (cluster.archive(), Some(self.key.owner).filter(|owner| *owner != TenantId::PROVIDER));
+        let limit = if after == self.backlog.after { read_limit(&self.backlog) } else { BATCH_EVENTS_MAX };
         let read = tokio::task::spawn_blocking(move || events_after(&archive, after, tenant, limit)).await;
         let (mut events, end) =
             read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
-        events.retain(|event| event.id <= backlog.last);
-        Ok((events, end.ok_or("the archive does not have the events yet")?.min(backlog.last)))
+        let end = end.ok_or("the archive does not have the events yet")?;
+        let view = cluster.view();
+        let Some(webhook) = view.find::<Webhook>(self.key.owner, &self.key.name) else { return Ok(None) };
+        events.retain(|event| event.id <= last && webhook.wants(event.kind.name()));
+        (self.read_to, self.read_at) = (end.min(last), Instant::now());
+        Ok(Some(events))
     }
 
-    /// Returns the first event that is not done.
-    async fn post_all(
-        &self,
-        events: &[Event],
-        backlog: &Backlog,
-        progress: &mut Progress,
-    ) -> Option<EventId> {
-        let began = Instant::now();
+    /// The time limit does not end the search for a bad event.
+    fn may_send(&self, _: &Event) -> bool {
+        let cluster = self.job.egress.cluster();
+        let has_time = self.read_at.elapsed() < BATCH_TIME_MAX || !self.attempts.is_empty();
+        has_time && super::leads(cluster) && self.key.backlog(&cluster.view()).is_some()
+    }
+
+    async fn send(&mut self, events: &[Event]) -> Result<bool, RemoteError> {
+        let (Webhooks { egress, render }, Key { owner, name, range, .. }) = (self.job, self.key);
         for event in events {
-            let view = self.egress.cluster().view();
-            let is_current =
-                |_: &&Webhook| self.is_current(&view, progress) && began.elapsed() < BATCH_TIME_MAX;
-            let Some(webhook) = view.find::<Webhook>(self.owner, &self.name).filter(is_current) else {
-                return Some(event.id);
+            let view = egress.cluster().view();
+            let webhook = view.find::<Webhook>(*owner, name).ok_or("the webhook was deleted")?.clone();
+            let message = Message {
+                event: Some(event.id),
+                name: event.kind.name(),
+                at: event.at,
+                data: render(&view, event),
             };
-            if !webhook.wants(event.kind.name()) {
-                continue;
-            }
-            let data = (self.render)(&view, event);
-            let message = Message { event: Some(event.id), name: event.kind.name(), at: event.at, data };
-            let webhook = webhook.clone();
             drop(view);
-            note(progress, backlog, webhook::post(&self.egress, self.owner, &webhook, &message).await);
-            if progress.failed.is_some() {
-                return Some(event.id);
-            }
+            let Attempt { delivery, error } = webhook::post(egress, *owner, &webhook, &message).await;
+            let before = self.backlog.failing.as_ref().filter(|failing| failing.event == delivery.event);
+            let tries = before.map_or(1, |before| before.tries.saturating_add(1));
+            let delivery = Delivery { tries, is_replay: *range != Backlog::LIVE, ..delivery };
+            self.attempts.insert(event.id, Attempt { delivery, error: error.clone() });
+            error.map_or(Ok(()), Err)?;
         }
-        None
+        Ok(true)
     }
 
-    /// False after a pause, a skip or a change of leader, and for a replay when new events have arrived.
-    fn is_current(&self, view: &State, progress: &Progress) -> bool {
-        let due = due_backlog(view, self.owner, &self.name).map(|(range, backlog)| (range, backlog.after));
-        super::leads(self.egress.cluster()) && due == Some((progress.range, progress.from))
+    async fn pass(&mut self, events: &[Event], error: Option<&RemoteError>) -> Result<(), String> {
+        let state = if error.is_some() { DeliveryState::Skipped } else { DeliveryState::Delivered };
+        for event in events {
+            let attempt = self.attempts.remove(&event.id);
+            self.progress.delivered.extend(attempt.map(|attempt| Delivery { state, ..attempt.delivery }));
+            self.progress.to = event.id;
+        }
+        Ok(())
+    }
+
+    fn describe(&self, event: &Event) -> String {
+        format!("event {} for the webhook {} of tenant {}", event.id, self.key.name, self.key.owner)
     }
 }
 
@@ -137,22 +193,9 @@ fn events_after(
     })
 }
 
-/// Adds a try to the report.
-fn note(progress: &mut Progress, backlog: &Backlog, Attempt { delivery, error }: Attempt) {
-    let before = backlog.failing.as_ref().filter(|failing| failing.event == delivery.event);
-    let tries = before.map_or(1, |before| before.tries.saturating_add(1));
-    let delivery = Delivery { tries, is_replay: progress.range != Backlog::LIVE, ..delivery };
-    if delivery.state == DeliveryState::Delivered {
-        return progress.delivered.push(delivery);
-    }
-    progress.failed = Some(Delivery { state: DeliveryState::Retrying, ..delivery });
-    progress.wait_ms =
-        u64::try_from(backoff(tries, error.map(|error| error.retry_after)).as_millis()).unwrap_or(u64::MAX);
-}
-
-fn backoff(tries: u32, retry_after: Option<Duration>) -> Duration {
+fn backoff(tries: u32, retry_after: Duration) -> Duration {
     let own = RETRY.saturating_mul(1 << tries.saturating_sub(1).min(16)).min(RETRY_MAX);
-    own.max(retry_after.unwrap_or_default().min(RETRY_AFTER_MAX))
+    own.max(retry_after.min(RETRY_AFTER_MAX))
 }
 
 #[cfg(test)]
@@ -168,9 +211,8 @@ mod tests {
 
     #[test]
     fn the_backoff_doubles_and_retry_after_only_lengthens_it() {
-        let wait =
-            |(tries, asked): (u32, Option<u64>)| backoff(tries, asked.map(Duration::from_secs)).as_secs();
-        assert_eq!([(1, None), (2, None), (5, None), (u32::MAX, None)].map(wait), [1, 2, 16, 600]);
-        assert_eq!([(1, Some(30)), (5, Some(0)), (1, Some(u64::MAX))].map(wait), [30, 16, 3_600]);
+        let wait = |(tries, asked): (u32, u64)| backoff(tries, Duration::from_secs(asked)).as_secs();
+        assert_eq!([(1, 0), (2, 0), (5, 0), (u32::MAX, 0)].map(wait), [1, 2, 16, 600]);
+        assert_eq!([(1, 30), (5, 3), (1, u64::MAX)].map(wait), [30, 16, 3_600]);
     }
 }
