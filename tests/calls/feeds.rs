@@ -84,6 +84,30 @@ fn ids_of(cdrs: &[Value]) -> BTreeSet<String> {
 }
 
 #[test]
+fn a_rejected_cdr_is_named_in_the_log_and_the_feed_goes_on() {
+    let demo = Demo::start();
+    let (accept, accepted) = channel();
+    let (at, _all_requests) = web::serve(move |request| {
+        let is_accepted = !request.body.contains("\"555\"") && accept.send(request.body.clone()).is_ok();
+        (if is_accepted { 200 } else { 422 }, "{}".to_owned())
+    });
+    let url = format!("http://{at}/cdrs");
+    demo.apply(
+        &json!({"cdr_feeds": [{"name": "billing", "url": url, "secret": "a-secret-of-the-provider"}]}),
+    );
+    let mut phone = Phone::registered(&demo, &demo.account(), 1);
+    for (index, number) in ["555", "556"].into_iter().enumerate() {
+        let mut call = phone.call(number);
+        phone.expect(&mut call, 404);
+        eventually(SOON, "the CDR", || (demo.items(1, "/v1/cdrs").len() > index).then_some(()));
+    }
+    assert!(accepted.recv_timeout(6 * SOON).expect("the later CDR").contains("\"556\""));
+    let rejected = demo.items(1, "/v1/cdrs").into_iter().find(|cdr| cdr["to"] == "555").expect("a CDR");
+    let line = format!("CDR {} (", rejected["id"].as_str().expect("an id"));
+    eventually(SOON, "the log line", || demo.logs().contains(&line).then_some(()));
+}
+
+#[test]
 fn neither_a_redirect_nor_another_feeds_silent_server_loses_or_delays_a_cdr() {
     let demo = Demo::start();
     let status = Arc::new(AtomicU16::new(301));

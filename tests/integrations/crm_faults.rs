@@ -210,3 +210,19 @@ fn a_crm_that_sends_garbage_refuses_a_call_or_hangs_delays_no_call() {
     }
     await_error(&demo, 1, Some("did not respond within 5 s"));
 }
+
+#[test]
+fn a_call_that_gets_403_is_set_aside_once_the_crm_takes_a_later_one() {
+    let demo = Demo::start();
+    let mut office = Office::open(&demo);
+    let espo = FakeCrm::start(demo.host(), |request, before| {
+        if request.body.contains(DANA) { (403, Value::Null) } else { espocrm_response(request, before) }
+    });
+    connect(&demo, &json!([espocrm(&espo)]));
+    office.missed_call(DANA);
+    office.missed_call("+4930123456");
+    eventually(12 * SOON, "the later call", || {
+        espo.requests("POST ").into_iter().find(|post| post.body.contains("+4930"))
+    });
+    eventually(SOON, "the log line", || demo.logs().contains("for the CRM espo").then_some(()));
+}

@@ -1,11 +1,13 @@
-//! Webhooks when the leader dies.
+//! Webhooks when the leader dies, or their receiver refuses an event.
+
+use std::sync::OnceLock;
 
 use serde_json::{Value, json};
 
 use crate::event_webhooks::{SECRET, touch};
 use crate::support::demo::Demo;
-use crate::support::eventually;
 use crate::support::webhook_receiver::{PATIENCE, WebhookReceiver};
+use crate::support::{eventually, web};
 
 const EVENTS: usize = 300;
 
@@ -54,4 +56,24 @@ fn a_new_leader_delivers_the_rest_of_a_backlog_in_order() {
             .pop()
             .filter(|webhook| webhook["pending_events"] == 0)
     });
+}
+
+#[test]
+fn an_event_that_the_receiver_refuses_is_skipped_once_it_takes_a_later_one() {
+    let (demo, first) = (Demo::start(), OnceLock::new());
+    let (at, _requests) = web::serve(move |request| {
+        let id = request.header("webhook-id").unwrap_or_default();
+        (if first.get_or_init(|| id.to_owned()).as_str() == id { 422 } else { 200 }, "{}".to_owned())
+    });
+    let webhook = json!({"name": "crm", "url": format!("http://{at}/in"), "secret": SECRET});
+    demo.apply(&json!({"inner_networks": [{"network": "127.0.0.1/32"}],
+        "tenants": [{"name": "hooked", "domain": "hooked.example", "webhooks": [webhook]}]}));
+    demo.await_applied();
+    (0..2).for_each(|room| touch(&demo, 1, "hooked", room));
+    let states = eventually(PATIENCE, "three finished deliveries", || {
+        let deliveries = demo.items(1, "/v1/tenants/hooked/webhooks/crm/deliveries");
+        let states: Vec<Value> = deliveries.iter().map(|delivery| delivery["state"].clone()).collect();
+        (states.len() == 3).then_some(states)
+    });
+    assert_eq!(states, ["delivered", "delivered", "skipped"]);
 }
