@@ -32,7 +32,14 @@ const EDGES: [(&str, &[&str]); 22] = [
     ("tandem-cluster", &["tandem-fair-slots", "tandem-encoding", "tandem-reports", "tandem-state"]),
     (
         "tandem-integrations",
-        &["tandem-callflow", "tandem-cluster", "tandem-media", "tandem-state", "tandem-transport"],
+        &[
+            "tandem-billing",
+            "tandem-callflow",
+            "tandem-cluster",
+            "tandem-media",
+            "tandem-state",
+            "tandem-transport",
+        ],
     ),
     (
         "tandem-actors",

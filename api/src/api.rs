@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use metrics_exporter_prometheus::PrometheusHandle;
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
+use tandem_integrations::Egress;
 use tandem_state::State;
 use tokio::sync::{Semaphore, watch};
 
@@ -67,7 +67,7 @@ impl Default for Limits {
 pub struct Api {
     pub(crate) cluster: Cluster,
     pub(crate) switch: Arc<dyn Switch>,
-    pub(crate) outside: Outside,
+    pub(crate) egress: Egress,
     pub(crate) mailer: Arc<dyn Mailer>,
     pub(crate) suppliers: Arc<dyn Suppliers>,
     pub(crate) prometheus: PrometheusHandle,
@@ -88,14 +88,15 @@ pub struct Api {
 impl Api {
     /// Creates the API for a running node. `prometheus` renders `/metrics`.
     pub fn new(
-        cluster: Cluster,
+        egress: Egress,
         switch: Arc<dyn Switch>,
         mailer: Arc<dyn Mailer>,
         prometheus: PrometheusHandle,
         limits: Limits,
     ) -> Api {
+        let cluster = egress.cluster().clone();
         Api {
-            outside: Outside::new(cluster.clone()),
+            egress,
             liveness: Arc::default(),
             audit_queue: Arc::default(),
             login_throttle: Arc::default(),

@@ -16,8 +16,8 @@ use tandem_state::config::{PushKind, PushService};
 use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::push::PushAddress;
 
-use crate::Outside;
 use crate::access_token::TokenCache;
+use crate::{Egress, RemoteError};
 
 pub use keys::prepare_keys;
 
@@ -54,7 +54,7 @@ pub enum Delivery {
 
 /// One notification with everything that its service's client needs.
 struct Push<'a> {
-    outside: &'a Outside,
+    egress: &'a Egress,
     tokens: &'a TokenCache,
     tenant: TenantId,
     service: &'a PushService,
@@ -64,7 +64,7 @@ struct Push<'a> {
 
 impl Push<'_> {
     fn now_s(&self) -> u64 {
-        self.outside.cluster().now().0 / 1_000
+        self.egress.cluster().now().0 / 1_000
     }
 
     /// The service's URL without a final slash, or the vendor's.
@@ -84,19 +84,19 @@ impl PushSender {
     /// Sends a notification, and reports the result for the tenant.
     pub async fn send(
         &self,
-        outside: &Outside,
+        egress: &Egress,
         tenant: TenantId,
         address: &PushAddress,
         notification: &Notification,
     ) -> Delivery {
         let service =
-            outside.cluster().view().find::<PushService>(TenantId::PROVIDER, &address.service).cloned();
+            egress.cluster().view().find::<PushService>(TenantId::PROVIDER, &address.service).cloned();
         let Some(service) = service else { return Delivery::Failed };
-        let push = Push { outside, tokens: &self.tokens, tenant, service: &service, address, notification };
+        let push = Push { egress, tokens: &self.tokens, tenant, service: &service, address, notification };
         let result = self.send_within_limits(&push).await;
-        outside.report(
+        egress.report(
             Counterpart::of::<PushService>(tenant, &service.name),
-            result.as_ref().err().map(String::as_str),
+            result.as_ref().err().map(|error| error.text.as_str()),
         );
         let (delivery, label) = match result {
             Ok(Delivery::Accepted) => (Delivery::Accepted, "accepted"),
@@ -107,7 +107,7 @@ impl PushSender {
         delivery
     }
 
-    async fn send_within_limits(&self, push: &Push<'_>) -> Result<Delivery, String> {
+    async fn send_within_limits(&self, push: &Push<'_>) -> Result<Delivery, RemoteError> {
         let _slot =
             self.enter(push.tenant).ok_or("too many notifications are waiting for the push service")?;
         let sent = async {

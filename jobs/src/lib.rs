@@ -3,7 +3,8 @@
 //!
 //! A job lists its due tasks and runs one. The [`runner`] handles everything else: leadership, the interval,
 //! concurrency, back-off and metrics. The binary runs each [`Service`] under its supervisor, which restarts it after a
-//! panic. Start reading at [`runner::Job`].
+//! panic. Start reading at [`runner::Job`]. Deliveries to other systems, except SMS, go through one of two drivers:
+//! `tasks` for independent items, and `cursors` for ordered ones.
 //!
 //! This crate never knows SIP, calls or actors.
 
@@ -13,8 +14,8 @@ mod cdr_catalog;
 mod cdr_feeds;
 mod cdr_files;
 mod crm;
+mod cursors;
 mod emergency;
-mod http;
 mod invoices;
 mod mail;
 mod notices;
@@ -27,7 +28,8 @@ mod redirects;
 mod reviews;
 pub mod runner;
 mod sms;
-pub mod suppliers;
+mod suppliers;
+mod tasks;
 mod transcripts;
 mod webhooks;
 
@@ -36,6 +38,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::{Command, Outcome, Principal, Role};
 
@@ -54,22 +57,22 @@ pub struct Service {
 }
 
 impl Service {
-    fn of<J: Job>(cluster: &Cluster, job: J) -> Service {
+    fn of<J: Job<E>, E: Into<RemoteError> + 'static>(cluster: &Cluster, job: J) -> Service {
         let (cluster, job) = (cluster.clone(), Arc::new(job));
         let start = move || -> JobFuture {
             let (cluster, own) = (cluster.clone(), cluster.clone());
             let alert = move |error: Option<&str>| {
-                own.alert_board().set(J::NAME, error.map(|error| failing::<J>(&own, error)))
+                own.alert_board().set(J::NAME, error.map(|error| failing(&own, J::NAME, error)))
             };
-            Box::pin(runner::run(Arc::clone(&job), move || runs_leader_jobs(&cluster), alert))
+            Box::pin(runner::run::<J, E>(Arc::clone(&job), move || runs_leader_jobs(&cluster), alert))
         };
         Service { name: J::NAME, start: Box::new(start) }
     }
 }
 
-fn failing<J: Job>(cluster: &Cluster, error: &str) -> Alert {
-    let message = format!("The job {} keeps failing on node {}: {error}", J::NAME, cluster.node_name());
-    Alert::warning(AlertKind::JobFailing, J::NAME, message)
+fn failing(cluster: &Cluster, job: &'static str, error: &str) -> Alert {
+    let message = format!("The job {job} keeps failing on node {}: {error}", cluster.node_name());
+    Alert::warning(AlertKind::JobFailing, job, message)
 }
 
 /// A witness leads only until a full node takes over, and starts no job meanwhile.
@@ -78,25 +81,25 @@ fn runs_leader_jobs(cluster: &Cluster) -> bool {
 }
 
 /// The jobs of a full node.
-pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
-    let calendars = calendars::Calendars::new(cluster.clone());
+pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
+    let (cluster, calendars) = (egress.cluster(), calendars::Calendars::new(egress));
     vec![
-        Service::of(cluster, emergency::Reports::new(cluster.clone())),
-        Service::of(cluster, mail::Outbox::new(cluster.clone())),
-        Service::of(cluster, transcripts::Transcripts::new(cluster)),
-        Service::of(cluster, object_stores::Mover::new(cluster)),
-        Service::of(cluster, object_stores::Backups::new(cluster)),
+        Service::of(cluster, emergency::Reports::new(egress)),
+        Service::of(cluster, mail::Outbox::new(egress)),
+        Service::of(cluster, transcripts::Transcripts::new(egress)),
+        Service::of(cluster, object_stores::Mover::new(egress)),
+        Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, periods::Periods(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),
-        Service::of(cluster, Outbox::new(cluster, suppliers::Numbers::default())),
-        Service::of(cluster, Outbox::new(cluster, payments::Payments::default())),
-        Service::of(cluster, Outbox::new(cluster, redirects::Redirects::default())),
-        Service::of(cluster, Outbox::new(cluster, notices::Notices::default())),
-        Service::of(cluster, suppliers::PortOuts(cluster.clone())),
-        Service::of(cluster, suppliers::EmergencyAddresses(cluster.clone())),
-        Service::of(cluster, sms::Sms(tandem_integrations::Outside::new(cluster.clone()))),
-        Service::of(cluster, crm::CallLogging::new(cluster.clone())),
+        Service::of(cluster, Outbox::new(egress, suppliers::Numbers::default())),
+        Service::of(cluster, Outbox::new(egress, payments::Payments::default())),
+        Service::of(cluster, Outbox::new(egress, redirects::Redirects::default())),
+        Service::of(cluster, Outbox::new(egress, notices::Notices::default())),
+        Service::of(cluster, suppliers::PortOuts(egress.clone())),
+        Service::of(cluster, suppliers::EmergencyAddresses(egress.clone())),
+        Service::of(cluster, sms::Sms(egress.clone())),
+        Service::of(cluster, crm::CallLogging::new(egress)),
         Service::of(cluster, calendars::Fetch(Arc::clone(&calendars))),
         Service::of(cluster, calendars::Status(calendars)),
     ]
@@ -104,32 +107,30 @@ pub fn full_node_jobs(cluster: &Cluster) -> Vec<Service> {
 
 /// The CDR catalogue and feed files, which every node keeps, erasure and retention, and the leader's CDR feeds. `data`
 /// is the node's data directory.
-pub fn cdr_exports(cluster: &Cluster, data: PathBuf) -> Vec<Service> {
+pub fn cdr_exports(egress: &Egress, data: PathBuf) -> Vec<Service> {
+    let cluster = egress.cluster();
     vec![
         Service::of(cluster, cdr_catalog::Catalog(cluster.clone())),
         Service::of(cluster, privacy::Privacy::new(cluster.clone(), data.clone())),
-        Service::of(cluster, cdr_feeds::Feeds::new(cluster.clone())),
+        Service::of(cluster, cdr_feeds::Feeds::new(egress)),
         Service::of(cluster, cdr_files::Files { cluster: cluster.clone(), data }),
     ]
 }
 
 /// The delivery of webhooks. `render` gives an event as the API shows it.
 pub fn webhooks(
-    cluster: &Cluster,
+    egress: &Egress,
     render: fn(&tandem_state::State, &tandem_state::Event) -> serde_json::Value,
 ) -> Service {
-    Service::of(
-        cluster,
-        webhooks::Webhooks { outside: tandem_integrations::Outside::new(cluster.clone()), render },
-    )
+    Service::of(egress.cluster(), webhooks::Webhooks { egress: egress.clone(), render })
 }
 
 /// The collection of alerts, and their delivery to operators. `render` gives an alert as the API shows it.
 pub fn alerts(
-    cluster: &Cluster,
+    egress: &Egress,
     render: fn(&tandem_state::State, &Alert) -> serde_json::Value,
 ) -> [Service; 2] {
-    let alerting = alerts::Alerting::new(cluster, render);
+    let (cluster, alerting) = (egress.cluster(), alerts::Alerting::new(egress, render));
     [
         Service::of(cluster, alerts::Survey(Arc::clone(&alerting))),
         Service::of(cluster, alerts::Notify(alerting)),
@@ -151,6 +152,10 @@ async fn run_once(job: impl Job) -> Result<(), String> {
         job.run(&key, 0).await?;
     }
     Ok(())
+}
+
+fn count_set_aside(service: &'static str) {
+    metrics::counter!("tandem_deliveries_set_aside_total", "service" => service).increment(1);
 }
 
 /// Proposes a command with this node as the principal. After an error, the command may or may not have been applied.

@@ -13,8 +13,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
-use tandem_integrations::buckets::Buckets;
+use tandem_integrations::Egress;
+use tandem_integrations::buckets::Bucket;
 use tandem_state::config::{ObjectStore, Recording, Rows, VoicemailMessage};
 use tandem_state::integrations::object_store::{MovedFiles, ObjectStoreAction};
 use tandem_state::integrations::{Counterpart, IntegrationAction};
@@ -39,8 +39,7 @@ const TEST_AFTER_MS: u64 = 10_000;
 type Key = Option<String>;
 
 pub(crate) struct Mover {
-    outside: Outside,
-    buckets: Buckets,
+    egress: Egress,
     scans: Mutex<BTreeMap<Key, Scan>>,
 }
 
@@ -120,12 +119,12 @@ impl Job for Mover {
 }
 
 impl Mover {
-    pub(crate) fn new(cluster: &Cluster) -> Mover {
-        Mover { outside: Outside::new(cluster.clone()), buckets: Buckets::default(), scans: Mutex::default() }
+    pub(crate) fn new(egress: &Egress) -> Mover {
+        Mover { egress: egress.clone(), scans: Mutex::default() }
     }
 
     fn cluster(&self) -> &Cluster {
-        self.outside.cluster()
+        self.egress.cluster()
     }
 
     fn scans(&self) -> MutexGuard<'_, BTreeMap<Key, Scan>> {
@@ -147,13 +146,13 @@ impl Mover {
         rotate(&mut plan.uploads, failures);
         rotate(&mut plan.returns, failures);
         let result = self.exchange(&store, &plan).await;
-        self.outside.report(counterpart(&store.name), result.as_ref().err().map(String::as_str));
+        self.egress.report(counterpart(&store.name), result.as_ref().err().map(String::as_str));
         // A pass may end before its plan does.
         result.map(|()| Scan { wake: Some(ClusterTime::default()), ..scan })
     }
 
     async fn exchange(&self, store: &ObjectStore, plan: &Plan) -> Result<(), String> {
-        let bucket = self.buckets.open(store).map_err(|error| error.text)?;
+        let bucket = Bucket::open(self.egress.http(), store).map_err(|error| error.text)?;
         if plan.has_exchanges() {
             return Pass::new(self.cluster(), store, &bucket).run(plan).await.map_err(|error| error.text);
         }

@@ -1,4 +1,4 @@
-//! Runs the tasks of the replicated outbox, which act at other systems.
+//! Runs the tasks of the commerce outbox, which act at suppliers, gateways, redirect services and mail relays.
 //!
 //! A [`Worker`] advances one task as far as it can. This module records its last error in the state, polls a task that
 //! waits for the other system, and removes one that is done.
@@ -8,40 +8,22 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::commerce::{Action, TenantAction, Work};
 use tandem_state::{State, TenantId};
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
+use crate::tasks::{self, Tasks};
 
 /// The most tasks that run at once for one supplier, gateway or service.
 const PER_DESTINATION: usize = 4;
 /// The limit for one run, beyond the timeouts of its requests.
 const RUN_TIMEOUT: Duration = Duration::from_secs(300);
+const RETRY_MAX: Duration = Duration::from_secs(600);
 /// A waiting task is polled at a twentieth of its age, within these bounds.
 const POLL_MIN: Duration = Duration::from_secs(1);
 const POLL_MAX: Duration = Duration::from_secs(300);
-
-/// The failure of a run. The task is tried again after a back-off.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct TaskError {
-    /// The cause, for the provider's staff. It contains no secret.
-    pub(crate) why: String,
-    /// The least wait that the other system has asked for.
-    pub(crate) retry_after: Duration,
-}
-
-impl From<String> for TaskError {
-    fn from(why: String) -> TaskError {
-        TaskError { why, retry_after: Duration::ZERO }
-    }
-}
-
-impl From<&str> for TaskError {
-    fn from(why: &str) -> TaskError {
-        why.to_owned().into()
-    }
-}
 
 /// Carries out some kinds of [`Work`].
 pub(crate) trait Worker: Send + Sync + 'static {
@@ -55,7 +37,12 @@ pub(crate) trait Worker: Send + Sync + 'static {
 
     /// Advances a task. It may run again at any point, also on another node, so it must look an action up before it
     /// repeats it. After `Ok`, the task is removed unless [`State::is_outstanding`] holds; then it is polled.
-    fn perform(&self, cluster: &Cluster, work: &Work) -> impl Future<Output = Result<(), TaskError>> + Send;
+    fn perform(&self, egress: &Egress, work: &Work) -> impl Future<Output = Result<(), RemoteError>> + Send;
+
+    /// Whether a task ends with this failure, which `perform` has made visible.
+    fn drops(_work: &Work, _error: &RemoteError) -> bool {
+        false
+    }
 }
 
 /// Commits a command for a tenant. Once this returns, this node's view has its result.
@@ -63,7 +50,7 @@ pub(crate) async fn report(
     cluster: &Cluster,
     tenant: TenantId,
     action: TenantAction,
-) -> Result<(), TaskError> {
+) -> Result<(), RemoteError> {
     Ok(crate::commit(cluster, Action::Tenant(tenant, action).into()).await?)
 }
 
@@ -73,13 +60,19 @@ type Key = (Work, u64, String);
 /// The job of one worker.
 pub(crate) struct Outbox<W> {
     cluster: Cluster,
+    egress: Egress,
     worker: W,
     not_before: Mutex<BTreeMap<(Work, u64), Instant>>,
 }
 
 impl<W: Worker> Outbox<W> {
-    pub(crate) fn new(cluster: &Cluster, worker: W) -> Outbox<W> {
-        Outbox { cluster: cluster.clone(), worker, not_before: Mutex::default() }
+    pub(crate) fn new(egress: &Egress, worker: W) -> Outbox<W> {
+        Outbox {
+            cluster: egress.cluster().clone(),
+            egress: egress.clone(),
+            worker,
+            not_before: Mutex::default(),
+        }
     }
 
     fn waits(&self) -> MutexGuard<'_, BTreeMap<(Work, u64), Instant>> {
@@ -91,11 +84,11 @@ impl<W: Worker> Outbox<W> {
         &self,
         work: &Work,
         version: u64,
-        result: &Result<(), TaskError>,
+        result: &Result<(), RemoteError>,
     ) -> Result<Duration, String> {
         let view = self.cluster.view();
         let Some(status) = view.commerce.work.get(work) else { return Ok(Duration::ZERO) };
-        let error = result.as_ref().err().map_or("", |error| error.why.as_str());
+        let error = result.as_ref().err().map_or("", |error| error.text.as_str());
         if result.is_ok() && !view.is_outstanding(work) {
             crate::commit(&self.cluster, Action::Finish(work.clone(), version).into()).await?;
         } else if status.error.is_empty() != error.is_empty() || !error.starts_with(&status.error) {
@@ -105,21 +98,55 @@ impl<W: Worker> Outbox<W> {
     }
 }
 
-impl<W: Worker> Job for Outbox<W> {
+impl<W: Worker> Tasks for Outbox<W> {
+    async fn perform(&self, (work, version, _): &Key, _: u32) -> Result<(), RemoteError> {
+        if !self.cluster.view().commerce.work.contains_key(work) {
+            return Ok(());
+        }
+        let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.egress, work)).await;
+        let result =
+            result.unwrap_or_else(|_| Err(RemoteError::new(ErrorKind::OutcomeUnknown, "the task timed out")));
+        if result.as_ref().is_err_and(|error| W::drops(work, error)) {
+            return result;
+        }
+        let poll = self.conclude(work, *version, &result).await?;
+        match result {
+            Ok(()) => {
+                self.waits().insert((work.clone(), *version), Instant::now() + poll);
+                Ok(())
+            }
+            // A rate limit concerns all tasks for the destination, so this one keeps its place while it waits.
+            Err(error) if error.status == Some(429) => {
+                tokio::time::sleep(error.retry_after.min(RETRY_MAX)).await;
+                Err(RemoteError { retry_after: Duration::ZERO, ..error })
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Any other failing task stays in `GET /v1/tasks` with its error, for an operator.
+    async fn set_aside(&self, (work, version, _): &Key, error: &RemoteError, _: u32) -> Result<bool, String> {
+        if !W::drops(work, error) {
+            return Ok(false);
+        }
+        crate::commit(&self.cluster, Action::Finish(work.clone(), *version).into()).await.map(|()| true)
+    }
+}
+
+impl<W: Worker> Job<RemoteError> for Outbox<W> {
     type Key = Key;
     const NAME: &'static str = W::NAME;
     const HAS_OWN_ALERT: bool = true;
     const INTERVAL: Duration = Duration::from_millis(250);
     const RETRY: Duration = Duration::from_secs(1);
-    const RETRY_MAX: Duration = Duration::from_secs(600);
+    const RETRY_MAX: Duration = RETRY_MAX;
     const CONCURRENCY: usize = 32;
 
     fn keys(&self) -> Vec<Key> {
         let (view, now, mut waits) = (self.cluster.view(), Instant::now(), self.waits());
         waits.retain(|_, until| *until > now);
         // A failing task stays listed, so that the runner keeps its back-off.
-        let tasks = view.commerce.work.iter();
-        let due = tasks.filter(|(work, status)| {
+        let due = view.commerce.work.iter().filter(|(work, status)| {
             !status.error.is_empty() || !waits.contains_key(&((*work).clone(), status.version))
         });
         due.filter_map(|(work, status)| {
@@ -133,25 +160,18 @@ impl<W: Worker> Job for Outbox<W> {
         same.len() < PER_DESTINATION && same.iter().all(|other| other.0 != *work)
     }
 
-    async fn run(&self, (work, version, _): &Key, _: u32) -> Result<(), String> {
-        // A deposed leader must not act, and a new one must see all that its predecessor committed.
-        let position = self.cluster.read_index().await.map_err(|error| error.to_string())?;
-        if !self.cluster.wait_applied(position, RUN_TIMEOUT).await
-            || !self.cluster.view().commerce.work.contains_key(work)
-        {
-            return Ok(());
+    fn tenant((work, ..): &Key) -> Option<TenantId> {
+        match work {
+            Work::Order(tenant, _)
+            | Work::Port(tenant, _)
+            | Work::Payment(tenant, _)
+            | Work::Mail(_, tenant, _) => Some(*tenant),
+            Work::Release(_) | Work::DetachCard(..) | Work::Redirect(_) => None,
         }
-        let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.cluster, work)).await;
-        let result = result.unwrap_or_else(|_| Err("the task timed out".into()));
-        let poll = self.conclude(work, *version, &result).await?;
-        match result {
-            Ok(()) => drop(self.waits().insert((work.clone(), *version), Instant::now() + poll)),
-            Err(error) => {
-                tokio::time::sleep(error.retry_after.min(Self::RETRY_MAX)).await;
-                return Err(error.why);
-            }
-        }
-        Ok(())
+    }
+
+    async fn run(&self, task: &Key, failures: u32) -> Result<(), RemoteError> {
+        tasks::run(self, &self.cluster, task, failures).await
     }
 
     fn log_failure(&self, (work, _, destination): &Key, failure: &Failure, is_repeat: bool) {

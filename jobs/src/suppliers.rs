@@ -1,70 +1,27 @@
-//! Searches, buys, ports and releases numbers at suppliers.
-//!
-//! The module `api` has the interface, which `telnyx` and `twilio` implement. The modules `orders`, `ports` and
-//! `emergency` have the procedures, which are the same for all suppliers.
+//! Buys, ports and releases numbers at suppliers. The procedures are the same for all suppliers, whose clients are in
+//! [`tandem_integrations::suppliers`].
 
-mod api;
-mod country;
 mod emergency;
-mod error;
 mod orders;
 mod port_outs;
 mod ports;
 mod routing;
-#[cfg(test)]
-mod samples;
-mod telnyx;
-mod twilio;
-pub(crate) mod wire;
 
-use std::time::Duration;
-
-use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_cluster::Cluster;
+use tandem_integrations::suppliers::api::{OwnedNumber, Supplier};
+use tandem_integrations::suppliers::error::{self, Refusals, UNAVAILABLE};
+use tandem_integrations::suppliers::{Telnyx, Twilio, port_updates};
+use tandem_integrations::{Egress, HttpClient, RemoteError};
 use tandem_state::commerce::{DeliveryReport, PortDirection, PortOrder, Work};
 use tandem_state::config::{Issuer, NumberSupplier, SupplierKind};
 use tandem_state::{State, TenantId};
 
-use self::api::{OwnedNumber, Supplier};
 pub(crate) use self::emergency::EmergencyAddresses;
-use self::error::{Refusals, UNAVAILABLE};
 use self::orders::{Doubts, Item};
 pub(crate) use self::port_outs::PortOuts;
 use self::routing::Connections;
-use self::telnyx::Telnyx;
-use self::twilio::Twilio;
 use crate::TextMail;
-use crate::outbox::{TaskError, Worker};
-
-/// The limit for a request that a user waits for.
-const INTERACTIVE_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The numbers that a supplier offers. The error is for the provider's staff.
-pub async fn search(supplier: &NumberSupplier, search: &NumberSearch) -> Result<Vec<NumberOffer>, String> {
-    let mut offers = match supplier.kind {
-        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).search(search)).await?,
-        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).search(search)).await?,
-        SupplierKind::Email => Vec::new(),
-    };
-    // Suppliers add numbers that only resemble the search.
-    offers.retain(|one| one.number.starts_with(&search.prefix) && one.number.contains(&search.contains));
-    offers.truncate(search.limit);
-    Ok(offers)
-}
-
-/// The regulatory information that a supplier needs with an order for a number.
-pub async fn requirements(supplier: &NumberSupplier, number: &str) -> Result<Vec<Requirement>, String> {
-    match supplier.kind {
-        SupplierKind::Telnyx => interactive(Telnyx(supplier.clone()).requirements(number)).await,
-        SupplierKind::Twilio => interactive(Twilio(supplier.clone()).requirements(number)).await,
-        SupplierKind::Email => Ok(Vec::new()),
-    }
-}
-
-async fn interactive<T>(request: impl Future<Output = error::Result<T>>) -> Result<T, String> {
-    let result = tokio::time::timeout(INTERACTIVE_TIMEOUT, request).await;
-    result.map_err(|_| "the server did not respond in time")?.map_err(|error| TaskError::from(error).why)
-}
+use crate::outbox::Worker;
 
 fn supplier(view: &State, name: &str) -> Option<NumberSupplier> {
     view.find::<NumberSupplier>(TenantId::PROVIDER, name).cloned()
@@ -105,23 +62,29 @@ impl<S: Supplier> Run<'_, S> {
 impl Numbers {
     fn at<'a, S>(
         &'a self,
-        cluster: &'a Cluster,
+        egress: &'a Egress,
         supplier: &'a NumberSupplier,
-        api: fn(NumberSupplier) -> S,
+        api: fn(NumberSupplier, HttpClient) -> S,
     ) -> Run<'a, S> {
-        Run { worker: self, cluster, supplier, api: api(supplier.clone()) }
+        Run {
+            worker: self,
+            cluster: egress.cluster(),
+            supplier,
+            api: api(supplier.clone(), egress.http().clone()),
+        }
     }
 
     /// Advances each item, also after another one has had an error.
-    async fn order(&self, cluster: &Cluster, tenant: TenantId, id: u64) -> error::Result<()> {
+    async fn order(&self, egress: &Egress, tenant: TenantId, id: u64) -> error::Result<()> {
+        let cluster = egress.cluster();
         let (count, mut result) =
             (cluster.view().order(tenant, id).map_or(0, |order| order.items.len()), Ok(()));
         for index in (0..).take(count) {
             let Some((item, name)) = Item::open(&cluster.view(), tenant, id, index) else { continue };
             let supplier = supplier(&cluster.view(), &name).unwrap_or_default();
             result = result.and(match supplier.kind {
-                SupplierKind::Telnyx => self.at(cluster, &supplier, Telnyx).buy(&item).await,
-                SupplierKind::Twilio => self.at(cluster, &supplier, Twilio).buy(&item).await,
+                SupplierKind::Telnyx => self.at(egress, &supplier, Telnyx).buy(&item).await,
+                SupplierKind::Twilio => self.at(egress, &supplier, Twilio).buy(&item).await,
                 SupplierKind::Email => {
                     item.report(cluster, DeliveryReport::Failed(UNAVAILABLE.to_owned())).await
                 }
@@ -130,33 +93,34 @@ impl Numbers {
         result
     }
 
-    async fn port(&self, cluster: &Cluster, tenant: TenantId, port: &PortOrder) -> error::Result<()> {
+    async fn port(&self, egress: &Egress, tenant: TenantId, port: &PortOrder) -> error::Result<()> {
+        let cluster = egress.cluster();
         let supplier = supplier(&cluster.view(), &port.supplier).unwrap_or_default();
         match (port.direction, supplier.kind) {
             (PortDirection::In, SupplierKind::Telnyx) => {
-                self.at(cluster, &supplier, Telnyx).port_in(tenant, port).await
+                self.at(egress, &supplier, Telnyx).port_in(tenant, port).await
             }
             (PortDirection::In, SupplierKind::Twilio) => {
-                self.at(cluster, &supplier, Twilio).port_in(tenant, port).await
+                self.at(egress, &supplier, Twilio).port_in(tenant, port).await
             }
             (PortDirection::Out, SupplierKind::Telnyx) if !port.is_cancelling => {
-                self.at(cluster, &supplier, Telnyx).follow_port_out(tenant, port).await
+                self.at(egress, &supplier, Telnyx).follow_port_out(tenant, port).await
             }
             // There is nothing to send or to ask, so a cancellation takes effect at once.
-            _ => ports::report_port(cluster, tenant, port, ports::updates(port, &[])).await,
+            _ => ports::report_port(cluster, tenant, port, port_updates::updates(port, &[])).await,
         }
     }
 
-    async fn release(&self, cluster: &Cluster, number: &str) -> error::Result<()> {
-        let view = cluster.view();
+    async fn release(&self, egress: &Egress, number: &str) -> error::Result<()> {
+        let view = egress.cluster().view();
         let Some(held) = view.commerce.numbers.get(number) else { return Ok(()) };
         let Some(supplier) = supplier(&view, &held.supplier) else { return Ok(()) };
         match supplier.kind {
-            SupplierKind::Telnyx => self.at(cluster, &supplier, Telnyx).release(number).await,
-            SupplierKind::Twilio => self.at(cluster, &supplier, Twilio).release(number).await,
+            SupplierKind::Telnyx => self.at(egress, &supplier, Telnyx).release(number).await,
+            SupplierKind::Twilio => self.at(egress, &supplier, Twilio).release(number).await,
             SupplierKind::Email => {
                 let mail = release_mail(&view, &supplier, number, held.since.0);
-                Ok(mail.send(cluster).await.map_err(TaskError::from)?)
+                mail.send(egress).await
             }
         }
     }
@@ -195,14 +159,16 @@ impl Worker for Numbers {
         Some(name.cloned().unwrap_or_default())
     }
 
-    async fn perform(&self, cluster: &Cluster, work: &Work) -> Result<(), TaskError> {
+    async fn perform(&self, egress: &Egress, work: &Work) -> Result<(), RemoteError> {
         match work {
-            Work::Order(tenant, id) => self.order(cluster, *tenant, *id).await?,
+            Work::Order(tenant, id) => self.order(egress, *tenant, *id).await?,
             Work::Port(tenant, id) => {
-                let Some(port) = cluster.view().port_order(*tenant, *id).cloned() else { return Ok(()) };
-                self.port(cluster, *tenant, &port).await?;
+                let Some(port) = egress.cluster().view().port_order(*tenant, *id).cloned() else {
+                    return Ok(());
+                };
+                self.port(egress, *tenant, &port).await?;
             }
-            Work::Release(number) => self.release(cluster, number).await?,
+            Work::Release(number) => self.release(egress, number).await?,
             Work::Payment(..) | Work::DetachCard(..) | Work::Redirect(_) | Work::Mail(..) => {}
         }
         Ok(())

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_util::future::BoxFuture;
-use tandem_cluster::{Cluster, RemoteFiles};
+use tandem_cluster::RemoteFiles;
 use tandem_state::config::ObjectStore;
 use tandem_state::integrations::Counterpart;
 use tandem_state::integrations::object_store::ObjectId;
@@ -12,16 +12,15 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 use super::cache::Cache;
-use super::{BucketError, Buckets, TIMEOUT};
-use crate::Outside;
+use super::{Bucket, BucketError, TIMEOUT};
+use crate::Egress;
 
 /// The downloads that a node runs at once. Each is in memory until it is verified.
 const DOWNLOADS_MAX: usize = 8;
 
 /// A node's reader of moved files.
 pub struct MovedFileReader {
-    outside: Outside,
-    buckets: Buckets,
+    egress: Egress,
     cache: Arc<Mutex<Cache>>,
     downloads: Semaphore,
 }
@@ -34,10 +33,9 @@ impl RemoteFiles for MovedFileReader {
 
 impl MovedFileReader {
     /// Makes the cluster read moved files from their buckets.
-    pub fn install(cluster: &Cluster) {
-        cluster.read_moved_files_with(Arc::new(MovedFileReader {
-            outside: Outside::new(cluster.clone()),
-            buckets: Buckets::default(),
+    pub fn install(egress: &Egress) {
+        egress.cluster().read_moved_files_with(Arc::new(MovedFileReader {
+            egress: egress.clone(),
             cache: Arc::default(),
             downloads: Semaphore::new(DOWNLOADS_MAX),
         }));
@@ -60,7 +58,7 @@ impl MovedFileReader {
 
     /// Reports only a failure. The leader's job clears it, because a successful read says nothing about writes.
     async fn download(&self, hash: FileHash) -> Option<Vec<u8>> {
-        let view = self.outside.cluster().view();
+        let view = self.egress.cluster().view();
         let moved = view.moved_file(hash)?.clone();
         let store = view.object_store(&moved.store)?.clone();
         drop(view);
@@ -68,14 +66,14 @@ impl MovedFileReader {
         let label = if result.is_ok() { "ok" } else { "error" };
         metrics::counter!("tandem_object_store_downloads_total", "result" => label).increment(1);
         if let Err(error) = &result {
-            self.outside
+            self.egress
                 .report(Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &store.name), Some(&error.text));
         }
         result.ok()
     }
 
     async fn file(&self, store: &ObjectStore, id: ObjectId) -> Result<Vec<u8>, BucketError> {
-        self.buckets.open(store)?.file(id).await
+        Bucket::open(self.egress.http(), store)?.file(id).await
     }
 }
 

@@ -5,12 +5,13 @@ use serde_json::json;
 
 use super::encryption::Receiver;
 use super::{Delivery, Push, RESPONSE_BYTES_MAX, TIMEOUT, keys};
+use crate::RemoteError;
 
 const VAPID_LIFETIME_S: u64 = 12 * 3_600;
 
-pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, String> {
+pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, RemoteError> {
     let mut request = push
-        .outside
+        .egress
         .request(push.tenant, Method::POST, &push.address.token)?
         .header("TTL", &push.notification.wait_seconds)
         .header("Urgency", "high")
@@ -47,6 +48,6 @@ fn contact(push: &Push<'_>) -> String {
     if !push.service.email.is_empty() {
         return format!("mailto:{}", push.service.email);
     }
-    let view = push.outside.cluster().view();
+    let view = push.egress.cluster().view();
     format!("https://{}", view.tenant(push.tenant).map(|tenant| tenant.domain.as_str()).unwrap_or_default())
 }

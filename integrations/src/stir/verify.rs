@@ -10,7 +10,7 @@ use super::cache::Cache;
 use super::certificate::{self, Certificates, parse};
 use super::crl::{self, Crl};
 use super::fetch::{self, Document, Source};
-use crate::Outside;
+use crate::Egress;
 use crate::der::pem_blocks;
 
 /// The largest difference between the clock and the `iat` of a call's last PASSporT.
@@ -62,8 +62,8 @@ pub struct Verifier {
 }
 
 impl Verifier {
-    pub fn new(outside: Outside) -> Verifier {
-        Verifier::with_source(Arc::new(outside))
+    pub fn new(egress: Egress) -> Verifier {
+        Verifier::with_source(Arc::new(egress))
     }
 
     pub(super) fn with_source(source: Arc<dyn Source>) -> Verifier {

@@ -1,34 +1,28 @@
 //! Submits one mail to one relay, and records the result as the relay's last error.
 
-use std::sync::LazyLock;
 use std::time::Duration;
 
-use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
-use tandem_integrations::mail_token::MailTokens;
+use tandem_integrations::Egress;
 use tandem_state::TenantId;
 use tandem_state::config::{MailRelay, MailTls};
 use tandem_state::integrations::Counterpart;
 use tandem_transport::smtp::{self, Attachment, Email, Login, MailError, Relay};
 
-/// The jobs and the API share the process's tokens.
-static TOKENS: LazyLock<MailTokens> = LazyLock::new(MailTokens::default);
-
 /// A relay that rejects one mail for its recipient or size is working.
 pub(super) async fn submit(
-    cluster: &Cluster,
+    egress: &Egress,
     relay: &MailRelay,
     email: Email,
     attachments: Vec<Attachment>,
     timeout: Duration,
 ) -> Result<(), MailError> {
-    let (outside, recipient) = (Outside::new(cluster.clone()), email.to.clone());
-    let result = match server_of(&outside, relay, timeout).await {
+    let recipient = email.to.clone();
+    let result = match server_of(egress, relay, timeout).await {
         Ok(server) => smtp::send_with(&server, email, attachments, timeout).await,
         Err(why) => Err(MailError::Refused(why)),
     };
     if let (Err(MailError::LoginRefused(_)), Some(oauth)) = (&result, &relay.oauth) {
-        TOKENS.forget(oauth).await;
+        egress.mail_tokens().forget(oauth).await;
     }
     let error = match &result {
         Err(MailError::InvalidMessage(_)) => return result,
@@ -36,11 +30,11 @@ pub(super) async fn submit(
         // An erasure does not reach this text.
         Err(error) => Some(error.to_string().replace(&recipient, "the recipient")),
     };
-    outside.report(Counterpart::of::<MailRelay>(TenantId::PROVIDER, &relay.name), error.as_deref());
+    egress.report(Counterpart::of::<MailRelay>(TenantId::PROVIDER, &relay.name), error.as_deref());
     result
 }
 
-async fn server_of(outside: &Outside, relay: &MailRelay, timeout: Duration) -> Result<Relay, String> {
+async fn server_of(egress: &Egress, relay: &MailRelay, timeout: Duration) -> Result<Relay, String> {
     let (tls, host, port) = relay.endpoint().ok_or("the relay's `server` is invalid")?;
     let tls = match tls {
         MailTls::None => smtp::MailTls::None,
@@ -48,13 +42,14 @@ async fn server_of(outside: &Outside, relay: &MailRelay, timeout: Duration) -> R
         MailTls::Implicit => smtp::MailTls::Implicit,
     };
     let login = match (&relay.oauth, &relay.auth) {
-        (Some(oauth), _) => {
-            Some(Login::Token(oauth.username.clone(), TOKENS.get(outside, oauth, timeout).await?))
-        }
+        (Some(oauth), _) => Some(Login::Token(
+            oauth.username.clone(),
+            egress.mail_tokens().get(egress, oauth, timeout).await?,
+        )),
         (None, Some(auth)) => Some(Login::Password(auth.username.clone(), auth.password.0.clone())),
         (None, None) => None,
     };
-    let cluster = outside.cluster();
+    let cluster = egress.cluster();
     let own_host =
         cluster.view().nodes.records.get(&cluster.node_id()).map(|node| node.sip_advertise.clone());
     Ok(Relay { host: host.to_owned(), port, tls, login, own_host: own_host.unwrap_or_default() })

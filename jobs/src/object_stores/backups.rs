@@ -4,8 +4,8 @@ use std::io::{self, Write};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Outside;
-use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, BucketError, Buckets, Hasher, Upload};
+use tandem_integrations::Egress;
+use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, BucketError, Hasher, Upload};
 use tandem_state::config::ObjectStore;
 use tandem_state::integrations::CounterpartError;
 use tandem_state::integrations::object_store::{ObjectStoreAction, StoredBackup};
@@ -20,8 +20,7 @@ use crate::runner::{Failure, Job};
 type Key = (String, Option<ClusterTime>);
 
 pub(crate) struct Backups {
-    outside: Outside,
-    buckets: Buckets,
+    egress: Egress,
     gauges: Gauges,
 }
 
@@ -69,24 +68,20 @@ impl Job for Backups {
 }
 
 impl Backups {
-    pub(crate) fn new(cluster: &Cluster) -> Backups {
-        Backups {
-            outside: Outside::new(cluster.clone()),
-            buckets: Buckets::default(),
-            gauges: Gauges::default(),
-        }
+    pub(crate) fn new(egress: &Egress) -> Backups {
+        Backups { egress: egress.clone(), gauges: Gauges::default() }
     }
 
     fn cluster(&self) -> &Cluster {
-        self.outside.cluster()
+        self.egress.cluster()
     }
 
     async fn back_up(&self, store: &ObjectStore) -> Result<(), BucketError> {
-        let bucket = self.buckets.open(store)?;
+        let bucket = Bucket::open(self.egress.http(), store)?;
         // The listing comes first, so that an unreachable bucket costs no backup.
         let older = bucket.backups().await;
         let older =
-            older.inspect_err(|error| self.outside.report(counterpart(&store.name), Some(&error.text)))?;
+            older.inspect_err(|error| self.egress.report(counterpart(&store.name), Some(&error.text)))?;
         let missing = |file| format!("no reachable node has the file {file}");
         self.cluster().fetch_missing_files().await.map_err(missing)?;
         let time = self.cluster().view().time;

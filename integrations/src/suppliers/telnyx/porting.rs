@@ -11,8 +11,8 @@ use super::Telnyx;
 use crate::suppliers::api::{
     Porting, RemoteComment, RemoteNumber, RemotePort, Stage, Submission, locate, open_numbers, unsent_numbers,
 };
-use crate::suppliers::error::{Error, Refusals, Result, required, required_list};
-use crate::suppliers::wire::{flag, items, text, time, without_blanks};
+use crate::suppliers::error::{Refusals, Result, refusal, required, required_list};
+use crate::wire::{flag, items, text, time, without_blanks};
 
 fn reference(port: &PortOrder) -> String {
     format!("tandem-{}", port.id)
@@ -83,7 +83,7 @@ impl Telnyx {
     }
 
     /// The port-outs that Telnyx has announced, narrowed by a filter.
-    pub(in crate::suppliers) async fn port_outs(&self, filter: &[(&str, &str)]) -> Result<Vec<PortOut>> {
+    pub async fn port_outs(&self, filter: &[(&str, &str)]) -> Result<Vec<PortOut>> {
         Ok(self.list("/portouts", filter).await?.iter().map(port_out).collect())
     }
 }
@@ -107,11 +107,11 @@ impl Porting for Telnyx {
         let unsent = unsent_numbers(port, found);
         let created = if unsent.is_empty() { Ok(()) } else { self.create_drafts(port, unsent, found).await };
         match created {
-            Err(Error::Refused(_, why)) => {
+            Err(error) if error.is_rejected() => {
                 found.push(RemotePort::refused(
                     &unsent_numbers(port, found),
                     PortState::ActionRequired,
-                    &why,
+                    refusal(&error).unwrap_or_default(),
                 ));
             }
             other => other?,
@@ -120,7 +120,9 @@ impl Porting for Telnyx {
         for remote in found {
             if due.contains(&remote.id) {
                 match self.confirm(submission, remote).await {
-                    Err(Error::Refused(_, why)) => remote.object(PortState::ActionRequired, &why),
+                    Err(error) if error.is_rejected() => {
+                        remote.object(PortState::ActionRequired, refusal(&error).unwrap_or_default())
+                    }
                     other => *remote = other?,
                 }
             }
@@ -218,10 +220,10 @@ pub(super) fn remote_port(order: &Value, numbers: &[Value]) -> RemotePort {
 }
 
 /// Another carrier's request for numbers of the provider.
-pub(in crate::suppliers) struct PortOut {
-    pub(in crate::suppliers) remote: RemotePort,
+pub struct PortOut {
+    pub remote: RemotePort,
     /// The gaining carrier.
-    pub(in crate::suppliers) carrier: String,
+    pub carrier: String,
 }
 
 pub(super) fn port_out(row: &Value) -> PortOut {
