@@ -703,6 +703,21 @@ const API: &[Metric] = &[
         "tandem_api_reads_waited_total",
         "Disk reads of the API, such as CDR queries, that had to wait for other reads to finish.",
     ),
+    gauge(
+        "tandem_api_share_used",
+        "What API requests hold of a pool that tenants share: KiB for `body_memory`, otherwise requests.",
+    )
+    .by(&["pool"]),
+    counter(
+        "tandem_api_share_waits_total",
+        "API requests that had to wait, because their tenant's share or the whole pool was in use.",
+    )
+    .by(&["pool"]),
+    counter(
+        "tandem_api_share_refusals_total",
+        "API requests that got 429, because their tenant's share or the whole pool was in use.",
+    )
+    .by(&["pool"]),
     counter("tandem_api_panics_total", "HTTP requests whose handler panicked. The client gets 500."),
     gauge("tandem_api_streams", "Event streams that are open on this node."),
     counter(

@@ -17,6 +17,7 @@ use crate::login::LoginThrottle;
 use crate::mailer::Mailer;
 use crate::password_link::LinkLimits;
 use crate::problem::Problem;
+use crate::shares::Pools;
 use crate::suppliers::{NoSuppliers, Suppliers};
 use crate::switch::Switch;
 
@@ -37,9 +38,7 @@ pub struct Limits {
     pub stream_stall: Duration,
     /// Interval of the keep-alive comments on an idle event stream.
     pub heartbeat: Duration,
-    /// Maximum size of a request body.
-    pub body_bytes_max: usize,
-    /// Maximum size of an operator's request body, which may hold a provider's whole configuration.
+    /// Maximum size of an operator's request body that may hold a provider's whole configuration.
     pub operator_body_bytes_max: usize,
     /// Maximum concurrent backups. Each keeps a view of the state, and needs 64 MiB to derive its key.
     pub backups_max: usize,
@@ -55,7 +54,6 @@ impl Default for Limits {
             wait_timeout: Duration::from_secs(5),
             stream_stall: Duration::from_secs(20),
             heartbeat: Duration::from_secs(10),
-            body_bytes_max: 8 * 1024 * 1024,
             operator_body_bytes_max: 512 * 1024 * 1024,
             backups_max: 2,
         }
@@ -81,6 +79,7 @@ pub struct Api {
     pub(crate) login_throttle: Arc<LoginThrottle>,
     pub(crate) link_limits: Arc<LinkLimits>,
     pub(crate) backups: Arc<Semaphore>,
+    pub(crate) pools: Arc<Pools>,
     consistent_reads: Arc<ConsistentReads>,
     stopping: Arc<watch::Sender<bool>>,
 }
@@ -104,6 +103,7 @@ impl Api {
             streams: ClientPool::new(limits.streams_max),
             chat_streams: ClientPool::new(limits.streams_max),
             backups: Arc::new(Semaphore::new(limits.backups_max)),
+            pools: Arc::default(),
             stopping: Arc::new(watch::Sender::new(false)),
             cluster,
             switch,

@@ -5,17 +5,14 @@ use axum::body::Body;
 use axum::extract::{FromRequest, FromRequestParts, Request};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
-use http_body_util::{BodyExt, LengthLimitError, Limited};
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
-use tandem_state::bounds::{FILE_MAX, truncate};
+use tandem_state::bounds::truncate;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::with_example;
 use tandem_state::{Command, Refusal, Reply};
-use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::api::Api;
-use crate::media_file::{FileError, UPLOAD_MAX};
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -37,9 +34,6 @@ pub(crate) struct JsonRequest<T> {
 #[derive(Debug)]
 pub(crate) struct SmallJson<T>(pub(crate) T);
 
-/// Maximum size of a [`SmallJson`] body.
-const SMALL_JSON_BYTES_MAX: usize = 4_096;
-
 /// An authenticated write request that needs no body.
 #[derive(Debug)]
 pub(crate) struct WriteRequest {
@@ -53,16 +47,7 @@ pub(crate) struct Upload {
     pub(crate) session: Session,
     pub(crate) key: Option<IdempotencyKey>,
     pub(crate) bytes: Vec<u8>,
-    /// A permit of [`UPLOADS`], held until the file is stored.
-    pub(crate) _permit: SemaphorePermit<'static>,
 }
-
-/// The upload of a prompt or a fax document. Audio may be larger than a stored file, because it is converted.
-#[derive(Debug)]
-pub(crate) struct MediaUpload(pub(crate) Upload);
-
-/// Limits concurrent uploads, because each is held in memory in full.
-pub(crate) static UPLOADS: Semaphore = Semaphore::const_new(4);
 
 /// The result of a command that was committed and accepted.
 #[derive(Debug)]
@@ -125,7 +110,7 @@ impl<T: DeserializeOwned> FromRequest<Api> for JsonRequest<T> {
         if !is_json(&parts.headers) {
             return Err(Problem::not_json());
         }
-        let bytes = read_body(body, session.body_bytes_max(&api.limits)).await?;
+        let bytes = read_body(body).await?;
         let key = idempotency_key(&parts, &bytes)?;
         Ok(JsonRequest { session, key, body: from_json(&bytes)? })
     }
@@ -135,20 +120,12 @@ impl<T: DeserializeOwned> FromRequest<Api> for SmallJson<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, _: &Api) -> Result<Self, Problem> {
-        anonymous_json(request, SMALL_JSON_BYTES_MAX).await.map(SmallJson)
+        // CSRF protection: a browser sends this content type cross-origin only after a CORS preflight.
+        if !is_json(request.headers()) {
+            return Err(Problem::not_json());
+        }
+        from_json(&read_body(request.into_body()).await?).map(SmallJson)
     }
-}
-
-/// Reads a JSON body without authenticating the request.
-pub(crate) async fn anonymous_json<T: DeserializeOwned>(
-    request: Request,
-    bytes_max: usize,
-) -> Result<T, Problem> {
-    // CSRF protection: a browser sends this content type cross-origin only after a CORS preflight.
-    if !is_json(request.headers()) {
-        return Err(Problem::not_json());
-    }
-    from_json(&read_body(request.into_body(), bytes_max).await?)
 }
 
 impl FromRequest<Api> for WriteRequest {
@@ -157,7 +134,7 @@ impl FromRequest<Api> for WriteRequest {
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
         let (mut parts, body) = request.into_parts();
         let session = Session::from_request_parts(&mut parts, api).await?;
-        let bytes = read_body(body, session.body_bytes_max(&api.limits)).await?;
+        let bytes = read_body(body).await?;
         let key = idempotency_key(&parts, &bytes)?;
         Ok(WriteRequest { session, key })
     }
@@ -169,38 +146,15 @@ impl FromRequest<Api> for Upload {
     async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
         let (mut parts, body) = request.into_parts();
         let session = Session::from_request_parts(&mut parts, api).await?;
-        let _permit = UPLOADS.acquire().await.map_err(|_| Problem::internal())?;
-        let bytes = read_body(body, usize::try_from(FILE_MAX).unwrap_or(usize::MAX)).await?;
+        let bytes = read_body(body).await?;
         let key = idempotency_key(&parts, &bytes)?;
-        Ok(Upload { session, key, bytes, _permit })
+        Ok(Upload { session, key, bytes })
     }
 }
 
-impl FromRequest<Api> for MediaUpload {
-    type Rejection = Problem;
-
-    async fn from_request(request: Request, api: &Api) -> Result<Self, Problem> {
-        let (mut parts, body) = request.into_parts();
-        let session = Session::from_request_parts(&mut parts, api).await?;
-        let declared = parts.headers.get(header::CONTENT_LENGTH).and_then(|value| value.to_str().ok());
-        if declared.and_then(|text| text.parse::<u64>().ok()).is_some_and(|length| length > UPLOAD_MAX) {
-            return Err(Problem::too_large(FileError::TooLarge.to_string()));
-        }
-        let _permit = UPLOADS.acquire().await.map_err(|_| Problem::internal())?;
-        let bytes = read_body(body, usize::try_from(UPLOAD_MAX).unwrap_or(usize::MAX)).await?;
-        let key = idempotency_key(&parts, &bytes)?;
-        Ok(MediaUpload(Upload { session, key, bytes, _permit }))
-    }
-}
-
-pub(crate) async fn read_body(body: Body, bytes_max: usize) -> Result<Vec<u8>, Problem> {
-    match Limited::new(body, bytes_max).collect().await {
-        Ok(collected) => Ok(collected.to_bytes().to_vec()),
-        Err(error) if error.is::<LengthLimitError>() => {
-            Err(Problem::too_large(format!("the request body exceeds the limit of {bytes_max} bytes")))
-        }
-        Err(_) => Err(Problem::bad_request("the request body is incomplete")),
-    }
+/// The bytes of a body, which [`crate::gate`] has already received within the route's limit.
+pub(crate) async fn read_body(body: Body) -> Result<Vec<u8>, Problem> {
+    axum::body::to_bytes(body, usize::MAX).await.map(Vec::from).map_err(|_| Problem::internal())
 }
 
 fn is_json(headers: &HeaderMap) -> bool {

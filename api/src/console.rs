@@ -8,10 +8,15 @@ use axum::response::{IntoResponse, Response};
 use sha2::{Digest as _, Sha256};
 
 use crate::problem::Problem;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::token::hex;
 
 /// Name and content of each file. Empty if the build machine had no Node.js.
 const EMBEDDED: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
+
+pub(crate) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(api_reference), Access::Public, BodyLimit::None, ListKind::No);
+}
 
 struct File {
     content: &'static [u8],

@@ -3,20 +3,23 @@
 //!
 //! Reads use this node's immutable view of the replicated state. Writes become Raft commands, and the response is sent
 //! once this node has applied them. [`Api`] holds the handlers' shared state, and [`serve`] is the listener. Start
-//! reading at `router`, then `session` (authentication and read consistency), `change` (writes), `routes` (one file per
-//! resource) and `views` (JSON types).
+//! reading at `route_table` and `gate` (rights and limits), then `session` (authentication and read consistency),
+//! `change` (writes), `routes` (one file per resource) and `views` (JSON types).
 //!
 //! This crate must not depend on SIP messages, RTP, actors or Raft internals. It reaches call control through
 //! [`Switch`], and the mail relays through [`Mailer`].
 
+mod access;
 mod api;
 mod audit_queue;
+mod body;
 mod caller_id;
 mod change;
 mod config_edge;
 mod connections;
 mod console;
 mod freshness;
+mod gate;
 mod lists;
 mod liveness;
 mod login;
@@ -32,20 +35,20 @@ mod query;
 mod refusal_text;
 mod resale;
 mod response;
-mod rights;
 mod route_table;
 mod router;
 mod routes;
 mod server;
 mod session;
+mod shares;
 mod suppliers;
 mod switch;
-mod table_upload;
 pub mod time;
 mod tls;
 pub mod token;
 pub mod views;
 mod warnings;
+mod workers;
 
 pub use api::{Api, Limits};
 pub use console::has_console;

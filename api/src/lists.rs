@@ -23,6 +23,23 @@ use crate::problem::Problem;
 use crate::query::parse;
 use crate::response::JsonResponse;
 
+/// Whether a route is a list, and how it is searched and sorted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ListKind {
+    /// Not a list.
+    No,
+    /// Rows in memory, in pages.
+    Paged,
+    /// A short list or a report, which has no pages.
+    Whole,
+    /// A list that grows without limit, and is read page by page.
+    Archive,
+    /// An `Archive` of CDRs, which also has the columns of the CDR export.
+    Cdrs,
+    /// The route searches an index and pages it itself, so it has only its own parameters.
+    Indexed,
+}
+
 /// The most records of the archive that are sorted.
 const SORTED_MAX: usize = 50_000;
 /// The most pages of the archive that one search reads.

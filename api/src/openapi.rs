@@ -19,13 +19,14 @@ use utoipa::openapi::{
 };
 
 use crate::problem::Problem;
-use crate::routes::resources;
+use crate::route_table::RouteTable;
+use crate::routes::resources::{self, ResourceSchema};
 
 /// The routes and schemas of this API.
 pub fn openapi() -> &'static OpenApi {
     // A `LazyLock` would make the crate's unit tests compile every route, because each static is compiled.
     static DOCUMENT: OnceLock<OpenApi> = OnceLock::new();
-    DOCUMENT.get_or_init(|| complete(crate::router::documented().describe()))
+    DOCUMENT.get_or_init(|| complete(RouteTable::get().describe()))
 }
 
 /// The OpenAPI 3.1 document as `/v1/openapi.json` serves it: [`openapi`] with titles, examples and roles.
@@ -76,7 +77,7 @@ fn complete(mut document: OpenApi) -> OpenApi {
 
 /// Adds the counters and the live state that responses have beside a resource's configuration.
 fn add_read_only_fields(components: &mut Components) {
-    for (name, counters, live) in resources::read_only_fields() {
+    for ResourceSchema { name, counters, live, .. } in resources::schemas() {
         if let Some(RefOr::T(Schema::Object(list))) = components.schemas.get_mut(&format!("List_{name}")) {
             let items = ArrayBuilder::new().items(Ref::from_schema_name(&name));
             list.properties.insert("items".to_owned(), items.into());

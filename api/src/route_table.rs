@@ -1,90 +1,145 @@
-//! A table of routes that builds their OpenAPI descriptions only on request.
+//! The table of routes. Each route declares who may call it, how large its body may be, and what kind of list it is.
+//! [`crate::gate`] enforces the declaration.
 //!
-//! The descriptions take most of a node's start-up time, and most nodes never serve them.
+//! The OpenAPI descriptions are built only on request: they take most of a node's start-up time, and most nodes never
+//! serve them.
+
+use std::sync::OnceLock;
 
 use axum::Router;
+use axum::http::Method;
 use axum::routing::{MethodFilter, MethodRouter};
+use tandem_state::config::UserRole;
 use utoipa::__dev::{SchemaReferences, Tags};
 use utoipa::openapi::{HttpMethod, OpenApi, Paths, RefOr, Schema};
 use utoipa_axum::PathItemExt;
 use utoipa_axum::router::OpenApiRouter;
 
+pub(crate) use crate::access::Access;
+use crate::api::Api;
+pub(crate) use crate::body::BodyLimit;
+pub(crate) use crate::lists::ListKind;
+
 type Schemas = Vec<(String, RefOr<Schema>)>;
 
-/// An operation that `#[utoipa::path]` describes.
-pub(crate) struct Operation {
+/// An operation that `#[utoipa::path]` describes, and the function that serves it.
+pub(crate) struct Handler {
     pub(crate) path: String,
-    methods: Vec<HttpMethod>,
+    method: HttpMethod,
+    service: MethodRouter<Api>,
     describe: fn(&mut Schemas) -> utoipa::openapi::path::Operation,
+    pub(crate) further_media_types: &'static [&'static str],
 }
 
-impl Operation {
-    pub(crate) fn of<P: utoipa::Path + SchemaReferences + Tags<'static>>() -> Operation {
+impl Handler {
+    pub(crate) fn of<P: utoipa::Path + SchemaReferences + Tags<'static>>(
+        service: impl FnOnce(MethodFilter) -> MethodRouter<Api>,
+    ) -> Handler {
         let describe = |schemas: &mut Schemas| {
             let mut operation = P::operation();
             operation.tags.get_or_insert_default().extend(P::tags().into_iter().map(str::to_owned));
             P::schemas(schemas);
             operation
         };
-        Operation { path: P::path(), methods: P::methods(), describe }
+        let method = P::methods().pop().unwrap_or(HttpMethod::Get);
+        let service = service(method.to_method_filter());
+        Handler { path: P::path(), method, service, describe, further_media_types: &[] }
     }
 
-    pub(crate) fn filters(&self) -> Vec<MethodFilter> {
-        self.methods.iter().map(PathItemExt::to_method_filter).collect()
-    }
-}
-
-/// The routes of the API, with the state `S`.
-pub(crate) struct RouteTable<S> {
-    pub(crate) router: Router<S>,
-    operations: Vec<Operation>,
-}
-
-impl<S: Clone + Send + Sync + 'static> RouteTable<S> {
-    pub(crate) fn new() -> Self {
-        RouteTable { router: Router::new(), operations: Vec::new() }
+    /// Documents media types of the response after those of the description, because client generators parse only the
+    /// first one.
+    pub(crate) fn also_returns(self, further_media_types: &'static [&'static str]) -> Handler {
+        Handler { further_media_types, ..self }
     }
 
-    /// Adds the operations of one path, and their handlers.
-    pub(crate) fn routes(mut self, (operations, handlers): (Vec<Operation>, MethodRouter<S>)) -> Self {
-        if let Some(first) = operations.first() {
-            assert!(operations.iter().all(|one| one.path == first.path), "{}", first.path);
-            self.router = self.router.route(&first.path, handlers);
+    pub(crate) fn method(&self) -> Method {
+        match self.method {
+            HttpMethod::Get => Method::GET,
+            HttpMethod::Put => Method::PUT,
+            HttpMethod::Post => Method::POST,
+            HttpMethod::Patch => Method::PATCH,
+            HttpMethod::Delete => Method::DELETE,
+            HttpMethod::Head => Method::HEAD,
+            HttpMethod::Options => Method::OPTIONS,
+            HttpMethod::Trace => Method::TRACE,
         }
-        self.operations.extend(operations);
-        self
+    }
+}
+
+/// The [`Handler`] of a function that has `#[utoipa::path]`.
+macro_rules! handler {
+    ($name:ident) => {
+        utoipa_axum::paste! {
+            $crate::route_table::Handler::of::<[<__path_ $name>]>(|method| axum::routing::on(method, $name))
+        }
+    };
+}
+pub(crate) use handler;
+
+/// One method of one path.
+pub(crate) struct Route {
+    pub(crate) handler: Handler,
+    pub(crate) access: Access,
+    pub(crate) body: BodyLimit,
+    pub(crate) list: ListKind,
+}
+
+impl Route {
+    /// The JSON pointer of the route's operation in the OpenAPI document.
+    pub(crate) fn pointer(&self) -> String {
+        let (path, method) = (self.handler.path.replace('/', "~1"), self.handler.method());
+        format!("/paths/{path}/{}", method.as_str().to_ascii_lowercase())
+    }
+}
+
+/// The routes of the API.
+pub(crate) struct RouteTable(Vec<Route>);
+
+impl RouteTable {
+    pub(crate) fn get() -> &'static RouteTable {
+        // A `LazyLock` would make the crate's unit tests compile every route, because each static is compiled.
+        static TABLE: OnceLock<RouteTable> = OnceLock::new();
+        TABLE.get_or_init(|| {
+            let mut table = RouteTable(Vec::new());
+            crate::routes::add_to(&mut table);
+            table
+        })
     }
 
-    pub(crate) fn describe(self) -> OpenApi {
+    pub(crate) fn route(&mut self, handler: Handler, access: Access, body: BodyLimit, list: ListKind) {
+        self.0.push(Route { handler, access, body, list });
+    }
+
+    pub(crate) fn routes(&self) -> &[Route] {
+        &self.0
+    }
+
+    /// A router that has each handler behind the gate.
+    pub(crate) fn router(&'static self, api: &Api) -> Router<Api> {
+        self.0.iter().fold(Router::new(), |router, route| {
+            let gate = axum::middleware::from_fn_with_state((api.clone(), route), crate::gate::admit);
+            router.route(&route.handler.path, route.handler.service.clone().route_layer(gate))
+        })
+    }
+
+    /// The operations that a role may use, such as `GET /v1/calls`. The console shows its pages accordingly. Those
+    /// that need no token are listed only for operators.
+    pub(crate) fn allowed_operations(&self, role: UserRole) -> Vec<String> {
+        let allowed = self.0.iter().filter(|route| route.access.role().unwrap_or(UserRole::Operator) <= role);
+        let mut handlers: Vec<&Handler> = allowed.map(|route| &route.handler).collect();
+        handlers.sort_by(|one, other| one.path.cmp(&other.path));
+        handlers.into_iter().map(|handler| format!("{} {}", handler.method(), handler.path)).collect()
+    }
+
+    pub(crate) fn describe(&self) -> OpenApi {
         let (mut document, mut paths, mut schemas) =
             (OpenApiRouter::<()>::new().into_openapi(), Paths::new(), Schemas::new());
-        for Operation { path, methods, describe } in self.operations {
-            paths.add_path_operation(path, methods, describe(&mut schemas));
+        for Route { handler, .. } in &self.0 {
+            let operation = (handler.describe)(&mut schemas);
+            paths.add_path_operation(&handler.path, vec![handler.method.clone()], operation);
         }
         document.paths = paths;
         document.components.get_or_insert_default().schemas.extend(schemas);
         document
     }
 }
-
-/// The argument of [`RouteTable::routes`] for these handlers, each written as `name` or `module::name`.
-macro_rules! routes {
-    (@operation $name:ident) => {
-        utoipa_axum::paste! { $crate::route_table::Operation::of::<[<__path_ $name>]>() }
-    };
-    (@operation $module:ident $name:ident) => {
-        utoipa_axum::paste! { $crate::route_table::Operation::of::<$module::[<__path_ $name>]>() }
-    };
-    ($($($part:ident)::+),+ $(,)?) => {{
-        let (mut operations, mut handlers) = (Vec::new(), axum::routing::MethodRouter::new());
-        $(
-            let operation = $crate::route_table::routes!(@operation $($part)+);
-            for filter in operation.filters() {
-                handlers = handlers.on(filter, $($part)::+);
-            }
-            operations.push(operation);
-        )+
-        (operations, handlers)
-    }};
-}
-pub(crate) use routes;

@@ -1,4 +1,4 @@
-//! One file per resource: handlers and their OpenAPI description.
+//! One file per resource: its routes with their rights and limits, handlers and OpenAPI description.
 
 pub(crate) mod account;
 pub(crate) mod agents;
@@ -36,6 +36,7 @@ pub(crate) mod members;
 pub(crate) mod object_stores;
 pub(crate) mod objects;
 pub(crate) mod offers;
+mod openapi;
 pub(crate) mod orders;
 mod owned;
 pub(crate) mod parking;
@@ -77,24 +78,88 @@ pub(crate) mod webhooks;
 pub(crate) mod websocket;
 
 use axum::extract::State;
-use tokio::sync::Semaphore;
 
 use crate::api::Api;
-use crate::problem::Problem;
+use crate::route_table::RouteTable;
+pub(crate) use crate::workers::blocking;
 
 /// The extractor for the shared [`Api`] state.
 pub(crate) type Shared = State<Api>;
 
-/// Limits concurrent file reads. The waiters are bounded by the connection limit and the request timeout.
-static FILE_READS: Semaphore = Semaphore::const_new(4);
-
-/// Runs a file read on the blocking pool, off the threads that serve connections and calls.
-pub(crate) async fn blocking<T: Send + 'static>(
-    read: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, Problem> {
-    if FILE_READS.available_permits() == 0 {
-        metrics::counter!("tandem_api_reads_waited_total").increment(1);
-    }
-    let _permit = FILE_READS.acquire().await.map_err(|_| Problem::internal())?;
-    tokio::task::spawn_blocking(read).await.map_err(|_| Problem::internal())
+pub(crate) fn add_to(table: &mut RouteTable) {
+    crate::console::add_to(table);
+    account::add_to(table);
+    agents::add_to(table);
+    alerts::add_to(table);
+    audit::add_to(table);
+    backup::add_to(table);
+    bans::add_to(table);
+    brand::add_to(table);
+    call_control::add_to(table);
+    call_handling::add_to(table);
+    calls::add_to(table);
+    catalog::add_to(table);
+    cdrs::add_to(table);
+    chat::add_to(table);
+    cluster::add_to(table);
+    cluster_time::add_to(table);
+    conferences::add_to(table);
+    config::add_to(table);
+    credentials::add_to(table);
+    crm::add_to(table);
+    deck_rates::add_to(table);
+    devices::add_to(table);
+    emergency::add_to(table);
+    erasures::add_to(table);
+    events::add_to(table);
+    explain::add_to(table);
+    flow_simulation::add_to(table);
+    health::add_to(table);
+    inventory::add_to(table);
+    invitations::add_to(table);
+    invoices::add_to(table);
+    line_tests::add_to(table);
+    members::add_to(table);
+    object_stores::add_to(table);
+    objects::add_to(table);
+    offers::add_to(table);
+    openapi::add_to(table);
+    orders::add_to(table);
+    parking::add_to(table);
+    password_reset::add_to(table);
+    payments::add_to(table);
+    phone_failover::add_to(table);
+    phone_models::add_to(table);
+    ports::add_to(table);
+    prompt_sets::add_to(table);
+    provision::add_to(table);
+    quality_reports::add_to(table);
+    queue_statistics::add_to(table);
+    rates::add_to(table);
+    recordings::add_to(table);
+    registered_phones::add_to(table);
+    registrations::add_to(table);
+    reports::add_to(table);
+    rerate::add_to(table);
+    resources::add_to(table);
+    salvage::add_to(table);
+    scheduled_calls::add_to(table);
+    search::add_to(table);
+    session::add_to(table);
+    signup::add_to(table);
+    sms::add_to(table);
+    speech::add_to(table);
+    sso::add_to(table);
+    standing::add_to(table);
+    stir::add_to(table);
+    streams::add_to(table);
+    tasks::add_to(table);
+    tenant_tokens::add_to(table);
+    tenants::add_to(table);
+    tokens::add_to(table);
+    trace::add_to(table);
+    transcripts::add_to(table);
+    voicemail::add_to(table);
+    webhooks::add_to(table);
+    websocket::add_to(table);
 }

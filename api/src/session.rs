@@ -3,18 +3,18 @@
 
 use std::sync::Arc;
 
-use axum::extract::{FromRequestParts, MatchedPath};
+use axum::extract::FromRequestParts;
 use axum::http::header;
 use axum::http::request::Parts;
 use tandem_state::config::{Brand, Queue, Tenant, Token, User, UserRole};
 use tandem_state::{Principal, State, TenantId};
 
-use crate::api::{Api, Limits};
+use crate::api::Api;
 use crate::connections::ConnectionSlot;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
-use crate::rights;
+use crate::shares::Client;
 use crate::token;
 
 /// An authenticated request, with a view of the requested consistency.
@@ -116,9 +116,9 @@ impl Session {
         }
     }
 
-    /// The maximum request body size for this token.
-    pub(crate) fn body_bytes_max(&self, limits: &Limits) -> usize {
-        if self.is_operator() { limits.operator_body_bytes_max } else { limits.body_bytes_max }
+    /// Whose share of the node the request counts against.
+    pub(crate) fn client(&self) -> Client {
+        if self.is_operator() { Client::Operator } else { Client::Tenant(self.identity.owner) }
     }
 
     /// Finds a tenant by name. A tenant that the token may not see gets 404.
@@ -166,7 +166,15 @@ impl Session {
 impl FromRequestParts<Api> for Session {
     type Rejection = Problem;
 
-    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
+    async fn from_request_parts(parts: &mut Parts, _: &Api) -> Result<Self, Problem> {
+        let session = parts.extensions.get::<Session>().cloned();
+        session.ok_or_else(|| Problem::forbidden("this route does not accept tokens"))
+    }
+}
+
+impl Session {
+    /// Authenticates the bearer token, and checks that it has at least the role `required`.
+    pub(crate) async fn authorize(parts: &Parts, api: &Api, required: UserRole) -> Result<Session, Problem> {
         let secret = bearer(parts)?;
         let consistency = ReadConsistency::of(parts)?;
         if token::find(&api.cluster.view(), secret).is_none() {
@@ -187,8 +195,6 @@ impl FromRequestParts<Api> for Session {
             ));
         }
         let identity = TokenIdentity::of(&view, owner, token);
-        let route = parts.extensions.get::<MatchedPath>().map_or("", MatchedPath::as_str);
-        let required = rights::required_role(&parts.method, route);
         if identity.role < required {
             return Err(Problem::forbidden(format!(
                 "this operation requires the role {required}; your role is {}",

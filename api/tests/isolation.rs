@@ -139,6 +139,25 @@ async fn the_permissions_of_each_role_match_rights_txt() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_reference_shows_the_roles_that_are_enforced() {
+    let node = Node::with_tenants().await;
+    let document = node.get("/v1/openapi.json").await.body;
+    let role = |path: &str, method: &str| document["paths"][path][method]["x-minimum-role"].as_str();
+    assert_eq!(role("/v1/reports/inventory", "get"), Some("operator"));
+    assert_eq!(
+        (role("/v1/session", "delete"), role("/v1/session/password", "put")),
+        (Some("user"), Some("user"))
+    );
+    for (path, item) in document["paths"].as_object().unwrap() {
+        for (method, operation) in item.as_object().unwrap() {
+            let needs_token = operation.get("security").is_none();
+            assert_eq!(role(path, method).is_some(), needs_token, "{method} {path}");
+        }
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_supervisor_sees_only_the_assigned_queues() {
     let node = Node::with_tenants().await;
     let queue = |name: &str, agent: &str| json!({"name": name, "agents": [agent]});

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use tandem_billing::cdr::csv::COLUMNS as CDR_COLUMNS;
 
 use crate::problem::Problem;
+use crate::route_table::{ListKind, Route, RouteTable};
 
 /// The middleware's parameters and their descriptions.
 const PARAMETERS: [(&str, &str); 5] = [
@@ -17,17 +18,13 @@ const PARAMETERS: [(&str, &str); 5] = [
     ("columns", "The fields of a CSV file, separated by commas. A dot selects a nested field."),
 ];
 
-/// The lists that grow without limit. They are newest first.
-const ARCHIVE: &[&str] = &["cdrs", "ledger", "audit", "history"];
-/// This list is read like the archive, because a range can have millions of numbers.
-const INVENTORY: &str = "/v1/inventory";
-
 #[derive(Debug)]
 pub(crate) struct ListRoute {
     /// The last segment of the path.
     pub(super) name: String,
     pub(super) is_paged: bool,
     pub(super) is_archive: bool,
+    is_cdrs: bool,
     /// Whether the route implements `q` itself.
     has_own_search: bool,
     fields: Vec<String>,
@@ -60,9 +57,7 @@ impl ListRoute {
     /// Checks the name of a field, or the first part of a dotted path.
     pub(super) fn field(&self, parameter: &str, path: &str) -> Result<String, Problem> {
         let first = path.split('.').next().unwrap_or_default();
-        if self.fields.iter().any(|field| field == first)
-            || (self.name == "cdrs" && CDR_COLUMNS.contains(&path))
-        {
+        if self.fields.iter().any(|field| field == first) || (self.is_cdrs && CDR_COLUMNS.contains(&path)) {
             return Ok(path.to_owned());
         }
         let known = self.fields.join(", ");
@@ -70,35 +65,30 @@ impl ListRoute {
     }
 
     pub(super) fn default_columns(&self) -> Vec<String> {
-        if self.name == "cdrs" { CDR_COLUMNS.map(str::to_owned).to_vec() } else { self.fields.clone() }
+        if self.is_cdrs { CDR_COLUMNS.map(str::to_owned).to_vec() } else { self.fields.clone() }
     }
 }
 
-/// Routes that search an index and page it themselves. The middleware would have to read all of it.
-const EXCLUDED: [&str; 4] = [
-    "/v1/search",
-    "/v1/rate-decks/{key}/rates",
-    "/v1/tenants/{tenant}/available-numbers",
-    "/v1/signup/numbers",
-];
-
 fn list_routes(document: &Value) -> BTreeMap<String, ListRoute> {
-    let route = |(path, item): (&String, &Value)| {
-        let list = resolve(document, item.pointer("/get/responses/200/content/application~1json/schema")?);
-        list.pointer("/properties/next_cursor").filter(|_| !EXCLUDED.contains(&path.as_str()))?;
-        let parameters = item.pointer("/get/parameters").and_then(Value::as_array).into_iter().flatten();
-        let names: Vec<&str> = parameters.filter_map(|one| one.get("name")?.as_str()).collect();
-        let name = path.rsplit('/').next()?.to_owned();
-        let route = ListRoute {
-            is_paged: names.contains(&"cursor"),
-            is_archive: ARCHIVE.contains(&name.as_str()) || path == INVENTORY,
-            has_own_search: names.contains(&"q"),
+    let list_route = |route: &Route| {
+        let (path, operation) = (&route.handler.path, document.pointer(&route.pointer())?);
+        let list = resolve(document, operation.pointer("/responses/200/content/application~1json/schema")?);
+        let mut parameters = operation.get("parameters").and_then(Value::as_array).into_iter().flatten();
+        let list = ListRoute {
+            name: path.rsplit('/').next()?.to_owned(),
+            is_paged: route.list != ListKind::Whole,
+            is_archive: matches!(route.list, ListKind::Archive | ListKind::Cdrs),
+            is_cdrs: route.list == ListKind::Cdrs,
+            has_own_search: parameters.any(|one| one.get("name").is_some_and(|name| name == "q")),
             fields: readable_fields(document, list.pointer("/properties/items/items")?),
-            name,
         };
-        Some((path.clone(), route))
+        Some((path.clone(), list))
     };
-    document.get("paths").and_then(Value::as_object).into_iter().flatten().filter_map(route).collect()
+    let routes = RouteTable::get().routes().iter();
+    routes
+        .filter(|route| !matches!(route.list, ListKind::No | ListKind::Indexed))
+        .filter_map(list_route)
+        .collect()
 }
 
 fn resolve<'a>(document: &'a Value, schema: &'a Value) -> &'a Value {

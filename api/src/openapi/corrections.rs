@@ -2,75 +2,18 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::route_table::{Route, RouteTable};
+use crate::routes::resources::{self, ResourceSchema};
+
 /// The media type that generators map to a file. The upload routes detect a file's format from its content.
 const ANY_FILE: &str = "application/octet-stream";
 /// The media types of responses that are not text.
 const BINARY: [&str; 6] =
     [ANY_FILE, "application/pdf", "application/zip", "audio/wav", "image/jpeg", "image/png"];
 
-/// The key field of each resource. If a body omits the key, the path gives it.
-const KEYS: &[(&str, &str)] = &[
-    ("Addon", "product"),
-    ("Appointment", "id"),
-    ("Callflow", "name"),
-    ("CdrFeed", "name"),
-    ("ChatGroup", "name"),
-    ("Contact", "id"),
-    ("Crm", "name"),
-    ("CrmTemplate", "name"),
-    ("Device", "mac"),
-    ("DunningPolicy", "name"),
-    ("ExchangeRate", "name"),
-    ("Extension", "number"),
-    ("Handset", "mac"),
-    ("HepCollector", "name"),
-    ("InnerNetwork", "network"),
-    ("Issuer", "name"),
-    ("Location", "name"),
-    ("MailRelay", "name"),
-    ("DeniedPhone", "name"),
-    ("Number", "number"),
-    ("NumberRange", "name"),
-    ("NumberSupplier", "name"),
-    ("ObjectStore", "name"),
-    ("PaymentGateway", "name"),
-    ("Plan", "name"),
-    ("Product", "name"),
-    ("PushService", "name"),
-    ("MicrosoftApp", "name"),
-    ("Queue", "name"),
-    ("SpeechService", "name"),
-    ("RateDeck", "name"),
-    ("RedirectService", "name"),
-    ("ResalePrice", "name"),
-    ("Retention", "name"),
-    ("Room", "name"),
-    ("SignupPage", "name"),
-    ("SmsGateway", "name"),
-    ("SpendCap", "currency"),
-    ("StirShaken", "name"),
-    ("StreamToken", "name"),
-    ("Tenant", "name"),
-    ("Trunk", "name"),
-    ("User", "email"),
-    ("IdentityProvider", "name"),
-    ("Webhook", "name"),
-];
-
-/// The further media types of GET operations. They are added last, because generators parse only the first one.
-const FURTHER_MEDIA_TYPES: [(&str, &str); 7] = [
-    ("/provision/{secret}/{file}", "application/xml"),
-    ("/v1/tenants/{tenant}/agents/figures", "text/csv"),
-    ("/v1/tenants/{tenant}/messages/{id}/sound", "application/pdf"),
-    ("/v1/tenants/{tenant}/objects/{name}", "application/pdf"),
-    ("/v1/tenants/{tenant}/port-orders/{id}/documents/{index}", "image/jpeg"),
-    ("/v1/tenants/{tenant}/port-orders/{id}/documents/{index}", "image/png"),
-    ("/v1/tenants/{tenant}/queues/{queue}/figures", "text/csv"),
-];
-
 pub(super) fn apply(document: &mut Value) {
     // A generated client sends defaults, and an empty key differs from the path.
-    for &(schema, key) in KEYS {
+    for ResourceSchema { name: schema, key, .. } in resources::schemas() {
         remove(document, &format!("{schema}/properties/{key}"), "default");
     }
     if let Some(Value::Object(schemas)) = document.pointer_mut("/components/schemas") {
@@ -85,16 +28,16 @@ pub(super) fn apply(document: &mut Value) {
     remove(document, "User/properties/password_hash", "writeOnly");
     let Some(Value::Object(paths)) = document.get_mut("paths") else { return };
     paths.values_mut().filter_map(Value::as_object_mut).flat_map(Map::values_mut).for_each(describe_files);
-    for (path, media_type) in FURTHER_MEDIA_TYPES {
-        add_media_type(paths, path, media_type);
-    }
+    RouteTable::get().routes().iter().for_each(|route| add_further_media_types(document, route));
 }
 
-fn add_media_type(paths: &mut Map<String, Value>, path: &str, media_type: &str) {
-    let content = paths.get_mut(path).and_then(|item| item.pointer_mut("/get/responses/200/content"));
+fn add_further_media_types(document: &mut Value, route: &Route) {
+    let content = document.pointer_mut(&format!("{}/responses/200/content", route.pointer()));
     let Some(Value::Object(content)) = content else { return };
-    let body = if BINARY.contains(&media_type) { binary() } else { json!({"schema": {"type": "string"}}) };
-    content.insert(media_type.to_owned(), body);
+    for media_type in route.handler.further_media_types {
+        let body = if BINARY.contains(media_type) { binary() } else { json!({"schema": {"type": "string"}}) };
+        content.insert((*media_type).to_owned(), body);
+    }
 }
 
 fn remove(document: &mut Value, schema: &str, keyword: &str) {
@@ -166,8 +109,8 @@ mod tests {
 
     #[test]
     fn no_key_has_a_default() {
-        for &(schema, key) in KEYS {
-            let field = &committed()["components"]["schemas"][schema]["properties"][key];
+        for ResourceSchema { name: schema, key, .. } in resources::schemas() {
+            let field = &committed()["components"]["schemas"][&schema]["properties"][key];
             assert!(field.is_object() && field.get("default").is_none(), "{schema}.{key}");
         }
     }

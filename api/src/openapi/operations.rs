@@ -1,10 +1,9 @@
 //! Completes the operations of the OpenAPI document: parameter descriptions, examples and the minimum role.
 
-use axum::http::Method;
 use serde_json::{Map, Value};
 
 use super::fields::{example, unwrap_lines};
-use crate::rights;
+use crate::route_table::{Access, RouteTable};
 
 /// A parameter's name, its example, and the description for routes that give none.
 const PARAMETERS: &[(&str, &str, &str)] = &[
@@ -54,16 +53,14 @@ const PARAMETERS: &[(&str, &str, &str)] = &[
 ];
 
 pub(super) fn annotate(document: &mut Value) {
-    let Some(Value::Object(paths)) = document.get_mut("paths") else { return };
-    for (path, item) in paths {
-        for (verb, operation) in item.as_object_mut().into_iter().flatten() {
-            let Value::Object(operation) = operation else { continue };
-            annotate_operation(path, verb, operation);
+    for route in RouteTable::get().routes() {
+        if let Some(Value::Object(operation)) = document.pointer_mut(&route.pointer()) {
+            annotate_operation(route.access, operation);
         }
     }
 }
 
-fn annotate_operation(path: &str, verb: &str, operation: &mut Map<String, Value>) {
+fn annotate_operation(access: Access, operation: &mut Map<String, Value>) {
     // The summaries of resource routes contain the list's key, such as `rate_decks`.
     if let Some(Value::String(summary)) = operation.get_mut("summary") {
         *summary = summary.replace('_', " ");
@@ -74,10 +71,8 @@ fn annotate_operation(path: &str, verb: &str, operation: &mut Map<String, Value>
     if let Some(Value::Array(parameters)) = operation.get_mut("parameters") {
         parameters.iter_mut().filter_map(Value::as_object_mut).for_each(annotate_parameter);
     }
-    // Only operations without a token override the document's `security`.
-    if let (Ok(method), None) = (verb.to_uppercase().parse::<Method>(), operation.get("security")) {
-        let role = serde_json::to_value(rights::required_role(&method, path)).unwrap_or_default();
-        operation.insert("x-minimum-role".to_owned(), role);
+    if let Some(role) = access.role() {
+        operation.insert("x-minimum-role".to_owned(), serde_json::to_value(role).unwrap_or_default());
     }
 }
 

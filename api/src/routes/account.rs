@@ -16,8 +16,19 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(list), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(ledger), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Archive);
+    table.route(handler!(add_entry), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(list_all_blocks), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(blocks), Access::SUPERVISOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(lift_block), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
 
 /// Get a tenant's account
 ///

@@ -12,8 +12,14 @@ use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::time::rfc3339;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(set_state), Access::USER, BodyLimit::JSON, ListKind::No);
+}
 
 /// A queue agent and the agent's current state.
 #[derive(Debug, Serialize, ToSchema)]

@@ -6,8 +6,13 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::AuditView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::OPERATOR, BodyLimit::None, ListKind::Archive);
+}
 
 /// List audit records
 ///

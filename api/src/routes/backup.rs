@@ -15,6 +15,11 @@ use utoipa::ToSchema;
 use super::Shared;
 use crate::change::{JsonRequest, write_audit_record};
 use crate::problem::Problem;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(backup), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
+}
 
 /// A request for a backup.
 #[derive(Deserialize, ToSchema)]

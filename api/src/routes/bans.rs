@@ -12,10 +12,18 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{AuthFailureView, BanView};
 
 type AuthFailureList = Result<JsonResponse<List<AuthFailureView>>, Problem>;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::SUPERVISOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(bans), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(lift), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// List all failed registrations
 ///

@@ -9,7 +9,13 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+}
 
 /// Get a tenant's brand
 ///

@@ -16,23 +16,22 @@ use crate::api::Api;
 use crate::change::JsonRequest;
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::views::CallView;
 
 type CallPath = Path<(String, String)>;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(originate::originate))
-        .routes(routes!(hold))
-        .routes(routes!(resume))
-        .routes(routes!(mute))
-        .routes(routes!(unmute))
-        .routes(routes!(play))
-        .routes(routes!(stop))
-        .routes(routes!(dtmf))
-        .routes(routes!(transfer))
-        .routes(routes!(handover))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(hold), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(resume), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(mute), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(unmute), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(play), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(stop), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(dtmf), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(transfer), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(handover), Access::USER, BodyLimit::JSON, ListKind::No);
+    originate::add_to(table);
 }
 
 /// Carries out an action whose body only names the party.

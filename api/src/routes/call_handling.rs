@@ -13,8 +13,14 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::warnings::{Warned, configure};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(change), Access::USER, BodyLimit::JSON, ListKind::No);
+}
 
 /// The call handling settings of an extension, which its user can change.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]

@@ -15,10 +15,21 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{BusyView, CallView};
 
 type Calls = Result<JsonResponse<List<CallView>>, Problem>;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(busy), Access::USER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(show_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(hangup_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(hangup), Access::USER, BodyLimit::None, ListKind::No);
+}
 
 /// List all active calls
 ///

@@ -6,20 +6,20 @@ use tandem_state::commerce::Standing;
 use tandem_state::config::{Addon, Extension, Number, Plan, Pricing, Product, Resource, Tenant, UserRole};
 use tandem_state::{State, TenantId};
 
-use crate::api::Api;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::catalog::{
     CatalogPlanView, CatalogProductView, CatalogView, SubscriptionKind, SubscriptionView, SubscriptionsView,
     price_text,
 };
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(catalog)).routes(routes!(subscriptions))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(catalog), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(subscriptions), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
 /// Get a tenant's catalogue

@@ -14,11 +14,17 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::CdrView;
 
 type Cdrs = Result<JsonResponse<List<CdrView>>, Problem>;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Cdrs);
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Cdrs);
+}
 
 /// Conditions on CDRs. An empty value is no condition.
 #[derive(Debug, Default, Deserialize, IntoParams)]

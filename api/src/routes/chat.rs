@@ -15,23 +15,22 @@ use tandem_state::{LegDirection, State, TenantId};
 
 use super::Shared;
 use super::events::{self, ResumeQuery, Scope};
-use crate::api::Api;
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::EventView;
 use crate::views::chat::{ChatPersonView, ChatView, ConversationView};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    messages::add_to(router)
-        .routes(routes!(show))
-        .routes(routes!(people))
-        .routes(routes!(conversations))
-        .routes(routes!(stream))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(people), Access::USER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(conversations), Access::USER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(stream), Access::USER, BodyLimit::None, ListKind::No);
+    messages::add_to(table);
 }
 
 /// The tenant, and the token's extension in it. The same number in another tenant is another person.

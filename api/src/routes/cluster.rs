@@ -11,6 +11,7 @@ use super::Shared;
 use crate::change::{JsonRequest, WriteRequest, write_audit_record};
 use crate::problem::Problem;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{ClusterCaView, ClusterKeyView, DoctorView, HashView, JoinTokenView, StatusView};
 
@@ -18,6 +19,15 @@ use crate::views::{ClusterCaView, ClusterKeyView, DoctorView, HashView, JoinToke
 const VALID_S: u64 = 3600;
 /// Maximum validity of a join token.
 const VALID_S_MAX: u64 = 24 * 3600;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(status), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(hash), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(doctor), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(create_join_token), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(rotate_key), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(rotate_ca), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// A request for a join token.
 #[derive(Debug, Deserialize, ToSchema)]

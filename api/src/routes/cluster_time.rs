@@ -7,11 +7,10 @@ use tandem_state::{Command, State};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::api::Api;
 use crate::change::{JsonRequest, execute};
 use crate::problem::Problem;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::time::{parse_rfc3339, rfc3339};
 use crate::views::cluster_time::{ClusterTimeView, NodeClockView};
@@ -19,8 +18,9 @@ use crate::views::cluster_time::{ClusterTimeView, NodeClockView};
 /// How far the clocks may be from the time that the operator has checked.
 const EXPECTED_WITHIN_MS: u64 = 120_000;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(get, set))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(get), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(set), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
 }
 
 /// A request to set cluster time.

@@ -10,6 +10,12 @@ use crate::change::{JsonRequest, execute};
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(lock), Access::SUPERVISOR, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(mute), Access::SUPERVISOR, BodyLimit::JSON, ListKind::No);
+}
 
 /// The lock state of a conference.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]

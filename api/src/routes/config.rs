@@ -21,11 +21,18 @@ use crate::media_file::references;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::warnings::report;
 
 /// Maximum encoded size of one command's changes. A larger Raft entry would delay the heartbeats behind it.
 const PART_BYTES: usize = 1024 * 1024;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(dangling), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(export), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(apply), Access::OPERATOR, BodyLimit::Bulk, ListKind::No);
+}
 
 /// Options for applying a configuration.
 #[derive(Debug, Default, Deserialize, IntoParams)]

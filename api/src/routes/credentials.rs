@@ -20,7 +20,16 @@ use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::NoContent;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::views::SecondFactorView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(password), Access::Console, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(generate_totp), Access::Console, BodyLimit::None, ListKind::No);
+    table.route(handler!(set_totp), Access::Console, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(reset_totp), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(reset_provider_totp), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// A password change.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -13,26 +13,22 @@ use tandem_state::config::{AnyResource, ConfigChange, Crm, CrmTemplate, Validati
 use tandem_state::{State, TenantId};
 
 use super::Shared;
-use super::provision::phone_book::{__path_download, download};
-use crate::api::Api;
 use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::crm::{CrmOffer, CrmRecord, LookupResult, TestLookup};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(offers))
-        .routes(routes!(built_in))
-        .routes(routes!(test_lookup))
-        .routes(routes!(screen_pops::list))
-        .routes(routes!(phone_book::export, phone_book::import))
-        .routes(routes!(download))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(offers), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(built_in), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(test_lookup), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    phone_book::add_to(table);
+    screen_pops::add_to(table);
 }
 
 /// List the CRMs that a tenant can connect

@@ -18,9 +18,14 @@ use crate::page::PageQuery;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::RateListView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::OPERATOR, BodyLimit::None, ListKind::Indexed);
+}
 
 /// Selects rates of a deck.
 #[derive(Debug, Deserialize, IntoParams)]

@@ -17,7 +17,7 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::refusal_text::reword;
 use crate::response::JsonResponse;
-use crate::table_upload::TableUpload;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::views::{DeviceImportView, ImportColumnView, ImportedDeviceView};
 
 /// The provisioning templates, by `vendor/name`.
@@ -26,6 +26,10 @@ const TEMPLATES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/phones.r
 const DEVICES_SHOWN_MAX: usize = 1_000;
 /// Maximum number of vendors without a template that the response names.
 const VENDORS_SHOWN_MAX: usize = 20;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(import), Access::TENANT_ADMIN, BodyLimit::Table, ListKind::No);
+}
 
 /// Options for an import of desk phones.
 #[derive(Debug, Default, Deserialize, IntoParams)]
@@ -58,7 +62,7 @@ pub(crate) async fn import(
     api: Shared,
     Path(name): Path<String>,
     Query(options): Query<DeviceImportOptions>,
-    TableUpload(Upload { session, key, bytes, _permit }): TableUpload,
+    Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<DeviceImportView>, Problem> {
     let (tenant, own) = session.tenant(&name)?;
     let mapping = Mapping::parse(&options.map).map_err(ImportError::from)?;

@@ -6,18 +6,18 @@ use tandem_state::config::{ConfigChange, Tenant};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::api::Api;
 use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::emergency::EmergencyView;
 use crate::warnings::{Warned, configure};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(get, put))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(get), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
 }
 
 /// The tenant's main number and default location. An omitted field keeps its value, and an empty string removes it.

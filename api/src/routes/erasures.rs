@@ -8,7 +8,6 @@ use std::time::Duration;
 use serde::Deserialize;
 use tandem_state::privacy::{Person, PrivacyAction};
 use tandem_state::{Reply, TenantId};
-use tokio::sync::{Semaphore, SemaphorePermit};
 use utoipa::{IntoParams, ToSchema};
 
 use super::Shared;
@@ -19,16 +18,18 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
+use crate::shares::Permit;
 use crate::views::erasure::ErasureView;
 
-/// Previews and exports read whole streams of the archive, so few may run at once.
-static SCANS: Semaphore = Semaphore::const_new(2);
 const SCAN_WAIT: Duration = Duration::from_secs(5);
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(list, erase)).routes(routes!(preview::show)).routes(routes!(export::download))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(erase), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    export::add_to(table);
+    preview::add_to(table);
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -51,8 +52,10 @@ fn person(session: &Session, tenant: &str, number: &str) -> Result<Person, Probl
     Ok(session.view.person(session.tenant(tenant)?.0, number)?)
 }
 
-async fn scan_permit() -> Result<SemaphorePermit<'static>, Problem> {
-    let permit = tokio::time::timeout(SCAN_WAIT, SCANS.acquire()).await.ok().and_then(Result::ok);
+/// Previews and exports read whole streams of the archive, so few may run at once.
+async fn scan_permit(api: &Api, session: &Session) -> Result<Permit, Problem> {
+    let permit = api.pools.personal_data.take(session.client(), 1);
+    let permit = tokio::time::timeout(SCAN_WAIT, permit).await.ok().and_then(Result::ok);
     permit.ok_or_else(|| {
         Problem::too_many("this node is busy with other exports; wait, or use another node", 30)
     })

@@ -20,6 +20,7 @@ use super::Shared;
 use crate::api::Api;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::{Session, TokenIdentity};
 use crate::views::{EventView, ResetView};
 
@@ -29,6 +30,11 @@ const BATCH: usize = 500;
 const BUFFERED_MAX: usize = 1024;
 /// The reconnection delay that the SSE `retry` field gives to clients.
 const RETRY: Duration = Duration::from_millis(1000);
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(stream_all), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(stream), Access::SUPERVISOR, BodyLimit::None, ListKind::No);
+}
 
 /// Where to resume the stream.
 #[derive(Debug, Default, Deserialize, IntoParams)]

@@ -8,11 +8,16 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::ExplanationView;
 
 /// Steps that reveal the provider's costs or its other tenants. Only operators see them.
 const OPERATOR_ONLY_STEPS: [&str; 3] = ["carrier", "cap", "reseller"];
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(explain), Access::SUPERVISOR, BodyLimit::None, ListKind::No);
+}
 
 /// The call to explain.
 #[derive(Debug, Deserialize, IntoParams)]

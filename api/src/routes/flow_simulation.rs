@@ -13,7 +13,12 @@ use crate::change::JsonRequest;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::views::{SimulationView, StepView};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(run), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+}
 
 /// A call flow to simulate, and the simulated caller's behaviour.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -10,6 +10,13 @@ use super::Shared;
 use crate::metrics_access::without_tenants;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(healthz), Access::Public, BodyLimit::None, ListKind::No);
+    table.route(handler!(readyz), Access::Public, BodyLimit::None, ListKind::No);
+    table.route(handler!(metrics), Access::Public, BodyLimit::None, ListKind::No);
+}
 
 /// A successful health check.
 #[derive(Debug, Serialize, ToSchema)]

@@ -13,27 +13,25 @@ use utoipa::IntoParams;
 
 use self::available::{Buyer, NumberQuery};
 use super::{Shared, blocking};
-use crate::api::Api;
 use crate::change::{WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::inventory::{
     AvailableNumbersView, InventoryNumberView, InventoryShareView, NumberRequirementsView,
 };
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(list))
-        .routes(routes!(report))
-        .routes(routes!(end_aging))
-        .routes(routes!(confirm_emergency_address))
-        .routes(routes!(available_numbers))
-        .routes(routes!(requirements))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::OPERATOR, BodyLimit::None, ListKind::Archive);
+    table.route(handler!(report), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(end_aging), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(confirm_emergency_address), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(available_numbers), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Indexed);
+    table.route(handler!(requirements), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

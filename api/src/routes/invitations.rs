@@ -15,8 +15,14 @@ use crate::password_link::{PasswordLink, Purpose, has_mail_relay};
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::token::{self, owner_name};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(of_tenant), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(of_provider), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// An invitation for a user. Its link appears only in this response and in the e-mail.
 #[derive(Serialize, ToSchema)]

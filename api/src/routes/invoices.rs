@@ -23,24 +23,22 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{InvoiceDocumentView, InvoiceView};
 
 type Invoices = Result<JsonResponse<List<InvoiceView>>, Problem>;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(list_all))
-        .routes(routes!(list))
-        .routes(routes!(show))
-        .routes(routes!(pdf))
-        .routes(routes!(ubl))
-        .routes(routes!(calls::itemised_calls))
-        .routes(routes!(credit_notes::issue_credit_note))
-        .routes(routes!(preview::preview))
-        .routes(routes!(preview::preview_pdf))
-        .routes(routes!(details::show_details, details::put_details))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(pdf), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(ubl), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    calls::add_to(table);
+    credit_notes::add_to(table);
+    details::add_to(table);
+    preview::add_to(table);
 }
 
 /// List all invoices

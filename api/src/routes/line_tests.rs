@@ -8,14 +8,13 @@ use tandem_state::{ClusterTime, Principal, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::token;
 use crate::views::line_test::LineTestView;
@@ -24,8 +23,12 @@ const CALLS: u32 = 20;
 const VALID_S: u64 = 7 * 24 * 3_600;
 const VALID_S_MAX: u64 = 30 * 24 * 3_600;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    prospect::add_to(router.routes(routes!(list, create)).routes(routes!(show, remove)))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(create), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(show), Access::RESELLER, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::RESELLER, BodyLimit::None, ListKind::No);
+    prospect::add_to(table);
 }
 
 /// A request for a line test's link.

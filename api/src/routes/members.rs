@@ -13,8 +13,17 @@ use crate::change::{WriteRequest, write_audit_record};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{DrainView, node_name};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(promote), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(transfer_leadership), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(drain), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(undrain), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// Promote a node to voter
 ///

@@ -9,18 +9,18 @@ use tandem_state::integrations::object_store::ObjectStoreAction;
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::api::Api;
 use crate::change::{WriteRequest, execute, write_audit_record};
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 
 /// Shorter than the API's own timeout.
 const TEST_TIMEOUT: Duration = Duration::from_secs(20);
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(try_store)).routes(routes!(request_backup))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(try_store), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(request_backup), Access::OPERATOR, BodyLimit::None, ListKind::No);
 }
 
 /// The result of an object store's test.

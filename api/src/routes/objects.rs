@@ -11,16 +11,29 @@ use tandem_state::{Command, FileHash};
 
 use super::{Shared, blocking, resources};
 use crate::api::Api;
-use crate::change::{MediaUpload, Upload, WriteRequest, execute};
+use crate::change::{Upload, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::media_file::{self, FileError, document, is_document, references};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::ObjectView;
 use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::SUPERVISOR, BodyLimit::None, ListKind::Paged);
+    table.route(
+        handler!(show).also_returns(&["application/pdf"]),
+        Access::SUPERVISOR,
+        BodyLimit::None,
+        ListKind::No,
+    );
+    table.route(handler!(put), Access::TENANT_ADMIN, BodyLimit::Media, ListKind::No);
+    table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
 
 /// List a tenant's files
 ///
@@ -62,9 +75,8 @@ pub(crate) async fn show(
 pub(crate) async fn put(
     api: Shared,
     Path((tenant, name)): Path<(String, String)>,
-    upload: MediaUpload,
+    Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<ObjectView>, Problem> {
-    let Upload { session, key, bytes, _permit } = upload.0;
     let (id, _) = session.tenant(&tenant)?;
     let bytes = blocking(move || media_file::prepare(bytes)).await?.map_err(refusal)?;
     references::check_upload(&session.view, id, &name, is_document(&bytes))?;

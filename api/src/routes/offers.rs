@@ -8,8 +8,13 @@ use utoipa::ToSchema;
 use crate::freshness::ReadConsistency;
 use crate::resale;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::catalog::CatalogProductView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::RESELLER, BodyLimit::None, ListKind::No);
+}
 
 /// The rate decks and plans that you may assign to a customer.
 #[derive(Debug, Serialize, ToSchema)]

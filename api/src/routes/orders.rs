@@ -11,23 +11,22 @@ use utoipa::IntoParams;
 use super::Shared;
 use super::commerce::{act, provider_page, record_id, tenant_page};
 use super::inventory::available::Buyer;
-use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::order::{OrderBody, OrderItemBody, OrderView};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(list_all))
-        .routes(routes!(list, place))
-        .routes(routes!(show))
-        .routes(routes!(cancel))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(place), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(cancel), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
 fn view_of(session: &Session, tenant: TenantId, order: &Order) -> OrderView {

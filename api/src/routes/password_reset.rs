@@ -18,10 +18,16 @@ use crate::connections::ConnectionSlot;
 use crate::login::ThrottleKey;
 use crate::password_link::{self, PasswordLink, Purpose, has_mail_relay};
 use crate::problem::Problem;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::token::{self, owner_name};
 
 /// Maximum number of a user's unexpired reset links. It limits the e-mails per hour across all nodes.
 const LINKS_MAX: usize = 3;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(request), Access::Public, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(confirm), Access::Public, BodyLimit::SMALL, ListKind::No);
+}
 
 /// A request for a password reset link.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -25,7 +25,7 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::payment::{PaymentBody, PaymentView};
 
@@ -35,18 +35,14 @@ const GATEWAY_WAIT: Duration = Duration::from_secs(10);
 type PaymentResult = Result<JsonResponse<PaymentView>, Problem>;
 type PaymentList = Result<JsonResponse<List<PaymentView>>, Problem>;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(list, create))
-        .routes(routes!(show))
-        .routes(routes!(cancel))
-        .routes(routes!(staff::list_all))
-        .routes(routes!(staff::enter_transfer))
-        .routes(routes!(staff::refund))
-        .routes(routes!(settings::show, settings::put))
-        .routes(routes!(settings::add_card))
-        .routes(routes!(settings::remove_card))
-        .routes(routes!(webhook::receive))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(create), Access::PAYER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(cancel), Access::PAYER, BodyLimit::None, ListKind::No);
+    settings::add_to(table);
+    staff::add_to(table);
+    webhook::add_to(table);
 }
 
 /// List a tenant's payments

@@ -12,9 +12,14 @@ use super::provision::variables::{has_third_site, listener, nodes_across_sites};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 
 const CHECK: &str = "phone failover";
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(phone_failover), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// The phones of each site, and the DNS records of a domain.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]

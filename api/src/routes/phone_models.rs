@@ -12,6 +12,7 @@ use crate::freshness::ReadConsistency;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::PhoneModelView;
 
@@ -21,6 +22,10 @@ const PAGE: usize = 1_000;
 
 /// Vendor and model.
 type Model = (String, String);
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
+}
 
 #[derive(Debug, Default)]
 struct QualityTotals {

@@ -17,23 +17,23 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::port::{PortCommentBody, PortOrderBody, PortOrderView, PortProgressBody};
 
 type PortResponse = Result<JsonResponse<PortOrderView>, Problem>;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(list_all))
-        .routes(routes!(list, create))
-        .routes(routes!(show, edit))
-        .routes(routes!(documents::upload))
-        .routes(routes!(documents::download))
-        .routes(routes!(comment))
-        .routes(routes!(submit))
-        .routes(routes!(cancel))
-        .routes(routes!(progress))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(create), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(edit), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(comment), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(submit), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(cancel), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(progress), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
+    documents::add_to(table);
 }
 
 fn view_of(session: &Session, tenant: TenantId, port: &PortOrder) -> PortOrderView {

@@ -12,14 +12,14 @@ use tandem_state::{Command, TenantId};
 
 use super::{Shared, blocking, objects};
 use crate::api::Api;
-use crate::change::{MediaUpload, Upload, WriteRequest, execute};
+use crate::change::{Upload, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::media_file::{self, is_document};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::speech::{PromptSetView, PromptUploadView, languages};
 
@@ -29,11 +29,14 @@ const AUDIO_BYTES_MAX: usize = 128 << 20;
 /// WAV files by the name of their prompt.
 type WavFiles = BTreeMap<String, Vec<u8>>;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(list))
-        .routes(routes!(show, put, remove))
-        .routes(routes!(audio, put_one, remove_one))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::SUPERVISOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::SUPERVISOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::OPERATOR, BodyLimit::Media, ListKind::No);
+    table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(audio), Access::SUPERVISOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(put_one), Access::OPERATOR, BodyLimit::Media, ListKind::No);
+    table.route(handler!(remove_one), Access::OPERATOR, BodyLimit::None, ListKind::No);
 }
 
 /// List the prompt sets
@@ -74,9 +77,9 @@ async fn show(
 async fn put(
     api: Shared,
     Path(language): Path<String>,
-    upload: MediaUpload,
+    Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<PromptUploadView>, Problem> {
-    let (Upload { session, key, bytes, _permit }, language) = (upload.0, parse(language)?);
+    let language = parse(language)?;
     let read = blocking(move || read_set(language, &bytes)).await?;
     let (wavs, ignored) = read.map_err(|why| Problem::invalid("body", why))?;
     store(&api, &session, key, language, wavs, ignored).await
@@ -129,9 +132,9 @@ async fn audio(
 async fn put_one(
     api: Shared,
     Path((language, name)): Path<(String, String)>,
-    upload: MediaUpload,
+    Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<PromptUploadView>, Problem> {
-    let (Upload { session, key, bytes, _permit }, language) = (upload.0, parse(language)?);
+    let language = parse(language)?;
     if !prompt_sets::has_name(language, &name) {
         return Err(no_prompt(&name));
     }

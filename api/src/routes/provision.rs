@@ -18,10 +18,21 @@ use crate::api::Api;
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::token;
 
 /// How long the old SIP password stays valid after the phone has fetched the new one, because it may be on a call.
 const PASSWORD_GRACE_MS: u64 = 60_000;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(
+        handler!(settings).also_returns(&["application/xml"]),
+        Access::Public,
+        BodyLimit::None,
+        ListKind::No,
+    );
+    phone_book::add_to(table);
+}
 
 /// Fetch a desk phone's configuration
 ///

@@ -16,10 +16,17 @@ use crate::page::List;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{PhoneReportView, QualityRowView};
 
 type Report = Result<JsonResponse<List<QualityRowView>>, Problem>;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(of_all), Access::RESELLER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(of_tenant), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(of_call), Access::USER, BodyLimit::None, ListKind::Whole);
+}
 
 /// The grouping of a report's rows.
 #[derive(Debug, Clone, Copy, Deserialize, ToSchema)]

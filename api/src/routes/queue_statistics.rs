@@ -14,8 +14,24 @@ use super::cdrs::parse_time;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::time::rfc3339;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(
+        handler!(queue_stats).also_returns(&["text/csv"]),
+        Access::SUPERVISOR,
+        BodyLimit::None,
+        ListKind::No,
+    );
+    table.route(
+        handler!(tenant_stats).also_returns(&["text/csv"]),
+        Access::USER,
+        BodyLimit::None,
+        ListKind::No,
+    );
+}
 
 /// The period and format of the statistics.
 #[derive(Debug, Default, Deserialize, IntoParams)]

@@ -19,10 +19,16 @@ use crate::page::List;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
-use crate::table_upload::TableUpload;
 use crate::time::{parse_rfc3339, rfc3339};
 use crate::views::{ImportColumnView, LaterVersionView, PriceChangeView, RateImportView, RateVersionView};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(import), Access::OPERATOR, BodyLimit::Table, ListKind::No);
+    table.route(handler!(versions), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// Options for a rate deck import.
 #[derive(Debug, Deserialize, IntoParams)]
@@ -69,7 +75,7 @@ pub(crate) async fn import(
     api: Shared,
     Path(deck): Path<String>,
     Query(options): Query<ImportOptions>,
-    TableUpload(Upload { session, key, bytes, _permit }): TableUpload,
+    Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<RateImportView>, Problem> {
     session.require_operator()?;
     let config = find_deck(&session.view, &deck)?;

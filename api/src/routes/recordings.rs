@@ -13,9 +13,18 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::RecordingView;
 use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(audio), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(recording), Access::SUPERVISOR, BodyLimit::JSON, ListKind::No);
+}
 
 /// The recording state of a call.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]

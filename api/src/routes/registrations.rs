@@ -11,11 +11,17 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::RegistrationView;
 
 type Registrations = Result<JsonResponse<List<RegistrationView>>, Problem>;
 type RegistrationCursor = (TenantId, String, BindingKey);
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::SUPERVISOR, BodyLimit::None, ListKind::Paged);
+}
 
 /// List all registrations
 ///

@@ -17,6 +17,7 @@ use crate::page::List;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::TrafficView;
 use crate::views::traffic::{Viewer, traffic_views};
@@ -25,6 +26,11 @@ type Report = Result<JsonResponse<List<TrafficView>>, Problem>;
 
 /// The most days or hours in one report.
 const PERIODS_MAX: usize = 4_000;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(traffic), Access::RESELLER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(usage), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Whole);
+}
 
 /// The grouping of a report's rows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]

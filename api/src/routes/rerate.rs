@@ -17,9 +17,14 @@ use crate::change::{JsonRequest, execute};
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::{RerateView, RerateViewItem};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(rerate), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
+}
 
 /// A request to re-rate the calls of a period.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -1,6 +1,7 @@
 //! Generic CRUD routes for configuration resources. Each resource type of [`tandem_state::config`] gets the same list,
 //! get, put and delete operations.
 
+mod rights;
 mod table;
 
 use std::ops::Bound;
@@ -23,7 +24,8 @@ use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::warnings::{Warned, configure};
 
-pub(crate) use table::{add_to, read_only_fields};
+pub(crate) use rights::Served;
+pub(crate) use table::{ResourceSchema, add_to, schemas};
 
 /// A resource's fields as a request body gives them.
 type Fields = Map<String, Value>;

@@ -9,11 +9,16 @@ use crate::api::Api;
 use crate::change::{JsonRequest, internal_key};
 use crate::problem::Problem;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::SalvageView;
 
 /// Maximum number of CDRs per request.
 const CDRS_MAX: usize = 256;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(salvage), Access::OPERATOR, BodyLimit::Bulk, ListKind::No);
+}
 
 /// CDRs that were recovered from a lost node.
 #[derive(Debug, Deserialize, ToSchema)]

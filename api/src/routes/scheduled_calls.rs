@@ -11,8 +11,16 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(remove), Access::USER, BodyLimit::None, ListKind::No);
+}
 
 /// List a tenant's scheduled calls
 ///

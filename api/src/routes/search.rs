@@ -3,20 +3,22 @@
 mod calls;
 mod term;
 
-use axum::http::Method;
 use serde::Deserialize;
-use tandem_state::config::{Device, Extension, Number, NumberTarget, ResourceTable, Tenant, Trunk, User};
+use tandem_state::config::{
+    Device, Extension, Number, NumberTarget, ResourceTable, Tenant, Trunk, User, UserRole,
+};
 use tandem_state::{Cdr, TenantId};
 use utoipa::IntoParams;
 
 use self::term::{Rank, Term};
+use super::resources::Served;
 use super::{Shared, blocking};
 use crate::freshness::ReadConsistency;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::JsonResponse;
-use crate::rights::required_role;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{SearchKind, SearchResultView};
 
@@ -24,6 +26,10 @@ use crate::views::{SearchKind, SearchResultView};
 const PER_KIND_MAX: usize = 10;
 /// Maximum length of a search term, in characters.
 const TERM_MAX: usize = 200;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(search), Access::USER, BodyLimit::None, ListKind::Indexed);
+}
 
 /// The search text.
 #[derive(Debug, Deserialize, IntoParams)]
@@ -79,7 +85,7 @@ impl Search {
 
     fn tenants(&self) -> Ranked {
         let rank = |one: &Tenant| self.term.in_texts(&[&one.name, &one.domain]);
-        self.find(SearchKind::Tenant, "/v1/tenants", rank, |one: &Tenant| {
+        self.find(SearchKind::Tenant, super::tenants::READ, rank, |one: &Tenant| {
             (one.name.clone(), one.domain.clone())
         })
     }
@@ -87,14 +93,14 @@ impl Search {
     fn numbers(&self) -> Ranked {
         let rank = |one: &Number| self.term.in_number(&one.number);
         let describe = |one: &Number| (one.number.clone(), destination(&one.to));
-        self.find(SearchKind::Number, "/v1/tenants/{tenant}/numbers", rank, describe)
+        self.find(SearchKind::Number, Number::READ, rank, describe)
     }
 
     fn extensions(&self) -> Ranked {
         let rank =
             |one: &Extension| better(self.term.in_number(&one.number), self.term.in_texts(&[&one.name]));
         let describe = |one: &Extension| (joined(&one.number, &one.name), String::new());
-        self.find(SearchKind::Extension, "/v1/tenants/{tenant}/extensions", rank, describe)
+        self.find(SearchKind::Extension, Extension::READ, rank, describe)
     }
 
     fn devices(&self) -> Ranked {
@@ -104,30 +110,30 @@ impl Search {
             (with_colons(&one.mac), format!("{}, {owner}", joined(&one.vendor, &one.model)))
         };
         let rank = |one: &Device| self.term.in_mac(&one.mac);
-        self.find(SearchKind::Device, "/v1/tenants/{tenant}/devices", rank, describe)
+        self.find(SearchKind::Device, Device::READ, rank, describe)
     }
 
     fn users(&self) -> Ranked {
         let rank = |one: &User| self.term.in_texts(&[&one.email, &one.name]);
         let describe = |one: &User| (one.email.clone(), one.name.clone());
-        self.find(SearchKind::User, "/v1/tenants/{tenant}/users", rank, describe)
+        self.find(SearchKind::User, User::READ, rank, describe)
     }
 
     fn trunks(&self) -> Ranked {
         let rank = |one: &Trunk| self.term.in_texts(&[&one.name, one.proxy.trim_start_matches("sip:")]);
-        self.find(SearchKind::Trunk, "/v1/trunks", rank, |one: &Trunk| (one.name.clone(), one.proxy.clone()))
+        self.find(SearchKind::Trunk, Trunk::READ, rank, |one: &Trunk| (one.name.clone(), one.proxy.clone()))
     }
 
-    /// The best resources of one type, if the session may read `route`. `describe` gives the label and the detail.
+    /// The best resources of one type, if the session has the role `required`. `describe` gives the label and the detail.
     fn find<T: ResourceTable>(
         &self,
         kind: SearchKind,
-        route: &str,
+        required: UserRole,
         rank: impl Fn(&T) -> Option<Rank>,
         describe: impl Fn(&T) -> (String, String),
     ) -> Ranked {
         let session = &self.session;
-        if session.identity.role < required_role(&Method::GET, route) {
+        if session.identity.role < required {
             return Vec::new();
         }
         let tenants = session.view.tenants.by_name.values().copied().filter(|id| session.can_see_tenant(*id));

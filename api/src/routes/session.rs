@@ -22,7 +22,7 @@ use crate::config_edge::HostEnv;
 use crate::connections::ConnectionSlot;
 use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
-use crate::rights;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::server::OverTls;
 use crate::session::{TokenIdentity, bearer};
 use crate::time::rfc3339;
@@ -36,6 +36,12 @@ const TRUSTED_BROWSER_TTL_S: u32 = 180 * 86_400;
 const SESSIONS_MAX: usize = 20;
 const SESSION_COOKIE: &str = "tandem_session";
 const BROWSER_COOKIE: &str = "tandem_browser";
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(log_in), Access::Public, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(show), Access::Console, BodyLimit::None, ListKind::No);
+    table.route(handler!(log_out), Access::Console, BodyLimit::None, ListKind::No);
+}
 
 /// Login credentials: either the token of a login link, or an e-mail address and a password.
 #[derive(Debug, Default, Deserialize, ToSchema)]
@@ -345,7 +351,7 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
         expires_at: token.until.map(rfc3339).unwrap_or_default(),
         brand: identity.brand(view).cloned(),
         role: identity.role,
-        may: rights::allowed_operations(identity.role),
+        may: RouteTable::get().allowed_operations(identity.role),
         email: Some(identity.email).filter(|email| !email.is_empty()),
         tenant: home.and_then(|home| view.tenant(home)).map(|tenant| tenant.name.clone()),
         name: identity.name,

@@ -33,16 +33,17 @@ use crate::connections::ConnectionSlot;
 use crate::password_link::send_mail;
 use crate::problem::Problem;
 use crate::query::Query;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::server::OverTls;
 use crate::views::signup::{SignupOfferView, SignupQuoteView, SignupRequest, SignupResultView};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    (router.routes(routes!(show, sign_up)))
-        .routes(routes!(numbers::search))
-        .routes(routes!(quote))
-        .routes(routes!(read_link))
-        .routes(routes!(confirm))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::Public, BodyLimit::None, ListKind::No);
+    table.route(handler!(quote), Access::Public, BodyLimit::None, ListKind::No);
+    table.route(handler!(sign_up), Access::Public, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(read_link), Access::Public, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(confirm), Access::Public, BodyLimit::SMALL, ListKind::No);
+    numbers::add_to(table);
 }
 
 fn off() -> Problem {

@@ -11,21 +11,23 @@ use tandem_state::{Principal, Refusal, Reply, TenantId, e164};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::api::Api;
 use crate::change::{JsonRequest, execute, read_body};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::sms::SmsView;
 
 const WEBHOOK_BYTES_MAX: usize = 64 * 1024;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(list, send)).routes(routes!(show)).routes(routes!(receive))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(send), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(receive), Access::Public, BodyLimit::Text(WEBHOOK_BYTES_MAX), ListKind::No);
 }
 
 /// An SMS to send.
@@ -122,7 +124,7 @@ async fn receive(
     headers: HeaderMap,
     body: Body,
 ) -> Result<StatusCode, Problem> {
-    let body = read_body(body, WEBHOOK_BYTES_MAX).await?;
+    let body = read_body(body).await?;
     let view = api.consistent_view().await?;
     let gateway = view.find::<SmsGateway>(TenantId::PROVIDER, &name);
     let gateway = gateway.ok_or_else(|| Problem::not_found(format!("no SMS gateway {name}")))?;

@@ -8,7 +8,6 @@ use tandem_media::audio::decode_wav;
 use tandem_state::config::{ConfigChange, Object, Resource, SpeechService, SpeechSettings, Tenant};
 use tandem_state::integrations::speech::Language;
 use tandem_state::{Command, TenantId};
-use tokio::sync::Semaphore;
 use utoipa::ToSchema;
 
 use super::{Shared, objects};
@@ -19,22 +18,20 @@ use crate::media_file::references;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::ObjectView;
 use crate::views::speech::{SpeechTestView, TenantSpeechView};
 
 /// The limit of the speech API.
 const TEXT_CHARACTERS_MAX: usize = 4_096;
-/// Limits this node's concurrent text-to-speech requests for prompts.
-static REQUESTS: Semaphore = Semaphore::const_new(16);
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(show, put))
-        .routes(routes!(preview))
-        .routes(routes!(speak_prompt))
-        .routes(routes!(try_service))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::SUPERVISOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(preview), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(speak_prompt), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(try_service), Access::OPERATOR, BodyLimit::None, ListKind::No);
 }
 
 /// A change of a tenant's language and speech settings. An omitted field stays as it is.
@@ -153,7 +150,8 @@ async fn speak(api: &Api, session: &Session, tenant: &str, text: &str) -> Result
         SpeechClient::of_tenant(&api.outside, &session.view, id).filter(|client| client.service.speaks());
     let off = || Problem::conflict("the tenant has no speech service with text-to-speech; select one first");
     let client = client.ok_or_else(off)?;
-    let _permit = REQUESTS.try_acquire().map_err(|_| Problem::too_many("the speech service is busy", 5))?;
+    let permit = api.pools.speech.try_take(session.client());
+    let _permit = permit.ok_or_else(|| Problem::too_many("the speech service is busy", 5))?;
     client.speak(text).await.map_err(|error| Problem::conflict(error.text))
 }
 

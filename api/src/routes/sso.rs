@@ -22,13 +22,16 @@ use crate::connections::ConnectionSlot;
 use crate::login::ThrottleKey;
 use crate::problem::Problem;
 use crate::query::Query;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::server::OverTls;
 use crate::views::SessionView;
 use crate::views::sso::{SsoChoiceView, SsoChoicesView, SsoStartView};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    admin::add_to(router).routes(routes!(choices, start)).routes(routes!(finish))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(choices), Access::Public, BodyLimit::None, ListKind::No);
+    table.route(handler!(start), Access::Public, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(finish), Access::Public, BodyLimit::Text(CALLBACK_BYTES_MAX), ListKind::No);
+    admin::add_to(table);
 }
 
 /// The tenant whose identity providers are listed.
@@ -125,9 +128,8 @@ async fn finish(
     api: Shared,
     Extension(connection): Extension<ConnectionSlot>,
     tls: Option<Extension<OverTls>>,
-    request: axum::extract::Request,
+    SmallJson(body): SmallJson<SsoCallbackBody>,
 ) -> Result<Response, Problem> {
-    let body: SsoCallbackBody = crate::change::anonymous_json(request, CALLBACK_BYTES_MAX).await?;
     let throttle_keys = [ThrottleKey::SingleSignOn(connection.source())];
     check_backoff(&api, &throttle_keys)?;
     let ticket = Ticket::decode(&body.ticket);

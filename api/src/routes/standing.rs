@@ -12,21 +12,20 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::standing::{PostponementBody, StandingBody, StandingView};
 
 type StandingResponse = Result<JsonResponse<StandingView>, Problem>;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(show))
-        .routes(routes!(restrict))
-        .routes(routes!(suspend))
-        .routes(routes!(resume))
-        .routes(routes!(terminate))
-        .routes(routes!(lift_probation))
-        .routes(routes!(postpone_dunning))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(restrict), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(suspend), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(resume), Access::RESELLER, BodyLimit::None, ListKind::No);
+    table.route(handler!(terminate), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(lift_probation), Access::RESELLER, BodyLimit::None, ListKind::No);
+    table.route(handler!(postpone_dunning), Access::RESELLER, BodyLimit::JSON, ListKind::No);
 }
 
 /// A write request whose body with the reason can be omitted.

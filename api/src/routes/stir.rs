@@ -7,13 +7,12 @@ use tandem_state::TenantId;
 use tandem_state::config::StirShaken;
 
 use super::Shared;
-use crate::api::Api;
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(certificate))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(certificate), Access::Public, BodyLimit::None, ListKind::No);
 }
 
 /// Get a STIR/SHAKEN certificate

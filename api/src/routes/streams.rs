@@ -6,19 +6,21 @@ use tandem_state::integrations::streams::{StreamAction, StreamCause, StreamKey};
 use tandem_state::{CallId, Reply};
 
 use super::{Shared, calls};
-use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::stream::{ForkBody, StreamView};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(list, fork)).routes(routes!(stop)).routes(routes!(twilio::update_call))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(fork), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(stop), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    twilio::add_to(table);
 }
 
 fn find_call(session: &Session, tenant: &str, id: &str) -> Result<CallId, Problem> {

@@ -3,19 +3,18 @@
 use tandem_state::State;
 use tandem_state::commerce::{Work, WorkStatus};
 
-use crate::api::Api;
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::time::rfc3339;
 use crate::views::task::{TaskKind, TaskView};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(list))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
 }
 
 /// List unfinished tasks

@@ -15,9 +15,16 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::{Session, TokenIdentity};
 use crate::token;
 use crate::views::{NewTokenView, TokenView};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(create), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
 
 /// List a tenant's API tokens
 ///

@@ -3,7 +3,7 @@
 use std::ops::Bound;
 
 use serde_json::{Map, Value};
-use tandem_state::config::Tenant;
+use tandem_state::config::{Tenant, UserRole};
 
 use super::{Shared, resources};
 use crate::change::{JsonRequest, WriteRequest};
@@ -13,8 +13,19 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::resale::Customer;
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::warnings::Warned;
+
+/// The minimum role to read a tenant.
+pub(super) const READ: UserRole = UserRole::Supervisor;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::Role(READ), BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::Role(READ), BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// List tenants
 ///

@@ -16,12 +16,19 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::token;
 use crate::views::{NewTokenView, TokenView};
 
 /// Validity of a one-time token.
 const ONE_TIME_TTL_MS: u64 = 24 * 3_600_000;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(create), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// A request for a token. Give one of `tenant`, `user` and `device`, or the role `operator`.
 #[derive(Debug, Deserialize, ToSchema)]

@@ -10,9 +10,14 @@ use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::switch::TraceSelection;
 use crate::views::SipMessageView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(trace), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
+}
 
 /// Filters for the SIP trace. At least one is required.
 #[derive(Debug, Deserialize, IntoParams)]

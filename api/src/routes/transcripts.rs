@@ -14,12 +14,15 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::transcript::{TranscriptStatus, TranscriptSummaryView, TranscriptView};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(of_message, transcribe_message)).routes(routes!(of_recording, transcribe_recording))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(of_message), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(transcribe_message), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(of_recording), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(transcribe_recording), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
 /// Get a voicemail's transcript

@@ -10,14 +10,13 @@ use tandem_state::integrations::webhook::{EVENT_NAMES, WebhookChange};
 use super::Shared;
 use super::owned::OwnedPath;
 use super::session::NO_STORE;
-use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::webhook::{EventTypesView, WebhookDeliveryView, WebhookSecretView, WebhookStatusView};
 use deliveries::WebhookSkipBody;
@@ -25,16 +24,19 @@ use replay::WebhookReplayBody;
 use secret::WebhookRotationBody;
 
 macro_rules! paths {
-    ($scope:ident, $base:tt, $webhook:tt, $($parameters:tt)*) => {
+    ($scope:ident, $access:expr, $base:tt, $webhook:tt, $($parameters:tt)*) => {
         mod $scope {
             use super::*;
 
-            pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-                (router.routes(routes!(status)).routes(routes!(list)).routes(routes!(send_test)))
-                    .routes(routes!(start_replay))
-                    .routes(routes!(retry))
-                    .routes(routes!(skip))
-                    .routes(routes!(reveal, rotate))
+            pub(super) fn add_to(table: &mut RouteTable) {
+                table.route(handler!(status), $access, BodyLimit::None, ListKind::No);
+                table.route(handler!(list), $access, BodyLimit::None, ListKind::Paged);
+                table.route(handler!(send_test), $access, BodyLimit::None, ListKind::No);
+                table.route(handler!(start_replay), $access, BodyLimit::JSON, ListKind::No);
+                table.route(handler!(retry), $access, BodyLimit::None, ListKind::No);
+                table.route(handler!(skip), $access, BodyLimit::JSON, ListKind::No);
+                table.route(handler!(reveal), $access, BodyLimit::None, ListKind::No);
+                table.route(handler!(rotate), $access, BodyLimit::JSON, ListKind::No);
             }
 
             #[utoipa::path(get, path = concat!($base, "/status"), tag = "webhooks",
@@ -127,15 +129,24 @@ macro_rules! paths {
 
 paths!(
     of_tenant,
+    Access::TENANT_ADMIN,
     "/v1/tenants/{tenant}/webhooks/{key}",
     "a tenant's webhook",
     ("tenant" = String, Path),
     ("key" = String, Path)
 );
-paths!(of_provider, "/v1/webhooks/{key}", "a webhook of the provider", ("key" = String, Path));
+paths!(
+    of_provider,
+    Access::OPERATOR,
+    "/v1/webhooks/{key}",
+    "a webhook of the provider",
+    ("key" = String, Path)
+);
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    of_provider::add_to(of_tenant::add_to(router)).routes(routes!(event_types))
+pub(super) fn add_to(table: &mut RouteTable) {
+    of_tenant::add_to(table);
+    of_provider::add_to(table);
+    table.route(handler!(event_types), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
 /// List the event names

@@ -12,10 +12,15 @@ use tungstenite::handshake::server::create_response_with_body;
 
 use super::Shared;
 use crate::problem::Problem;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::switch::PhoneSocket;
 
 /// The subprotocol's name (RFC 7118 section 4.1).
 const SUBPROTOCOL: &str = "sip";
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(connect), Access::Public, BodyLimit::None, ListKind::No);
+}
 
 /// Open a SIP WebSocket
 ///

@@ -18,12 +18,17 @@ use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::views::OriginatedCallView;
 
 /// How long the response waits for the call to begin. Due calls are dispatched once a second.
 const START_WAIT: Duration = Duration::from_secs(5);
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(originate), Access::USER, BodyLimit::JSON, ListKind::No);
+}
 
 /// A call to originate. Give exactly one of `to`, `queue`, `flow` and `room`.
 #[derive(Debug, Deserialize, ToSchema)]

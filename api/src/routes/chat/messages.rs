@@ -8,20 +8,21 @@ use tandem_state::{Refusal, Reply, State, TenantId, e164};
 use utoipa::ToSchema;
 
 use super::chat_member;
-use crate::api::Api;
 use crate::change::{JsonRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::chat::{ChatMessageView, SentChatView};
 
-pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(history)).routes(routes!(send)).routes(routes!(mark_read))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(history), Access::USER, BodyLimit::None, ListKind::Archive);
+    table.route(handler!(send), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(mark_read), Access::USER, BodyLimit::JSON, ListKind::No);
 }
 
 /// The tenant, the token's extension, and a conversation that it can read or write to.

@@ -15,13 +15,21 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::crm::ContactImport;
 
 /// The largest workbook or archive. It is small, because a compressed file can expand a thousandfold.
 const COMPRESSED_BYTES_MAX: usize = 256 * 1024;
+/// The largest text file. A vCard export can have photos.
+const FILE_BYTES_MAX: usize = 32 * 1024 * 1024;
 const CONTACTS_SHOWN_MAX: usize = 20;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(export), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(import), Access::TENANT_ADMIN, BodyLimit::File(FILE_BYTES_MAX), ListKind::No);
+}
 
 /// The file format of a phone book: `csv` or `vcard`.
 #[derive(Debug, Clone, Copy, Default, Deserialize, ToSchema)]
@@ -88,7 +96,7 @@ pub(super) async fn import(
     api: Shared,
     Path(name): Path<String>,
     Query(options): Query<ImportOptions>,
-    Upload { mut session, key, bytes, _permit }: Upload,
+    Upload { mut session, key, bytes }: Upload,
 ) -> Result<JsonResponse<ContactImport>, Problem> {
     // On a stale view, a new contact could get the ID of one that was just created.
     session.view = api.consistent_view().await?;

@@ -15,6 +15,7 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::views::crm::{CrmRecord, ScreenPop, ScreenPops};
@@ -22,6 +23,10 @@ use crate::views::crm::{CrmRecord, ScreenPop, ScreenPops};
 /// The longest wait for the CRMs. The lookups go on, and a later request has their results.
 const LOOKUP_WAIT: Duration = Duration::from_millis(800);
 const POPS_MAX: usize = 10;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::No);
+}
 
 /// Selects the extension of the screen pops.
 #[derive(Debug, Default, Deserialize, IntoParams)]

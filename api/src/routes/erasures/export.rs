@@ -22,6 +22,7 @@ use crate::change::write_audit_record;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::routes::backup::ChunkWriter;
 use crate::session::Session;
@@ -32,6 +33,10 @@ use crate::views::{AuditView, CdrView, EventView, RecordingView, VoicemailView};
 /// The size of the response's chunks, and the number of them that are buffered for a slow client.
 const CHUNK_BYTES: usize = 64 * 1024;
 const CHUNKS_MAX: usize = 4;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(download), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
 
 /// Export a person's data
 ///
@@ -47,7 +52,7 @@ pub(super) async fn download(
     Path(tenant): Path<String>,
     Query(query): Query<PersonQuery>,
 ) -> Result<Response, Problem> {
-    let (person, permit) = (person(&session, &tenant, &query.number)?, scan_permit().await?);
+    let (person, permit) = (person(&session, &tenant, &query.number)?, scan_permit(&api, &session).await?);
     write_audit_record(&api, &session, None, format!("export a person's data in tenant {tenant}")).await?;
     let ((chunks, receiver), cluster) = (mpsc::channel(CHUNKS_MAX), api.cluster.clone());
     tokio::task::spawn_blocking(move || {

@@ -14,12 +14,17 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::erasure::PersonalDataView;
 
 /// The time for counting one stream.
 const BUDGET: Duration = Duration::from_secs(1);
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
 
 /// Preview a person's data
 ///
@@ -35,7 +40,8 @@ pub(super) async fn show(
     Query(query): Query<PersonQuery>,
 ) -> Result<JsonResponse<PersonalDataView>, Problem> {
     let person = person(&session, &tenant, &query.number)?;
-    let (archive, view, permit) = (api.cluster.archive(), session.view.clone(), scan_permit().await?);
+    let (archive, view, permit) =
+        (api.cluster.archive(), session.view.clone(), scan_permit(&api, &session).await?);
     let count = move || {
         let _permit = permit;
         with_records(of_state(&view, &person), &archive, &person)

@@ -1,5 +1,6 @@
 //! Asks the number suppliers while a user waits.
 
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -7,18 +8,20 @@ use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::commerce::SupplierOffer;
 use tandem_state::config::NumberSupplier;
 use tandem_state::{State, TenantId};
-use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::problem::Problem;
+use crate::shares::{Shares, Sizes};
 use crate::suppliers::SupplierFuture;
+use crate::workers;
 
 /// The longest wait for a free slot, and then for a supplier's answer.
 const WAIT: Duration = Duration::from_secs(6);
 
 /// Limits this node's concurrent requests to suppliers.
-static REQUESTS: Semaphore = Semaphore::const_new(32);
+static REQUESTS: LazyLock<Shares> =
+    LazyLock::new(|| Shares::new("suppliers", Sizes { each_tenant: 16, all_tenants: 48, operators: 16 }));
 
 /// The suppliers' answers to a search.
 #[derive(Debug, Default)]
@@ -30,7 +33,7 @@ pub(super) struct Answers {
 }
 
 async fn ask<T>(supplier: &NumberSupplier, request: SupplierFuture<'_, T>) -> Result<T, String> {
-    let answer = match timeout(WAIT, REQUESTS.acquire()).await {
+    let answer = match timeout(WAIT, REQUESTS.take(workers::client(), 1)).await {
         Ok(_permit) => {
             timeout(WAIT, request).await.unwrap_or(Err(format!("no answer within {} s", WAIT.as_secs())))
         }

@@ -14,10 +14,15 @@ use super::{download, find_summary};
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 
 pub(super) const PAGE: usize = 1_000;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(itemised_calls), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
 
 /// Reads the CDRs of a payer's month page by page: its own and, for a reseller, those of its customers. It blocks.
 pub(super) struct BilledCalls {

@@ -17,12 +17,17 @@ use crate::change::JsonRequest;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::views::{CreditNoteBody, InvoiceView};
 
 /// The number is printed before it is committed, so another document can take it first.
 const ATTEMPTS: u32 = 5;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(issue_credit_note), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+}
 
 /// Issue a credit note
 ///

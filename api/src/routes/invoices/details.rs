@@ -9,9 +9,15 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::views::BillingDetailsView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show_details), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(put_details), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+}
 
 /// Get a tenant's billing details
 ///

@@ -15,6 +15,7 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::InvoicePreviewView;
@@ -22,6 +23,11 @@ use crate::views::InvoicePreviewView;
 /// The leader opens a new account's first month within about a second, and a request waits for that.
 const OPENING_POLLS: u32 = 50;
 const OPENING_POLL: Duration = Duration::from_millis(100);
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(preview), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(preview_pdf), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
 
 /// Preview the running month's invoice
 ///

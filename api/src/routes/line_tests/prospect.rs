@@ -15,7 +15,7 @@ use crate::change::SmallJson;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::token;
 use crate::views::line_test::{
@@ -26,8 +26,10 @@ use crate::views::line_test::{
 const FIRST_STEP_MS: u64 = 10_000;
 const STEP_MS: u64 = 4_000;
 
-pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(describe)).routes(routes!(open_session)).routes(routes!(add_sample))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(describe), Access::Public, BodyLimit::None, ListKind::No);
+    table.route(handler!(open_session), Access::Public, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(add_sample), Access::Public, BodyLimit::SMALL, ListKind::No);
 }
 
 /// A request for a session of a line test.

@@ -8,11 +8,19 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::views::payment::{CardBody, PaymentSettingsBody, PaymentSettingsView, PaymentView};
 
 type Settings = Result<JsonResponse<PaymentSettingsView>, Problem>;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::PAYER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(add_card), Access::PAYER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(remove_card), Access::PAYER, BodyLimit::None, ListKind::No);
+}
 
 /// Get a tenant's payment settings
 ///

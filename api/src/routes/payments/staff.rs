@@ -15,9 +15,16 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::views::payment::{BankTransferBody, PaymentView, RefundBody};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(enter_transfer), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(refund), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+}
 
 /// List all payments
 ///

@@ -11,9 +11,14 @@ use crate::api::Api;
 use crate::change::read_body;
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 
 const EVENT_BYTES_MAX: usize = 512 * 1024;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(receive), Access::Public, BodyLimit::Text(EVENT_BYTES_MAX), ListKind::No);
+}
 
 /// Receive a payment gateway's event
 ///
@@ -32,7 +37,7 @@ pub(crate) async fn receive(
     headers: HeaderMap,
     body: Body,
 ) -> Result<StatusCode, Problem> {
-    let body = read_body(body, EVENT_BYTES_MAX).await?;
+    let body = read_body(body).await?;
     // The gateway does not repeat an event that was ignored, so this node must not lag.
     let view = api.consistent_view().await?;
     let gateway = view.find::<PaymentGateway>(TenantId::PROVIDER, &name);

@@ -13,6 +13,7 @@ use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::commerce::record_id;
 use crate::routes::{Shared, objects};
 use crate::session::Session;
@@ -20,6 +21,16 @@ use crate::views::port::PortOrderView;
 use crate::views::variant_name;
 
 const BYTES_MAX: usize = 10 * 1024 * 1024;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(upload), Access::TENANT_ADMIN, BodyLimit::File(BYTES_MAX), ListKind::No);
+    table.route(
+        handler!(download).also_returns(&["image/jpeg", "image/png"]),
+        Access::TENANT_ADMIN,
+        BodyLimit::None,
+        ListKind::No,
+    );
+}
 
 /// The first bytes of each accepted format, its media type and its file name extension.
 const FORMATS: [(&[u8], &str, &str); 3] = [
@@ -48,7 +59,7 @@ pub(super) async fn upload(
     api: Shared,
     Path(path): Path<(String, String)>,
     Query(DocumentQuery { kind, name }): Query<DocumentQuery>,
-    Upload { mut session, key, bytes, _permit }: Upload,
+    Upload { mut session, key, bytes }: Upload,
 ) -> Result<JsonResponse<PortOrderView>, Problem> {
     let (tenant, port) = open(&api, &mut session, &path).await?;
     check_direction(&session, port.direction)?;
@@ -64,9 +75,6 @@ pub(super) async fn upload(
 }
 
 fn format_of(bytes: &[u8]) -> Result<(&'static str, &'static str), Problem> {
-    if bytes.len() > BYTES_MAX {
-        return Err(Problem::too_large("a document can have up to 10 MiB; scan it at a lower resolution"));
-    }
     let known = FORMATS.into_iter().find(|(start, ..)| bytes.starts_with(start));
     let known =
         known.ok_or_else(|| Problem::invalid("body", "a document must be a PDF, PNG or JPEG file"))?;

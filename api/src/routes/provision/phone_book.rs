@@ -12,6 +12,7 @@ use super::variables::permanent_url;
 use super::{is_device_secret, refused, respond};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 
 /// The name of each vendor's template, and of the file that most phones request.
@@ -21,6 +22,10 @@ const POLY_FILE: &str = "000000000000-directory.xml";
 /// A directory of Cisco's XML services has at most 32 entries, and a menu 100.
 const PAGE_NUMBERS: usize = 32;
 const NUMBERS_MAX: usize = 100 * PAGE_NUMBERS;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(download), Access::Public, BodyLimit::None, ListKind::No);
+}
 
 /// Selects a part of a long phone book.
 #[derive(Debug, Default, Deserialize, IntoParams)]

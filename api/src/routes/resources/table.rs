@@ -3,13 +3,13 @@
 //! All resource types share the same eight handlers, which call the type's [`Operations`]. A handler for each type would
 //! make the compiler instantiate the router's machinery again for each.
 
-use axum::routing::get;
+use axum::routing::{MethodFilter, MethodRouter, on};
 use futures_util::future::BoxFuture;
 use serde_json::Value;
 use tandem_state::config::*;
 use utoipa::__dev::{SchemaReferences, Tags};
 
-use super::{Fields, PROVIDER};
+use super::{Fields, PROVIDER, Served};
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
@@ -17,7 +17,7 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{Operation, RouteTable};
+use crate::route_table::{Access, BodyLimit, Handler, ListKind, RouteTable};
 use crate::routes::Shared;
 use crate::session::Session;
 use crate::warnings::Warned;
@@ -48,85 +48,119 @@ impl Operations {
         }
     }
 
-    fn add_for_tenants(
-        self,
-        router: RouteTable<Api>,
-        all: Vec<Operation>,
-        one: Vec<Operation>,
-    ) -> RouteTable<Api> {
-        let list = move |session: Session, Path(tenant): Path<String>, Query(page): Query<PageQuery>| async move {
-            (self.list)(&session, &tenant, &page)
-        };
-        let show = move |session: Session, Path((tenant, key)): Path<Place>| async move {
-            (self.show)(&session, &tenant, &key)
-        };
-        let put = move |api: Shared, Path(place): Path<Place>, change: JsonRequest<Fields>| {
-            (self.put)(api, place, change)
-        };
-        let remove = move |api: Shared, Path(place): Path<Place>, change: WriteRequest| {
-            (self.remove)(api, place, change)
-        };
-        let router = router.routes((all, get(list)));
-        router.routes((one, get(show).put(put).delete(remove)))
+    fn for_tenants(self, verb: Verb, method: MethodFilter) -> MethodRouter<Api> {
+        match verb {
+            Verb::List => on(
+                method,
+                move |session: Session, Path(tenant): Path<String>, Query(page): Query<PageQuery>| async move {
+                    (self.list)(&session, &tenant, &page)
+                },
+            ),
+            Verb::Show => on(method, move |session: Session, Path((tenant, key)): Path<Place>| async move {
+                (self.show)(&session, &tenant, &key)
+            }),
+            Verb::Put => {
+                on(method, move |api: Shared, Path(place): Path<Place>, change: JsonRequest<Fields>| {
+                    (self.put)(api, place, change)
+                })
+            }
+            Verb::Remove => on(method, move |api: Shared, Path(place): Path<Place>, change: WriteRequest| {
+                (self.remove)(api, place, change)
+            }),
+        }
     }
 
-    fn add_for_provider(
-        self,
-        router: RouteTable<Api>,
-        all: Vec<Operation>,
-        one: Vec<Operation>,
-    ) -> RouteTable<Api> {
-        let list = move |session: Session, Query(page): Query<PageQuery>| async move {
-            (self.list)(&session, PROVIDER, &page)
-        };
-        let show = move |session: Session, Path(key): Path<String>| async move {
-            (self.show)(&session, PROVIDER, &key)
-        };
-        let put = move |api: Shared, Path(key): Path<String>, change: JsonRequest<Fields>| {
-            (self.put)(api, (PROVIDER.to_owned(), key), change)
-        };
-        let remove = move |api: Shared, Path(key): Path<String>, change: WriteRequest| {
-            (self.remove)(api, (PROVIDER.to_owned(), key), change)
-        };
-        let router = router.routes((all, get(list)));
-        router.routes((one, get(show).put(put).delete(remove)))
+    fn for_provider(self, verb: Verb, method: MethodFilter) -> MethodRouter<Api> {
+        match verb {
+            Verb::List => on(method, move |session: Session, Query(page): Query<PageQuery>| async move {
+                (self.list)(&session, PROVIDER, &page)
+            }),
+            Verb::Show => on(method, move |session: Session, Path(key): Path<String>| async move {
+                (self.show)(&session, PROVIDER, &key)
+            }),
+            Verb::Put => {
+                on(method, move |api: Shared, Path(key): Path<String>, change: JsonRequest<Fields>| {
+                    (self.put)(api, (PROVIDER.to_owned(), key), change)
+                })
+            }
+            Verb::Remove => on(method, move |api: Shared, Path(key): Path<String>, change: WriteRequest| {
+                (self.remove)(api, (PROVIDER.to_owned(), key), change)
+            }),
+        }
     }
 }
 
-/// A generic operation. A list's name has dashes in its path: `/v1/rate-decks`.
-fn operation<P: utoipa::Path + SchemaReferences + Tags<'static>>() -> Operation {
-    let mut operation = Operation::of::<P>();
-    operation.path = operation.path.replace('_', "-");
-    operation
+#[derive(Clone, Copy)]
+enum Verb {
+    List,
+    Show,
+    Put,
+    Remove,
 }
 
-/// A resource type's schema name, and its read-only fields: counters and live state.
-type ReadOnlyFields = (String, &'static [StatField], &'static [LiveField]);
-
-fn read_only_fields_of<T: Resource>() -> ReadOnlyFields {
-    (T::name().into_owned(), T::STATS, T::LIVE_FIELDS)
+#[derive(Clone, Copy)]
+enum Owner {
+    Tenant,
+    Provider,
 }
 
-/// Describes the four operations of each type, and defines `add_to` and `read_only_fields`.
+/// Adds one operation of the type `T`, which `P` describes.
+fn add<T: Served, P: utoipa::Path + SchemaReferences + Tags<'static>>(
+    table: &mut RouteTable,
+    owner: Owner,
+    verb: Verb,
+) {
+    let (role, body, list) = match verb {
+        Verb::List => (T::READ, BodyLimit::None, ListKind::Paged),
+        Verb::Show => (T::READ, BodyLimit::None, ListKind::No),
+        Verb::Put => (T::WRITE, T::BODY, ListKind::No),
+        Verb::Remove => (T::WRITE, BodyLimit::None, ListKind::No),
+    };
+    let operations = Operations::of::<T>();
+    let (mut handler, access) = match owner {
+        Owner::Tenant => {
+            (Handler::of::<P>(|method| operations.for_tenants(verb, method)), Access::Role(role))
+        }
+        Owner::Provider => {
+            (Handler::of::<P>(|method| operations.for_provider(verb, method)), Access::OPERATOR)
+        }
+    };
+    // A list's name has dashes in its path: `/v1/rate-decks`.
+    handler.path = handler.path.replace('_', "-");
+    table.route(handler, access, body, list);
+}
+
+/// What the OpenAPI document needs to know about a resource type.
+pub(crate) struct ResourceSchema {
+    pub(crate) name: String,
+    /// The field that a body may omit, because the path gives it.
+    pub(crate) key: &'static str,
+    /// The read-only counters.
+    pub(crate) counters: &'static [StatField],
+    /// The read-only live state.
+    pub(crate) live: &'static [LiveField],
+}
+
+fn schema_of<T: Resource>() -> ResourceSchema {
+    ResourceSchema { name: T::name().into_owned(), key: T::KEY, counters: T::STATS, live: T::LIVE_FIELDS }
+}
+
+/// Describes the operations of each type, and defines `add_to` and `schemas`.
 macro_rules! routes_of {
-    ($add:ident, $root:literal, $owner:literal, $params:tt; $($list:ident $type:ident,)*) => {
+    ($scope:expr, $root:literal, $owner:literal, $params:tt; $($list:ident $type:ident,)*) => {
         $(describe!($root, $owner, $params; $list $type);)*
 
-        pub(super) fn add_to(mut router: RouteTable<Api>) -> RouteTable<Api> {
+        pub(super) fn add_to(table: &mut RouteTable) {
             $(
-                let all = vec![operation::<$list::__path_list>()];
-                let one = vec![
-                    operation::<$list::__path_show>(),
-                    operation::<$list::__path_put>(),
-                    operation::<$list::__path_remove>(),
-                ];
-                router = Operations::of::<$type>().$add(router, all, one);
+                add::<$type, $list::__path_list>(table, $scope, Verb::List);
+                add::<$type, $list::__path_show>(table, $scope, Verb::Show);
+                add::<$type, $list::__path_put>(table, $scope, Verb::Put);
+                add::<$type, $list::__path_remove>(table, $scope, Verb::Remove);
             )*
-            router
         }
 
-        pub(super) fn read_only_fields() -> Vec<ReadOnlyFields> {
-            vec![$(read_only_fields_of::<$type>()),*]
+        pub(super) fn schemas() -> Vec<ResourceSchema> {
+            vec![$(schema_of::<$type>()),*]
         }
     };
 }
@@ -170,7 +204,7 @@ mod of_tenants {
 
     macro_rules! rows {
         ($($number:tt $list:ident $type:ident,)*) => {
-            routes_of!(add_for_tenants, "/v1/tenants/{tenant}/", " of a tenant", [("tenant" = String, Path),];
+            routes_of!(Owner::Tenant, "/v1/tenants/{tenant}/", " of a tenant", [("tenant" = String, Path),];
                 $($list $type,)*);
         };
     }
@@ -183,7 +217,7 @@ mod of_provider {
 
     macro_rules! rows {
         ($($number:tt $list:ident $type:ident,)*) => {
-            routes_of!(add_for_provider, "/v1/", " of the provider", []; $($list $type,)*);
+            routes_of!(Owner::Provider, "/v1/", " of the provider", []; $($list $type,)*);
         };
     }
 
@@ -191,12 +225,13 @@ mod of_provider {
 }
 
 /// Adds the routes of all resource types.
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    of_provider::add_to(of_tenants::add_to(router))
+pub(crate) fn add_to(table: &mut RouteTable) {
+    of_tenants::add_to(table);
+    of_provider::add_to(table);
 }
 
-/// The read-only fields of each resource type. A type that tenants and the provider have occurs twice.
-pub(crate) fn read_only_fields() -> impl Iterator<Item = ReadOnlyFields> {
-    let own_routes = [read_only_fields_of::<Tenant>(), read_only_fields_of::<ScheduledCall>()];
-    own_routes.into_iter().chain(of_tenants::read_only_fields()).chain(of_provider::read_only_fields())
+/// The schema of each resource type. A type that tenants and the provider have occurs twice.
+pub(crate) fn schemas() -> impl Iterator<Item = ResourceSchema> {
+    let own_routes = [schema_of::<Tenant>(), schema_of::<ScheduledCall>()];
+    own_routes.into_iter().chain(of_tenants::schemas()).chain(of_provider::schemas())
 }

@@ -13,11 +13,16 @@ use crate::connections::ConnectionSlot;
 use crate::page::PageQuery;
 use crate::problem::Problem;
 use crate::query::Query;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::routes::inventory::available::{Buyer, NumberQuery};
 use crate::routes::inventory::suppliers::{offer_of, requirements_of};
 use crate::views::inventory::AvailableNumbersView;
 use crate::views::signup::SignupRequest;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(search), Access::Public, BodyLimit::None, ListKind::Indexed);
+}
 
 /// Search numbers for a sign-up
 ///

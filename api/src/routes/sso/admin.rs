@@ -12,19 +12,21 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::routes::owned::OwnedPath;
 use crate::session::Session;
 use crate::views::sso::{IdentityLinkView, IdentityProviderTestView};
 
 macro_rules! paths {
-    ($scope:ident, $base:tt, $which:tt, $($parameters:tt)*) => {
+    ($scope:ident, $access:expr, $base:tt, $which:tt, $($parameters:tt)*) => {
         mod $scope {
             use super::*;
 
-            pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-                router.routes(routes!(check)).routes(routes!(list)).routes(routes!(unlink))
+            pub(super) fn add_to(table: &mut RouteTable) {
+                table.route(handler!(check), $access, BodyLimit::None, ListKind::No);
+                table.route(handler!(list), $access, BodyLimit::None, ListKind::Paged);
+                table.route(handler!(unlink), $access, BodyLimit::None, ListKind::No);
             }
 
             #[utoipa::path(post, path = concat!($base, "/test"), tag = "identity_providers",
@@ -66,15 +68,23 @@ macro_rules! paths {
 
 paths!(
     of_tenant,
+    Access::TENANT_ADMIN,
     "/v1/tenants/{tenant}/identity-providers/{key}",
     "a tenant's identity provider",
     ("tenant" = String, Path),
     ("key" = String, Path)
 );
-paths!(of_provider, "/v1/identity-providers/{key}", "a top-level identity provider", ("key" = String, Path));
+paths!(
+    of_provider,
+    Access::OPERATOR,
+    "/v1/identity-providers/{key}",
+    "a top-level identity provider",
+    ("key" = String, Path)
+);
 
-pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    of_provider::add_to(of_tenant::add_to(router))
+pub(super) fn add_to(table: &mut RouteTable) {
+    of_tenant::add_to(table);
+    of_provider::add_to(table);
 }
 
 async fn check(

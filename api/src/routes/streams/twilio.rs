@@ -15,11 +15,15 @@ use crate::change::read_body;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 
-const BODY_BYTES_MAX: usize = 4_096;
 /// Many bots hang up when their WebSocket breaks. After a takeover, that request must not end the resumed stream.
 const RESUME_GUARD_MS: u64 = 10_000;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(update_call), Access::Public, BodyLimit::SMALL, ListKind::No);
+}
 
 /// The form that hangs up a call.
 #[derive(Debug, Serialize, ToSchema)]
@@ -66,7 +70,7 @@ pub(super) async fn update_call(
     headers: HeaderMap,
     body: Body,
 ) -> Result<JsonResponse<TwilioCallView>, Problem> {
-    let body = read_body(body, BODY_BYTES_MAX).await?;
+    let body = read_body(body).await?;
     let tokens = authenticate(&api.cluster.view(), &account_sid, &headers);
     let (tenant, tokens) = tokens.ok_or_else(|| {
         Problem::unauthorized(

@@ -1,0 +1,63 @@
+//! Enforces a route's declaration before its handler runs: first the rights, then the body's size, then the share of
+//! memory. Only then is the body read.
+
+use std::net::Ipv4Addr;
+
+use axum::body::Body;
+use axum::extract::{FromRequestParts, RawPathParams, Request, State};
+use axum::http::request::Parts;
+use axum::middleware::Next;
+use axum::response::Response;
+use tandem_state::config::UserRole;
+
+use crate::api::Api;
+use crate::connections::ConnectionSlot;
+use crate::problem::Problem;
+use crate::route_table::{Access, BodyLimit, Route};
+use crate::routes::session::ConsoleSession;
+use crate::session::Session;
+use crate::shares::Client;
+use crate::{body, workers};
+
+pub(crate) async fn admit(
+    State((api, route)): State<(Api, &'static Route)>,
+    request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    let (mut parts, body) = request.into_parts();
+    let client = authorize(&api, route, &mut parts).await?;
+    let (bytes, memory) = body::read(&api, route.body, client, &parts.headers, body).await?;
+    let handled = next.run(Request::from_parts(parts, Body::from(bytes)));
+    Ok(workers::on_behalf_of(client, memory, handled).await)
+}
+
+/// Checks the credentials, and leaves a token's [`Session`] in the request for the handler.
+async fn authorize(api: &Api, route: &Route, parts: &mut Parts) -> Result<Client, Problem> {
+    let source = parts.extensions.get::<ConnectionSlot>().map(ConnectionSlot::source);
+    let host = Client::Host(source.unwrap_or(Ipv4Addr::UNSPECIFIED.into()));
+    match route.access {
+        Access::Public => Ok(host),
+        Access::Console => ConsoleSession::from_request_parts(parts, api).await.map(|_| host),
+        Access::Role(role) | Access::Paying(role) => {
+            let session = Session::authorize(parts, api, role).await?;
+            if route.body != BodyLimit::None {
+                check_tenant(api, &session, parts).await?;
+            }
+            let client = session.client();
+            parts.extensions.insert(session);
+            Ok(client)
+        }
+    }
+}
+
+/// Refuses a body for another tenant. A reseller's customers are left to the handler, because one may just have been
+/// created at another node, or be created by this request.
+async fn check_tenant(api: &Api, session: &Session, parts: &mut Parts) -> Result<(), Problem> {
+    if session.identity.role >= UserRole::Reseller {
+        return Ok(());
+    }
+    let parameters = RawPathParams::from_request_parts(parts, api).await;
+    let parameters = parameters.map_err(|rejection| Problem::not_found(rejection.body_text()))?;
+    let tenant = parameters.iter().find(|(name, _)| *name == "tenant");
+    tenant.map_or(Ok(()), |(_, tenant)| session.tenant(tenant).map(drop))
+}

@@ -1,0 +1,71 @@
+//! The roles and the body limit of each resource type. A type without a row here has no routes, and does not compile
+//! in the lists of resource types.
+
+use tandem_state::config::*;
+
+use crate::route_table::BodyLimit;
+
+/// A resource type that the generic routes serve. The roles apply to a tenant's resources. Those of the provider are
+/// always for operators only.
+pub(crate) trait Served: ResourceTable {
+    const READ: UserRole;
+    const WRITE: UserRole;
+    const BODY: BodyLimit;
+}
+
+macro_rules! served {
+    ($($type:ident: read $read:ident, write $write:ident, body $body:ident;)*) => {
+        $(impl Served for $type {
+            const READ: UserRole = UserRole::$read;
+            const WRITE: UserRole = UserRole::$write;
+            const BODY: BodyLimit = BodyLimit::$body;
+        })*
+    };
+}
+
+served! {
+    Addon: read TenantAdmin, write TenantAdmin, body JSON;
+    Callflow: read Supervisor, write TenantAdmin, body JSON;
+    ChatGroup: read Supervisor, write TenantAdmin, body JSON;
+    Conference: read Supervisor, write TenantAdmin, body JSON;
+    Contact: read User, write TenantAdmin, body JSON;
+    Crm: read TenantAdmin, write TenantAdmin, body JSON;
+    Device: read TenantAdmin, write TenantAdmin, body JSON;
+    Extension: read User, write TenantAdmin, body JSON;
+    IdentityProvider: read TenantAdmin, write TenantAdmin, body JSON;
+    Location: read TenantAdmin, write TenantAdmin, body JSON;
+    MicrosoftApp: read TenantAdmin, write TenantAdmin, body JSON;
+    Number: read Supervisor, write TenantAdmin, body JSON;
+    Queue: read Supervisor, write TenantAdmin, body JSON;
+    ResalePrice: read Reseller, write Reseller, body JSON;
+    StreamToken: read TenantAdmin, write TenantAdmin, body JSON;
+    User: read TenantAdmin, write TenantAdmin, body JSON;
+    Webhook: read TenantAdmin, write TenantAdmin, body JSON;
+
+    CdrFeed: read Operator, write Operator, body JSON;
+    CrmTemplate: read Operator, write Operator, body JSON;
+    DeniedPhone: read Operator, write Operator, body JSON;
+    DunningPolicy: read Operator, write Operator, body JSON;
+    ExchangeRate: read Operator, write Operator, body JSON;
+    Handset: read Operator, write Operator, body JSON;
+    HepCollector: read Operator, write Operator, body JSON;
+    InnerNetwork: read Operator, write Operator, body JSON;
+    Issuer: read Operator, write Operator, body JSON;
+    MailRelay: read Operator, write Operator, body JSON;
+    NumberRange: read Operator, write Operator, body JSON;
+    NumberSupplier: read Operator, write Operator, body JSON;
+    ObjectStore: read Operator, write Operator, body JSON;
+    PaymentGateway: read Operator, write Operator, body JSON;
+    Plan: read Operator, write Operator, body JSON;
+    Product: read Operator, write Operator, body JSON;
+    PushService: read Operator, write Operator, body JSON;
+    RateDeck: read Operator, write Operator, body Bulk;
+    RedirectService: read Operator, write Operator, body JSON;
+    Retention: read Operator, write Operator, body JSON;
+    SignupPage: read Operator, write Operator, body JSON;
+    SmsGateway: read Operator, write Operator, body JSON;
+    SpeechService: read Operator, write Operator, body JSON;
+    SpendCap: read Operator, write Operator, body JSON;
+    StirShaken: read Operator, write Operator, body JSON;
+    Trunk: read Operator, write Operator, body JSON;
+}

@@ -1,0 +1,192 @@
+//! Permits of a node, such as memory or worker threads, divided so that no tenant can take what another needs.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex, PoisonError, Weak};
+
+use metrics::{Gauge, counter, gauge};
+use tandem_state::TenantId;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+use crate::problem::Problem;
+
+/// Whose share a request counts against.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Client {
+    Operator,
+    Tenant(TenantId),
+    /// A request without a token. Each host has the share of a tenant.
+    Host(IpAddr),
+}
+
+/// The sizes of a pool, in its own unit.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Sizes {
+    pub(crate) each_tenant: u32,
+    pub(crate) all_tenants: u32,
+    /// The operators' reserve, in addition to `all_tenants`.
+    pub(crate) operators: u32,
+}
+
+/// A pool of permits. A tenant queues for its own share first, so its backlog never stands in another tenant's way.
+#[derive(Debug)]
+pub(crate) struct Shares {
+    /// The label `pool` of the metrics.
+    name: &'static str,
+    sizes: Sizes,
+    common: Arc<Semaphore>,
+    /// The shares that are in use.
+    own: Mutex<BTreeMap<Client, Weak<Semaphore>>>,
+}
+
+/// Returns its amount to the pool when it is dropped.
+#[derive(Debug)]
+pub(crate) struct Permit {
+    _held: Vec<OwnedSemaphorePermit>,
+    used: Gauge,
+    amount: u32,
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        self.used.decrement(self.amount);
+    }
+}
+
+impl Shares {
+    pub(crate) fn new(name: &'static str, sizes: Sizes) -> Shares {
+        Shares { name, sizes, common: semaphore(sizes.all_tenants), own: Mutex::default() }
+    }
+
+    /// Waits for `amount`. More than the client's share takes the whole share, so such requests run one at a time. The
+    /// connection limit and the request timeout bound the waiters.
+    pub(crate) async fn take(&self, client: Client, amount: u32) -> Result<Permit, Problem> {
+        if let Some(permit) = self.take_at_once(client, amount) {
+            return Ok(permit);
+        }
+        counter!("tandem_api_share_waits_total", "pool" => self.name).increment(1);
+        let mut held = Vec::new();
+        for (semaphore, needed) in self.needs(client, amount) {
+            held.push(semaphore.acquire_many_owned(needed).await.map_err(|_| Problem::internal())?);
+        }
+        Ok(self.permit(held, amount))
+    }
+
+    /// Takes one permit, or refuses.
+    pub(crate) fn try_take(&self, client: Client) -> Option<Permit> {
+        let permit = self.take_at_once(client, 1);
+        if permit.is_none() {
+            counter!("tandem_api_share_refusals_total", "pool" => self.name).increment(1);
+        }
+        permit
+    }
+
+    pub(crate) fn take_at_once(&self, client: Client, amount: u32) -> Option<Permit> {
+        let taken = self.needs(client, amount).map(|(from, needed)| from.try_acquire_many_owned(needed).ok());
+        Some(self.permit(taken.collect::<Option<_>>()?, amount))
+    }
+
+    /// The semaphores to acquire, in order, each with its amount.
+    fn needs(&self, client: Client, amount: u32) -> impl Iterator<Item = (Arc<Semaphore>, u32)> + use<> {
+        let Sizes { each_tenant, all_tenants, operators } = self.sizes;
+        let (share, common) = match client {
+            Client::Operator => (operators, None),
+            Client::Tenant(_) | Client::Host(_) => {
+                (each_tenant, Some((Arc::clone(&self.common), amount.min(all_tenants))))
+            }
+        };
+        std::iter::once((self.share_of(client, share), amount.min(share))).chain(common)
+    }
+
+    fn share_of(&self, client: Client, size: u32) -> Arc<Semaphore> {
+        let mut own = self.own.lock().unwrap_or_else(PoisonError::into_inner);
+        own.get(&client).and_then(Weak::upgrade).unwrap_or_else(|| {
+            own.retain(|_, share| share.strong_count() > 0);
+            let share = semaphore(size);
+            own.insert(client, Arc::downgrade(&share));
+            share
+        })
+    }
+
+    fn permit(&self, held: Vec<OwnedSemaphorePermit>, amount: u32) -> Permit {
+        let used = gauge!("tandem_api_share_used", "pool" => self.name);
+        used.increment(amount);
+        Permit { _held: held, used, amount }
+    }
+}
+
+fn semaphore(size: u32) -> Arc<Semaphore> {
+    Arc::new(Semaphore::new(usize::try_from(size).unwrap_or(Semaphore::MAX_PERMITS)))
+}
+
+/// The pools of one node.
+#[derive(Debug)]
+pub(crate) struct Pools {
+    /// The memory that request bodies take while they are read and processed, in KiB.
+    pub(crate) body_memory: Shares,
+    /// Requests to speech services.
+    pub(crate) speech: Shares,
+    /// Searches of the whole archive for a person's data.
+    pub(crate) personal_data: Shares,
+}
+
+impl Default for Pools {
+    fn default() -> Pools {
+        let pool = |name, each_tenant, all_tenants, operators| {
+            Shares::new(name, Sizes { each_tenant, all_tenants, operators })
+        };
+        Pools {
+            body_memory: pool("body_memory", 96 << 10, 512 << 10, 256 << 10),
+            speech: pool("speech", 4, 16, 4),
+            personal_data: pool("personal_data", 1, 2, 1),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    fn shares() -> Shares {
+        Shares::new("test", Sizes { each_tenant: 2, all_tenants: 5, operators: 1 })
+    }
+
+    fn tenant(number: u32) -> Client {
+        Client::Tenant(TenantId(number))
+    }
+
+    #[test]
+    fn a_tenant_at_its_share_leaves_the_others_theirs() {
+        let shares = shares();
+        let held = [shares.try_take(tenant(1)).unwrap(), shares.try_take(tenant(1)).unwrap()];
+        assert!(shares.try_take(tenant(1)).is_none());
+        let mut waiting = Box::pin(shares.take(tenant(1), 1));
+        assert!((&mut waiting).now_or_never().is_none());
+        assert!(shares.take(tenant(2), 2).now_or_never().is_some(), "the waiter is not in the way");
+        drop(held);
+        assert!(waiting.now_or_never().is_some());
+    }
+
+    #[test]
+    fn operators_have_a_reserve_when_tenants_have_taken_everything() {
+        let shares = shares();
+        let _held =
+            [(1, 2), (2, 2), (3, 1)].map(|(id, amount)| shares.take_at_once(tenant(id), amount).unwrap());
+        assert!(shares.try_take(tenant(4)).is_none());
+        let _reserve = shares.try_take(Client::Operator).unwrap();
+        assert!(shares.try_take(Client::Operator).is_none());
+    }
+
+    #[test]
+    fn an_amount_above_the_share_runs_alone_and_counts_in_full() {
+        let shares = shares();
+        let large = shares.take_at_once(tenant(1), 4).unwrap();
+        assert!(shares.try_take(tenant(1)).is_none());
+        assert!(shares.take_at_once(tenant(2), 2).is_none() && shares.try_take(tenant(2)).is_some());
+        drop(large);
+        assert!(shares.try_take(tenant(3)).is_some());
+        assert_eq!(shares.own.lock().unwrap().len(), 1, "unused shares are forgotten");
+    }
+}
