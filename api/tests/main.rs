@@ -11,6 +11,7 @@ mod events;
 mod http;
 mod imports;
 mod isolation;
+mod limits;
 mod line_tests;
 mod lists;
 mod node;

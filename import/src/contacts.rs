@@ -44,7 +44,10 @@ struct Entry {
 pub fn read(bytes: &[u8]) -> Result<ContactList, ImportError> {
     let text = decode_text(bytes).ok().filter(|text| vcard::is_vcard(text));
     let (entries, notes) = match text {
-        Some(text) => (vcard::read(&text), Vec::new()),
+        Some(text) => {
+            vcard::check_size(&text)?;
+            (vcard::read(&text), Vec::new())
+        }
         None => columns::read(bytes)?,
     };
     let (mut omissions, count) = (Omissions::default(), entries.len());

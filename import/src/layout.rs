@@ -3,7 +3,7 @@
 use crate::errors::{Examples, excerpt};
 use crate::mapping::Mapping;
 use crate::report::{ColumnReport, Report};
-use crate::table::{Reader, Row, SAMPLE_ROWS, Table};
+use crate::table::{Limits, Reader, Row, SAMPLE_ROWS, Table};
 
 /// The name in a mapping that skips a column.
 const IGNORE: &str = "ignore";
@@ -28,7 +28,7 @@ pub(crate) struct Schema<F: 'static> {
 pub(crate) type FieldSpec<F> = (F, &'static str, &'static str);
 
 impl<F: Copy + PartialEq> Schema<F> {
-    pub(crate) fn read(&self, bytes: &[u8], mapping: &Mapping) -> Result<Table, String> {
+    pub(crate) fn read(&self, bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<Table, String> {
         let fields = self.fields.iter().map(|(_, name, _)| *name);
         let names: Vec<&str> = fields.chain([IGNORE]).chain(self.options.iter().copied()).collect();
         let is_known = |name: &&str| names.contains(name) || READER_OPTIONS.contains(name);
@@ -39,7 +39,9 @@ impl<F: Copy + PartialEq> Schema<F> {
                 names.join(", ")
             ));
         }
-        Reader::read(bytes, mapping, &|table| self.named_header(table, mapping).map_or(0, |(_, known)| known))
+        Reader::read(bytes, mapping, limits, &|table| {
+            self.named_header(table, mapping).map_or(0, |(_, known)| known)
+        })
     }
 
     /// The field that a header stands for, and how far down its list the header is.

@@ -16,4 +16,4 @@ mod table;
 pub use errors::{ImportError, RowErrors};
 pub use mapping::Mapping;
 pub use report::{ColumnReport, Report};
-pub use table::{BYTES_MAX, ROWS_MAX, too_large};
+pub use table::{BYTES_MAX, Limits, ROWS_MAX, too_large};

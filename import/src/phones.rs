@@ -6,6 +6,7 @@ use crate::errors::{ImportError, RowErrors};
 use crate::layout::{Layout, Role, Schema};
 use crate::mapping::Mapping;
 use crate::report::Report;
+use crate::table::Limits;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Field {
@@ -71,8 +72,8 @@ pub struct PhoneList {
 }
 
 /// Reads a list of phones.
-pub fn read(bytes: &[u8], mapping: &Mapping) -> Result<PhoneList, ImportError> {
-    let table = SCHEMA.read(bytes, mapping)?;
+pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<PhoneList, ImportError> {
+    let table = SCHEMA.read(bytes, mapping, limits)?;
     let mut layout = Layout::of(&table, &SCHEMA, mapping)?;
     find_mac_column(&mut layout)?;
     if layout.header.is_none() {

@@ -51,7 +51,7 @@ pub struct RateSheet {
 
 /// Reads a rate sheet. One invalid row rejects it.
 pub fn read(bytes: &[u8], mapping: &Mapping, target: Target<'_>) -> Result<RateSheet, ImportError> {
-    let table = columns::SCHEMA.read(bytes, mapping)?;
+    let table = columns::SCHEMA.read(bytes, mapping, crate::Limits::OPERATOR)?;
     let mut layout = Layout::of(&table, &columns::SCHEMA, mapping)?;
     columns::settle(&mut layout)?;
     let remarks = remarks::of(&layout, &table);

@@ -2,11 +2,13 @@
 
 mod archive;
 mod delimited;
+mod limits;
 mod text;
 mod workbook;
 
 use std::collections::BTreeMap;
 
+pub use self::limits::Limits;
 use crate::errors::excerpt;
 use crate::mapping::Mapping;
 
@@ -16,14 +18,16 @@ pub const BYTES_MAX: usize = 256 * 1024 * 1024;
 pub const ROWS_MAX: usize = 1_500_000;
 /// The most columns of a table.
 const COLUMNS_MAX: usize = 256;
-/// The most cells of a table.
-const CELLS_MAX: usize = 64_000_000;
 /// The rows in which the separator and the header are looked for.
 pub(crate) const SAMPLE_ROWS: usize = 200;
 
 /// The refusal of a file that has more than [`BYTES_MAX`] bytes.
 pub fn too_large() -> String {
-    format!("the file exceeds the limit of {} MiB; remove the columns that are not needed", BYTES_MAX >> 20)
+    larger_than(BYTES_MAX)
+}
+
+fn larger_than(bytes_max: usize) -> String {
+    format!("the file exceeds the limit of {} MiB; remove the columns that are not needed", bytes_max >> 20)
 }
 
 /// Decodes a text file in whichever encoding it has.
@@ -34,6 +38,7 @@ pub(crate) fn decode_text(bytes: &[u8]) -> Result<std::borrow::Cow<'_, str>, Str
 /// The non-empty rows of a file.
 #[derive(Debug, Default)]
 pub(crate) struct Table {
+    limits: Limits,
     /// The text of all cells, without separators.
     text: String,
     /// Where each cell ends in `text`.
@@ -78,6 +83,10 @@ pub(crate) struct Row<'a> {
 }
 
 impl Table {
+    fn new(limits: Limits) -> Table {
+        Table { limits, ..Table::default() }
+    }
+
     pub(crate) fn rows(&self) -> impl DoubleEndedIterator<Item = Row<'_>> + ExactSizeIterator {
         self.rows.iter().map(|index| Row { table: self, index })
     }
@@ -92,16 +101,17 @@ impl Table {
         if text.is_empty() {
             return Ok(());
         }
-        if column >= COLUMNS_MAX || self.ends.len() >= CELLS_MAX {
-            return Err(format!("the table exceeds the limit of {COLUMNS_MAX} columns or {CELLS_MAX} cells"));
+        let Limits { cells, text: text_max, .. } = self.limits;
+        if column >= COLUMNS_MAX || self.ends.len() >= cells {
+            return Err(format!("the table exceeds the limit of {COLUMNS_MAX} columns or {cells} cells"));
         }
         if self.finished + column < self.ends.len() {
             return Err("the file is damaged: its cells are out of order".to_owned());
         }
         self.ends.resize(self.finished + column, self.ends.last().copied().unwrap_or(0));
         self.text.push_str(text);
-        let end = u32::try_from(self.text.len()).ok().filter(|_| self.text.len() <= BYTES_MAX);
-        self.ends.push(end.ok_or_else(too_large)?);
+        let end = u32::try_from(self.text.len()).ok().filter(|_| self.text.len() <= text_max);
+        self.ends.push(end.ok_or_else(|| larger_than(text_max))?);
         Ok(())
     }
 
@@ -111,8 +121,8 @@ impl Table {
             self.rows.push(RowIndex { line, cells: self.finished..self.ends.len(), fields });
             self.finished = self.ends.len();
         }
-        match self.rows.len() > ROWS_MAX {
-            true => Err(format!("the file exceeds the limit of {ROWS_MAX} rows")),
+        match self.rows.len() > self.limits.rows {
+            true => Err(format!("the file exceeds the limit of {} rows", self.limits.rows)),
             false => Ok(()),
         }
     }
@@ -165,19 +175,21 @@ pub(crate) struct Reader<'a> {
     /// sheets and the files of an archive.
     fit: &'a dyn Fn(&Table) -> usize,
     /// The bytes that may still be unpacked.
-    budget: u64,
+    budget: usize,
+    limits: Limits,
 }
 
 impl Reader<'_> {
     pub(crate) fn read(
         bytes: &[u8],
         mapping: &Mapping,
+        limits: Limits,
         fit: &dyn Fn(&Table) -> usize,
     ) -> Result<Table, String> {
         if bytes.len() > BYTES_MAX {
             return Err(too_large());
         }
-        let mut reader = Reader { mapping, fit, budget: archive::UNPACKED_BYTES_MAX };
+        let mut reader = Reader { mapping, fit, budget: limits.unpacked, limits };
         match archive::is_zip(bytes) && !archive::is_workbook(bytes)? {
             true => reader.read_archive(bytes),
             false => reader.read_file(bytes, usize::MAX),
@@ -188,7 +200,12 @@ impl Reader<'_> {
     fn read_file(&mut self, bytes: &[u8], rows_max: usize) -> Result<Table, String> {
         match archive::is_zip(bytes) {
             true => self.read_workbook(bytes, rows_max),
-            false => delimited::read(&text::decode(bytes, self.mapping.get("encoding"))?, self.fit, rows_max),
+            false => delimited::read(
+                &text::decode(bytes, self.mapping.get("encoding"))?,
+                self.fit,
+                self.limits,
+                rows_max,
+            ),
         }
     }
 }
@@ -238,8 +255,9 @@ impl Parts {
         let mut bytes = 0;
         for name in self.names.iter().filter(|name| *name != selected) {
             let Ok(sample) = sample(name) else { continue };
-            bytes += sample.text.len();
-            if bytes > BYTES_MAX {
+            bytes +=
+                sample.text.len() + size_of_val(sample.ends.as_slice()) + size_of_val(sample.rows.as_slice());
+            if bytes > table.limits.text {
                 break;
             }
             table.others.push(Part { noun: self.noun, name: name.clone(), fits: fit(&sample) > 1, sample });

@@ -144,7 +144,7 @@ proptest! {
         let mut bytes = file(&table, format, b';', "\n");
         damage.iter().for_each(|(at, byte)| *at.get_mut(&mut bytes) = *byte);
         prop_assert!(read(&bytes, "").map_or_else(|why| !why.is_empty(), |sheet| !sheet.report.columns.is_empty()));
-        let list = phones::read(&bytes, &Mapping::default());
+        let list = phones::read(&bytes, &Mapping::default(), tandem_import::Limits::OPERATOR);
         let has_macs = |list: phones::PhoneList| list.phones.iter().all(|phone| phone.mac.len() == 12);
         prop_assert!(list.map_or_else(|why| !why.0.is_empty(), has_macs));
     }

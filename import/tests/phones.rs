@@ -4,7 +4,8 @@
 use tandem_import::{Mapping, phones};
 
 fn read(text: &str, map: &str) -> Result<String, String> {
-    let list = phones::read(text.as_bytes(), &Mapping::parse(map)?).map_err(|error| error.to_string())?;
+    let list = phones::read(text.as_bytes(), &Mapping::parse(map)?, tandem_import::Limits::OPERATOR)
+        .map_err(|error| error.to_string())?;
     list.errors.check().map_err(|error| error.to_string())?;
     let rows = list.phones.iter().map(|phone| format!("{}/{}/{}", phone.mac, phone.model, phone.extension));
     Ok(rows.collect::<Vec<_>>().join(" "))

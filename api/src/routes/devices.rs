@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use tandem_import::phones::{self, Phone, PhoneList};
-use tandem_import::{ImportError, Mapping};
+use tandem_import::{ImportError, Limits, Mapping};
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::{ConfigChange, Device, Resource, ValidationError};
 use tandem_state::{Command, State, TenantId};
@@ -67,9 +67,10 @@ pub(crate) async fn import(
     let (tenant, own) = session.tenant(&name)?;
     let mapping = Mapping::parse(&options.map).map_err(ImportError::from)?;
     let (state, domain, dry_run) = (session.view.clone(), own.domain.clone(), options.dry_run);
+    let limits = if session.is_operator() { Limits::OPERATOR } else { Limits::of_tenant(bytes.len()) };
     let (devices, view) = blocking(move || {
         let importer = Importer { state: &state, tenant, domain: &domain, options, vendors: vendors() };
-        importer.devices(phones::read(&bytes, &mapping)?)
+        importer.devices(phones::read(&bytes, &mapping, limits)?)
     })
     .await??;
     if dry_run {

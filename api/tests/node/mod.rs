@@ -26,7 +26,7 @@ pub struct Node {
     pub operator: String,
     pub mailbox: Arc<Mailbox>,
     pub suppliers: Arc<suppliers::FakeSuppliers>,
-    address: SocketAddr,
+    pub address: SocketAddr,
     api: Api,
     _dir: TempDir,
 }

@@ -4,7 +4,7 @@ use tandem_state::integrations::crm::PhoneLabel;
 
 use super::{Entry, label_of};
 use crate::mapping::Mapping;
-use crate::table::{Reader, Row, SAMPLE_ROWS, Table};
+use crate::table::{Limits, Reader, Row, SAMPLE_ROWS, Table};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Column {
@@ -91,7 +91,7 @@ pub(super) fn read(bytes: &[u8]) -> Result<(Vec<Entry>, Vec<String>), String> {
     let fit = |table: &Table| {
         header(table).map_or(0, |(_, all)| all.iter().filter(|one| **one != Column::Other).count())
     };
-    let table = Reader::read(bytes, &Mapping::default(), &fit)?;
+    let table = Reader::read(bytes, &Mapping::default(), Limits::of_tenant(bytes.len()), &fit)?;
     let missing = "the file is no vCard file, and has no header row with a name and a phone number; \
         start it with a row such as Name,Company,Phone,Mobile";
     let (at, columns) = header(&table).ok_or(missing)?;

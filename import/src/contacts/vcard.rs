@@ -3,11 +3,28 @@
 use encoding_rs::{Encoding, UTF_8};
 
 use super::{Entry, label_of};
+use crate::table::Limits;
 
 const QUOTED_PRINTABLE: &str = "quoted-printable";
+/// The lines and components that a file of any size may have. A large file may have one for every twelve bytes.
+const PARTS_MAX: usize = 600_000;
 
 pub(super) fn is_vcard(text: &str) -> bool {
     text.trim_start().get(..11).is_some_and(|start| start.eq_ignore_ascii_case("BEGIN:VCARD"))
+}
+
+/// Refuses a file of so many short lines or components that it would take far more memory than its size.
+pub(super) fn check_size(text: &str) -> Result<(), String> {
+    let (cards_max, parts_max) = (Limits::of_tenant(text.len()).rows, PARTS_MAX.max(text.len() / 12));
+    let lines = || text.split(['\r', '\n']).filter(|line| !line.is_empty());
+    let is_begin = |line: &&str| line.as_bytes().windows(5).any(|word| word.eq_ignore_ascii_case(b"begin"));
+    if lines().count() + text.matches(';').count() > parts_max {
+        return Err(format!("the file exceeds the limit of {parts_max} lines and components"));
+    }
+    if lines().filter(is_begin).count() > cards_max {
+        return Err(format!("the file exceeds the limit of {cards_max} vCards"));
+    }
+    Ok(())
 }
 
 pub(super) fn read(text: &str) -> Vec<Entry> {

@@ -4,10 +4,8 @@ use std::io::{self, Cursor, Read, Write};
 
 use zip::ZipArchive;
 
-use super::{BYTES_MAX, Parts, Reader, SAMPLE_ROWS, Table};
+use super::{Parts, Reader, SAMPLE_ROWS, Table};
 
-/// The most bytes that are unpacked from one upload. A worksheet's XML is several times as large as its text.
-pub(super) const UNPACKED_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 /// The most files in an archive or a workbook.
 const FILES_MAX: usize = 1_000;
 const TABLE_SUFFIXES: [&str; 5] = [".csv", ".tsv", ".txt", ".xlsx", ".xlsm"];
@@ -55,7 +53,7 @@ impl Reader<'_> {
         let (mapping, fit) = (self.mapping, self.fit);
         let mut read = |name: &str, rows_max: usize| {
             let (at, mut unpacked) = (all.iter().position(|other| other == name), Vec::new());
-            self.unpack(&mut archive, at.unwrap_or_default(), BYTES_MAX, &mut unpacked)?;
+            self.unpack(&mut archive, at.unwrap_or_default(), self.limits.unpacked_file, &mut unpacked)?;
             self.read_file(&unpacked, rows_max)
         };
         let name = files.select(mapping, |name| Ok(fit(&read(name, SAMPLE_ROWS)?) > 0))?;
@@ -69,7 +67,8 @@ impl Reader<'_> {
     pub(super) fn check_unpacked_size(&mut self, bytes: &[u8]) -> Result<(), String> {
         let mut archive = open(bytes)?;
         for (at, name) in names(&archive).iter().enumerate() {
-            let bytes_max = if name.starts_with("xl/worksheets/") { usize::MAX } else { BYTES_MAX };
+            let bytes_max =
+                if name.starts_with("xl/worksheets/") { usize::MAX } else { self.limits.unpacked_file };
             self.unpack(&mut archive, at, bytes_max, &mut io::sink())?;
         }
         Ok(())
@@ -82,19 +81,19 @@ impl Reader<'_> {
         bytes_max: usize,
         to: &mut impl Write,
     ) -> Result<(), String> {
-        let limit = self.budget.min(u64::try_from(bytes_max).unwrap_or(u64::MAX));
+        let limit = u64::try_from(self.budget.min(bytes_max)).unwrap_or_default();
         let file = archive.by_index(at).map_err(unreadable)?;
         let size = match file.size() {
             declared if declared > limit => declared,
             _ => io::copy(&mut file.take(limit + 1), to).map_err(unreadable)?,
         };
         if size > limit {
-            let (file, all) = (BYTES_MAX >> 20, UNPACKED_BYTES_MAX >> 20);
+            let (file, all) = (self.limits.unpacked_file >> 20, self.limits.unpacked >> 20);
             return Err(format!(
                 "the unpacked data exceeds the limit of {file} MiB for a file or {all} MiB in all"
             ));
         }
-        self.budget -= size;
+        self.budget -= usize::try_from(size).unwrap_or(self.budget);
         Ok(())
     }
 }
@@ -102,7 +101,7 @@ impl Reader<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Mapping;
+    use crate::{BYTES_MAX, Limits, Mapping};
 
     #[test]
     fn a_file_that_unpacks_to_more_than_it_declares_stops_at_the_limit() {
@@ -113,7 +112,8 @@ mod tests {
         while let Some(at) = bytes.windows(4).position(|size| size == 50_000_u32.to_le_bytes()) {
             bytes[at..at + 4].copy_from_slice(&10_u32.to_le_bytes());
         }
-        let mut reader = Reader { mapping: &Mapping::default(), fit: &|_| 0, budget: 1_000 };
+        let mut reader =
+            Reader { mapping: &Mapping::default(), fit: &|_| 0, budget: 1_000, limits: Limits::OPERATOR };
         let mut unpacked = Vec::new();
         assert!(reader.unpack(&mut open(&bytes).unwrap(), 0, BYTES_MAX, &mut unpacked).is_err());
         assert!(unpacked.len() <= 1_001, "{}", unpacked.len());

@@ -1,20 +1,26 @@
 //! Reads CSV, and detects its separator.
 
 use std::collections::BTreeMap;
+use std::io::Read as _;
 
 use csv::{ReaderBuilder, StringRecord};
 
-use super::{SAMPLE_ROWS, Table};
+use super::{Limits, SAMPLE_ROWS, Table};
 
 /// The usual separators. The last one wins a tie, because a comma may also be a decimal mark.
 const SEPARATORS: [u8; 4] = *b",|;\t";
 /// Separators that count only if they yield a header, because they also occur inside values.
 const RARE_SEPARATORS: [u8; 4] = *b" :^~";
 
-pub(super) fn read(text: &str, fit: &dyn Fn(&Table) -> usize, rows_max: usize) -> Result<Table, String> {
+pub(super) fn read(
+    text: &str,
+    fit: &dyn Fn(&Table) -> usize,
+    limits: Limits,
+    rows_max: usize,
+) -> Result<Table, String> {
     match declared_separator(text) {
-        Some((separator, rest)) => parse(rest, separator, rows_max),
-        None => parse(text, detect_separator(text, fit), rows_max),
+        Some((separator, rest)) => parse(rest, separator, limits, rows_max),
+        None => parse(text, detect_separator(text, fit, limits), limits, rows_max),
     }
 }
 
@@ -26,9 +32,9 @@ fn declared_separator(text: &str) -> Option<(u8, &str)> {
 }
 
 /// The separator that yields the best header, and then the most rows of equal width.
-fn detect_separator(text: &str, fit: &dyn Fn(&Table) -> usize) -> u8 {
+fn detect_separator(text: &str, fit: &dyn Fn(&Table) -> usize, limits: Limits) -> u8 {
     let scored = |separator: u8| {
-        let mut sample = Table::default();
+        let mut sample = Table::new(limits);
         // The rows before a fault are a valid sample. Reading the whole file reports the fault.
         let _ = parse_into(&mut sample, text, separator, SAMPLE_ROWS);
         let regularity = regularity(&sample);
@@ -52,17 +58,19 @@ fn regularity(sample: &Table) -> (usize, usize) {
     counts.into_iter().map(|(fields, rows)| (rows, fields)).max().unwrap_or_default()
 }
 
-fn parse(text: &str, separator: u8, rows_max: usize) -> Result<Table, String> {
-    let mut table = Table::default();
+fn parse(text: &str, separator: u8, limits: Limits, rows_max: usize) -> Result<Table, String> {
+    let mut table = Table::new(limits);
     parse_into(&mut table, text, separator, rows_max).map(|()| table)
 }
 
 fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> Result<(), String> {
+    // The reader keeps eight bytes for each separator of a record, so it gets only so much text for each.
+    let record_max = u64::try_from(table.limits.record).unwrap_or(u64::MAX);
     let mut reader = ReaderBuilder::new()
         .delimiter(separator)
         .has_headers(false)
         .flexible(true)
-        .from_reader(text.as_bytes());
+        .from_reader(text.as_bytes().take(record_max));
     let (mut record, mut start, mut line) = (StringRecord::new(), 0, 1);
     let line_end = if text.contains('\n') { '\n' } else { '\r' };
     while table.rows.len() < rows_max
@@ -72,6 +80,13 @@ fn parse_into(table: &mut Table, text: &str, separator: u8, rows_max: usize) -> 
         let raw = text.get(start..end).unwrap_or_default();
         let source = raw.trim_start_matches(['\r', '\n']);
         let first_line = line + raw.chars().take(raw.len() - source.len()).filter(|c| *c == line_end).count();
+        if reader.get_ref().limit() == 0 {
+            return Err(format!(
+                "line {first_line}: the row exceeds the limit of {} KiB, or a quote is not closed",
+                record_max >> 10
+            ));
+        }
+        reader.get_mut().set_limit(record_max);
         if record.as_slice().contains(line_end) && swallows_rows(source, &record, separator) {
             return Err(format!(
                 "line {first_line}: a quote is not closed, so the field would include the following rows"

@@ -12,7 +12,7 @@ use self::marks::Marks;
 use self::styles::{Format, Style};
 use self::xml::{CellText, Node, unreadable};
 use super::archive::{self, Archive};
-use super::{Parts, Reader, SAMPLE_ROWS, Table};
+use super::{Limits, Parts, Reader, SAMPLE_ROWS, Table};
 
 /// The most visible sheets in a workbook.
 const SHEETS_MAX: usize = 100;
@@ -20,7 +20,7 @@ const SHEETS_MAX: usize = 100;
 impl Reader<'_> {
     pub(super) fn read_workbook(&mut self, bytes: &[u8], rows_max: usize) -> Result<Table, String> {
         self.check_unpacked_size(bytes)?;
-        let mut workbook = Workbook::open(bytes)?;
+        let mut workbook = Workbook::open(bytes, self.limits)?;
         let sheets =
             Parts { noun: "sheet", names: workbook.sheets.iter().map(|(name, _)| name.clone()).collect() };
         if sheets.names.len() > SHEETS_MAX {
@@ -40,6 +40,7 @@ struct Workbook<'a> {
     /// The name and the part of each visible worksheet.
     sheets: Vec<(String, String)>,
     values: Values,
+    limits: Limits,
 }
 
 /// The tables that a cell's stored value refers to.
@@ -60,7 +61,7 @@ struct Cell {
 }
 
 impl<'a> Workbook<'a> {
-    fn open(bytes: &'a [u8]) -> Result<Workbook<'a>, String> {
+    fn open(bytes: &'a [u8], limits: Limits) -> Result<Workbook<'a>, String> {
         let mut archive = archive::open(bytes)?;
         let parts = worksheet_parts(&mut archive)?;
         let (mut sheets, mut is_1904) = (Vec::new(), false);
@@ -78,12 +79,12 @@ impl<'a> Workbook<'a> {
         }
         let values =
             Values { strings: shared_strings(&mut archive)?, styles: styles::read(&mut archive)?, is_1904 };
-        Ok(Workbook { archive, sheets, values })
+        Ok(Workbook { archive, sheets, values, limits })
     }
 
     fn read_sheet(&mut self, name: &str, rows_max: usize) -> Result<(Table, Marks), String> {
         let part = self.sheets.iter().find(|(other, _)| other == name).map_or("", |(_, part)| part);
-        let (mut table, mut text) = (Table::default(), CellText::default());
+        let (mut table, mut text) = (Table::new(self.limits), CellText::default());
         // A row or a cell without a reference follows the previous one.
         let (mut line, mut next_column, mut cell) = (0, 0, Cell::default());
         let (mut marks, mut is_hidden, mut is_struck) = (Marks::default(), false, false);
