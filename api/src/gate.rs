@@ -13,11 +13,11 @@ use tandem_state::config::UserRole;
 use crate::api::Api;
 use crate::connections::ConnectionSlot;
 use crate::problem::Problem;
-use crate::route_table::{Access, BodyLimit, Route};
+use crate::route_table::{Access, BodyLimit, ListKind, Route};
 use crate::routes::session::ConsoleSession;
 use crate::session::Session;
 use crate::shares::Client;
-use crate::{body, workers};
+use crate::{body, lists, workers};
 
 pub(crate) async fn admit(
     State((api, route)): State<(Api, &'static Route)>,
@@ -26,6 +26,10 @@ pub(crate) async fn admit(
 ) -> Result<Response, Problem> {
     let (mut parts, body) = request.into_parts();
     let client = authorize(&api, route, &mut parts).await?;
+    if route.list == ListKind::Indexed {
+        lists::routes::refuse_conditions(parts.uri.query().unwrap_or_default())?;
+    }
+    parts.extensions.insert(route);
     let (bytes, memory) = body::read(&api, route.body, client, &parts.headers, body).await?;
     let handled = next.run(Request::from_parts(parts, Body::from(bytes)));
     Ok(workers::on_behalf_of(client, memory, handled).await)

@@ -1,27 +1,43 @@
 //! Search, filters, sorting and CSV export for every list route.
 //!
-//! This middleware reads the route's own pages, so it works on exactly what the caller may see: it cannot match a
-//! secret or another tenant's row. The OpenAPI document tells it which routes are lists, and which fields they have.
+//! A handler gives its [`Listing`] a function that reads one page of typed rows, as the caller may see them. The
+//! listing calls it on another thread, examines the rows in place, and renders only those that it returns. The OpenAPI
+//! document tells it which fields a list has.
 
 mod export;
-mod pages;
+mod order;
+mod probe;
 pub(crate) mod routes;
+mod rows;
+mod search;
 mod selection;
+mod text;
 
-use axum::extract::{MatchedPath, Request};
-use axum::http::Method;
-use axum::middleware::Next;
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use axum::http::{Uri, header};
 use axum::response::{IntoResponse, Response};
-use serde_json::{Value, json};
-use tokio::sync::Semaphore;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
 
-use self::pages::{Failure, PAGE_MAX, Pages};
+pub(crate) use self::probe::{Found, find_text, write_field};
 use self::routes::ListRoute;
-use self::selection::{Selection, SortKey};
-use crate::page::PageQuery;
+pub(crate) use self::rows::{Page, Row};
+use self::search::Search;
+use self::selection::Selection;
+pub(crate) use self::text::Needle;
+use crate::api::Api;
+use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::parse;
-use crate::response::JsonResponse;
+use crate::query::parse_uri;
+use crate::response::APPLIED;
+use crate::route_table::Route;
+use crate::session::Session;
+use crate::workers::{self, Priority};
 
 /// Whether a route is a list, and how it is searched and sorted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,110 +56,118 @@ pub(crate) enum ListKind {
     Indexed,
 }
 
-/// The most records of the archive that are sorted.
-const SORTED_MAX: usize = 50_000;
-/// The most pages of the archive that one search reads.
-const SCANNED_PAGES_MAX: usize = 200;
+/// The response of a list route.
+pub(crate) type Listed = Result<Response, Problem>;
 
-/// Limits the memory that sorting takes.
-static SORTS: Semaphore = Semaphore::const_new(4);
+type Pager = dyn for<'a> Fn(&'a Session, &PageQuery) -> Result<Page<'a>, Problem> + Send + Sync;
 
-pub(crate) async fn middleware(request: Request, next: Next) -> Response {
-    let path = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
-    let query = request.uri().query().unwrap_or_default();
-    // The first lookup builds the OpenAPI document, so other requests skip it.
-    let path = path.filter(|_| request.method() == Method::GET && routes::has_list_parameter(query));
-    let Some(route) = path.and_then(routes::find).filter(|route| route.is_asked_for(query)) else {
-        return next.run(request).await;
-    };
-    match respond(route, Pages::new(route, request.into_parts().0, next)).await {
-        Ok(response) => response,
-        Err(Failure(response)) => *response,
+/// A request for a list.
+pub(crate) struct Listing {
+    api: Api,
+    session: Session,
+    uri: Uri,
+    /// `None` if the caller wants a page as the route gives it.
+    searched: Option<&'static ListRoute>,
+}
+
+impl FromRequestParts<Api> for Listing {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
+        let session = Session::from_request_parts(parts, api).await?;
+        let route = parts.extensions.get::<&'static Route>().copied().ok_or_else(Problem::internal)?;
+        let searched = routes::searched(route, parts.uri.query().unwrap_or_default()).await;
+        Ok(Listing { api: api.clone(), session, uri: parts.uri.clone(), searched })
     }
 }
 
-async fn respond(route: &'static ListRoute, mut pages: Pages) -> Result<Response, Failure> {
-    let (selection, page) = match Selection::of(route, pages.request())
-        .and_then(|selection| Ok((selection, parse::<PageQuery>(pages.request())?)))
-    {
-        Ok(parsed) => parsed,
-        // A caller without the right to the list learns that first.
-        Err(problem) => return pages.read(None, 1).await.and_then(|_| Err(problem.into())),
-    };
-    let is_in_order = selection.sort.is_none();
-    let (items, next_cursor, total) = match (selection.columns.is_some(), route.is_archive && is_in_order) {
-        (true, _) if is_in_order => return export::stream(route, pages, selection).await,
-        (true, _) => {
-            return Ok(export::whole(route, &selection, &collect(route, &mut pages, &selection).await?));
-        }
-        (false, true) => scan(&mut pages, &selection, &page).await?,
-        (false, false) => {
-            let all = collect(route, &mut pages, &selection).await?;
-            slice(&all, &page, route.is_paged)?
-        }
-    };
-    let mut body = json!({ "items": items, "next_cursor": next_cursor });
-    body.as_object_mut()
-        .into_iter()
-        .for_each(|body| body.extend(total.map(|total| ("total".to_owned(), total.into()))));
-    Ok(JsonResponse::ok(pages.position(), body).into_response())
-}
-
-/// A page's items, the next cursor, and the number of all matches if it is known.
-type Found = (Vec<Value>, Option<String>, Option<usize>);
-
-/// Reads on from the caller's cursor until the page is full.
-async fn scan(pages: &mut Pages, selection: &Selection, page: &PageQuery) -> Result<Found, Failure> {
-    let (limit, mut cursor, mut items) = (page.limit()?, page.cursor().map(str::to_owned), Vec::new());
-    for _ in 0..if selection.has_conditions() { SCANNED_PAGES_MAX } else { 1 } {
-        let read = pages.read(cursor.as_deref(), limit - items.len().min(limit)).await?;
-        items.extend(read.items.into_iter().filter(|item| selection.matches(item)));
-        cursor = read.next_cursor;
-        if cursor.is_none() || items.len() >= limit {
-            break;
-        }
+impl Listing {
+    /// Responds with a list whose pages `read` returns.
+    pub(crate) async fn read<V: Serialize + 'static>(
+        self,
+        read: impl Fn(&Session, &PageQuery) -> Result<List<V>, Problem> + Send + Sync + 'static,
+    ) -> Listed {
+        self.rows(move |session, page| {
+            read(session, page).map(|List { items, next_cursor }| Page::new(items, next_cursor))
+        })
+        .await
     }
-    Ok((items, cursor, None))
-}
 
-/// All matches in the wanted order. They are kept as JSON text, which takes a fraction of the memory.
-async fn collect(
-    route: &ListRoute,
-    pages: &mut Pages,
-    selection: &Selection,
-) -> Result<Vec<String>, Failure> {
-    let _permit = SORTS.acquire().await.map_err(|_| Problem::internal())?;
-    let (mut rows, mut cursor) = (Vec::<(SortKey, String)>::new(), None);
-    loop {
-        let read = pages.read(cursor.as_deref(), PAGE_MAX).await?;
-        let matches = read.items.iter().filter(|item| selection.matches(item));
-        rows.extend(matches.map(|item| (selection.sort_key(item), item.to_string())));
-        if route.is_archive && rows.len() > SORTED_MAX {
-            let why = format!("more than {SORTED_MAX} records match; narrow the search, or omit sort");
-            return Err(Problem::bad_parameter("sort", why).into());
-        }
-        cursor = read.next_cursor;
-        if cursor.is_none() {
-            break;
-        }
+    /// Responds with a list that the handler has already read.
+    pub(crate) async fn whole<V: Serialize + Send + Sync + 'static>(self, items: Vec<V>) -> Listed {
+        let items = Arc::new(items);
+        self.rows(move |_, _| Ok(Page::shared(Arc::clone(&items)))).await
     }
-    let is_descending = selection.sort.as_ref().is_some_and(|sort| sort.is_descending);
-    let sorted = tokio::task::spawn_blocking(move || {
-        rows.sort_by(|(one, _), (other, _)| one.compare(other, is_descending));
-        rows.into_iter().map(|(_, item)| item).collect()
-    });
-    Ok(sorted.await.map_err(|_| Problem::internal())?)
+
+    /// Like [`Listing::read`], for rows that borrow from the state. A search then copies none of them.
+    pub(crate) async fn rows(
+        self,
+        read: impl for<'a> Fn(&'a Session, &PageQuery) -> Result<Page<'a>, Problem> + Send + Sync + 'static,
+    ) -> Listed {
+        self.respond(Box::new(read)).await
+    }
+
+    /// The part of the list that the request needs, for a handler that must complete its rows asynchronously.
+    pub(crate) fn extent(&self) -> Result<PageQuery, Problem> {
+        if self.searched.is_some() { Ok(PageQuery::all(None)) } else { parse_uri(&self.uri) }
+    }
+
+    /// The route's own parameters, for a type that refuses unknown ones.
+    pub(crate) fn own_query<T: DeserializeOwned>(&self) -> Result<T, Problem> {
+        let Some(route) = self.searched else { return parse_uri(&self.uri) };
+        let is_own = |name: &str| !route.adds(name) && !matches!(name, "limit" | "cursor");
+        let pairs = self.uri.query().unwrap_or_default().split('&');
+        let own: Vec<&str> = pairs.filter(|pair| pair.split('=').next().is_some_and(is_own)).collect();
+        parse_uri(&format!("/?{}", own.join("&")).parse().map_err(|_| Problem::internal())?)
+    }
+
+    async fn respond(self, read: Box<Pager>) -> Listed {
+        let Listing { api, session, uri, searched } = self;
+        let (page, position) = (parse_uri::<PageQuery>(&uri)?, session.view.position);
+        let Some(route) = searched else {
+            let work = move || Ok::<_, Problem>(Rendered::of(read(&session, &page)?).into_json(position));
+            return workers::run(&api.pools.list_pages, Priority::Normal, work).await?;
+        };
+        let selection = match Selection::of(route, &uri) {
+            Ok(selection) => selection,
+            // A caller without the right to the list learns that first.
+            Err(problem) => {
+                let work = move || read(&session, &PageQuery::at(None, 1)).map(drop);
+                return workers::run(&api.pools.list_pages, Priority::Normal, work).await?.and(Err(problem));
+            }
+        };
+        let deadline = Instant::now() + api.limits.request_timeout;
+        let search = Search { route, session, read, selection, deadline };
+        if search.selection.columns.is_some() {
+            return export::csv(api, search).await;
+        }
+        let priority = search.priority();
+        workers::run(&api.pools.list_searches, priority, move || Ok(search.page(&page)?.into_json(position)))
+            .await?
+    }
 }
 
-/// One page of the matches. Its cursor is an offset.
-fn slice(all: &[String], page: &PageQuery, is_paged: bool) -> Result<Found, Problem> {
-    let bad = || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of the same search");
-    let offset =
-        |cursor: &str| cursor.strip_prefix("at").and_then(|offset| offset.parse().ok()).ok_or_else(bad);
-    let first: usize = page.cursor().map_or(Ok(0), offset)?;
-    let limit = if is_paged { page.limit()? } else { usize::MAX };
-    let items =
-        all.iter().skip(first).take(limit).filter_map(|item| serde_json::from_str(item).ok()).collect();
-    let next = first.saturating_add(limit);
-    Ok((items, (next < all.len()).then(|| format!("at{next}")), Some(all.len())))
+/// The page of a response.
+struct Rendered {
+    /// The JSON of each item.
+    items: Vec<Vec<u8>>,
+    next_cursor: Option<String>,
+    /// The number of all matches, if it is known.
+    total: Option<usize>,
+}
+
+impl Rendered {
+    fn of(page: Page<'_>) -> Rendered {
+        let items = page.rows().map(|row| row.json()).collect();
+        Rendered { items, next_cursor: page.next_cursor, total: None }
+    }
+
+    fn into_json(self, position: u64) -> Response {
+        let total = self.total.map(|total| format!(",\"total\":{total}")).unwrap_or_default();
+        let end = format!("],\"next_cursor\":{}{total}}}", Value::from(self.next_cursor));
+        let body = [b"{\"items\":[".as_slice(), self.items.join(&b',').as_slice(), end.as_bytes()].concat();
+        let headers =
+            [(header::CONTENT_TYPE, "application/json".to_owned()), (APPLIED, position.to_string())];
+        (headers, body).into_response()
+    }
 }

@@ -11,7 +11,7 @@ use crate::token::hex;
 /// Default page size.
 const LIMIT_DEFAULT: usize = 100;
 /// Maximum page size.
-const LIMIT_MAX: usize = 1000;
+pub(crate) const LIMIT_MAX: usize = 1000;
 
 /// One page of a list.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -31,12 +31,24 @@ pub(crate) struct PageQuery {
     limit: Option<String>,
     /// The `next_cursor` of the previous page. Omit it for the first page.
     cursor: Option<String>,
+    /// The page size of a search, which reads on its caller's behalf.
+    #[serde(skip)]
+    size: Option<usize>,
 }
 
 impl PageQuery {
+    pub(crate) fn at(cursor: Option<String>, size: usize) -> PageQuery {
+        PageQuery { limit: None, cursor, size: Some(size) }
+    }
+
+    /// Everything after the cursor.
+    pub(crate) fn all(cursor: Option<String>) -> PageQuery {
+        PageQuery::at(cursor, usize::MAX)
+    }
+
     /// The validated page size.
     pub(crate) fn limit(&self) -> Result<usize, Problem> {
-        let Some(text) = &self.limit else { return Ok(LIMIT_DEFAULT) };
+        let Some(text) = &self.limit else { return Ok(self.size.unwrap_or(LIMIT_DEFAULT)) };
         match text.parse() {
             Ok(limit) if (1..=LIMIT_MAX).contains(&limit) => Ok(limit),
             Ok(_) | Err(_) => {
@@ -89,7 +101,7 @@ mod tests {
     use super::*;
 
     fn query(limit: Option<&str>, cursor: Option<String>) -> PageQuery {
-        PageQuery { limit: limit.map(str::to_owned), cursor }
+        PageQuery { limit: limit.map(str::to_owned), cursor, size: None }
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Extractors for query strings and path parameters, which reject invalid input with problem details.
 
 use axum::extract::FromRequestParts;
+use axum::http::Uri;
 use axum::http::request::Parts;
 use serde::de::DeserializeOwned;
 
@@ -16,7 +17,11 @@ pub(crate) struct Query<T>(pub(crate) T);
 pub(crate) struct Path<T>(pub(crate) T);
 
 pub(crate) fn parse<T: DeserializeOwned>(parts: &Parts) -> Result<T, Problem> {
-    let query = axum::extract::Query::<T>::try_from_uri(&parts.uri);
+    parse_uri(&parts.uri)
+}
+
+pub(crate) fn parse_uri<T: DeserializeOwned>(uri: &Uri) -> Result<T, Problem> {
+    let query = axum::extract::Query::<T>::try_from_uri(uri);
     query.map(|query| query.0).map_err(|rejection| Problem::bad_request(rejection.body_text()))
 }
 

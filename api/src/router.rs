@@ -6,7 +6,7 @@ use axum::Router;
 use axum::error_handling::HandleErrorLayer;
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, Method, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::IntoResponse;
 use tower::ServiceBuilder;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::cors::{AllowOrigin, CorsLayer};
@@ -26,7 +26,6 @@ pub(crate) fn router(api: Api) -> Router {
         .layer(cors_layer(&api));
     RouteTable::get()
         .router(&api)
-        .layer(axum::middleware::from_fn(crate::lists::middleware))
         .fallback(console::serve)
         .method_not_allowed_fallback(|method: Method| async move {
             Problem::method_not_allowed(format!("{method} is not allowed on this path; see the Allow header"))

@@ -124,6 +124,10 @@ fn semaphore(size: u32) -> Arc<Semaphore> {
 pub(crate) struct Pools {
     /// The memory that request bodies take while they are read and processed, in KiB.
     pub(crate) body_memory: Shares,
+    /// Threads that read a page of a list.
+    pub(crate) list_pages: Shares,
+    /// Threads that search, sort or export a list.
+    pub(crate) list_searches: Shares,
     /// Requests to speech services.
     pub(crate) speech: Shares,
     /// Searches of the whole archive for a person's data.
@@ -137,6 +141,8 @@ impl Default for Pools {
         };
         Pools {
             body_memory: pool("body_memory", 96 << 10, 512 << 10, 256 << 10),
+            list_pages: pool("list_pages", 4, 16, 8),
+            list_searches: pool("list_searches", 1, 4, 2),
             speech: pool("speech", 4, 16, 4),
             personal_data: pool("personal_data", 1, 2, 1),
         }

@@ -3,8 +3,13 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::{Arc, LazyLock};
 
+use tokio::sync::oneshot;
+
 use crate::problem::Problem;
 use crate::shares::{Client, Permit, Shares, Sizes};
+
+/// The nice value of [`Priority::Low`].
+const LOW_NICE: i32 = 10;
 
 /// The request that a task serves.
 #[derive(Clone)]
@@ -14,8 +19,8 @@ struct Origin {
     _memory: Option<Arc<Permit>>,
 }
 
-/// The origin of work that outlives its handler, such as an event stream.
-const DETACHED: Origin = Origin { client: Client::Host(IpAddr::V4(Ipv4Addr::UNSPECIFIED)), _memory: None };
+/// The client of work that outlives its handler, such as an event stream.
+const DETACHED: Client = Client::Host(IpAddr::V4(Ipv4Addr::UNSPECIFIED));
 
 tokio::task_local! {
     static ORIGIN: Origin;
@@ -36,26 +41,68 @@ pub(crate) async fn on_behalf_of<T>(
 
 /// The client of the request that is being handled.
 pub(crate) fn client() -> Client {
-    ORIGIN.try_with(|origin| origin.client).unwrap_or(DETACHED.client)
+    ORIGIN.try_with(|origin| origin.client).unwrap_or(DETACHED)
 }
 
 /// Runs a file read or a conversion on the blocking pool.
 pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Problem> {
-    let origin = ORIGIN.try_with(Origin::clone).unwrap_or(DETACHED);
-    let permit = worker(origin.client).await?;
-    let done = tokio::task::spawn_blocking(move || {
-        let _held = (permit, origin);
-        work()
-    });
-    done.await.map_err(|_| Problem::internal())
+    let permit = match WORKERS.take_at_once(client(), 1) {
+        Some(permit) => permit,
+        None => {
+            metrics::counter!("tandem_api_reads_waited_total").increment(1);
+            WORKERS.take(client(), 1).await?
+        }
+    };
+    spawn(permit, Priority::Normal, work).await
 }
 
-async fn worker(client: Client) -> Result<Permit, Problem> {
-    if let Some(permit) = WORKERS.take_at_once(client, 1) {
-        return Ok(permit);
+/// How work competes for the CPU.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Priority {
+    Normal,
+    /// Calls go first. The work must not hold a lock for long, or start threads, which would inherit this.
+    Low,
+}
+
+/// Runs blocking work with a permit of `pool`.
+pub(crate) async fn run<T: Send + 'static>(
+    pool: &Shares,
+    priority: Priority,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
+    spawn(pool.take(client(), 1).await?, priority, work).await
+}
+
+async fn spawn<T: Send + 'static>(
+    permit: Permit,
+    priority: Priority,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let (origin, (sender, result)) = (ORIGIN.try_with(Origin::clone).ok(), oneshot::channel());
+    start(
+        priority,
+        Box::new(move || {
+            let _held = (permit, origin);
+            drop(sender.send(work()));
+        }),
+    )?;
+    result.await.map_err(|_| Problem::internal())
+}
+
+fn start(priority: Priority, job: Box<dyn FnOnce() + Send>) -> Result<(), Problem> {
+    match priority {
+        Priority::Normal => drop(tokio::task::spawn_blocking(job)),
+        // A thread of its own, because an unprivileged thread cannot get its priority back.
+        Priority::Low => {
+            let thread = std::thread::Builder::new().name("api-search".to_owned()).spawn(|| {
+                // On Linux this affects only the calling thread.
+                let _ = rustix::process::setpriority_process(None, LOW_NICE);
+                job();
+            });
+            thread.map_err(|_| Problem::unavailable("the node cannot start a thread; try again shortly"))?;
+        }
     }
-    metrics::counter!("tandem_api_reads_waited_total").increment(1);
-    WORKERS.take(client, 1).await
+    Ok(())
 }

@@ -39,7 +39,7 @@ async fn json_that_is_too_large_or_too_dense_is_refused_with_its_limit() {
     let objects = |count: usize| format!("{{\"a\":[{}0]}}", "{\"\":0},".repeat(count));
     send(&node, CONTACT, &admin, objects(1_100_000).as_bytes()).await.assert_problem(413, "limit of 2 MiB");
     send(&node, CONTACT, &admin, objects(100_000).as_bytes()).await.assert_problem(413, "limit of 32 MB");
-    send(&node, CONTACT, &admin, objects(10_000).as_bytes()).await.assert_problem(422, "unknown field");
+    send(&node, CONTACT, &admin, objects(10_000).as_bytes()).await.assert_problem(422, "problem:invalid");
 
     let chunk = " ".repeat(5_000);
     let chunked = head("POST /v1/session", "", "transfer-encoding: chunked");

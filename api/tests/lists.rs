@@ -70,3 +70,65 @@ async fn every_list_takes_the_parameters_and_names_a_wrong_one() {
     }
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_list_ignores_a_time_a_trunk_or_a_direction() {
+    let node = Node::with_tenants().await;
+    let document = node.get("/v1/openapi.json").await.body;
+    for (path, item) in document["paths"].as_object().unwrap() {
+        let parameters = item["get"]["parameters"].as_array();
+        let has = |name: &str| parameters.is_some_and(|all| all.iter().any(|one| one["name"] == name));
+        let path = path.replace("{tenant}", "acme");
+        if path.contains('{') || !(has("sort") || path == "/v1/search") {
+            continue;
+        }
+        let base = format!("{path}?{}", if path == "/v1/sip/trace" { "number=101&" } else { "" });
+        let future = "2999-01-01T00:00:00Z";
+        for (name, value) in [("since", future), ("trunk", "nobody"), ("direction", "outbound")] {
+            let reply = node.get(&format!("{base}{name}={value}")).await;
+            let is_applied = has(name) && reply.status == 200 && reply.body["items"] == json!([]);
+            let is_refused = reply.status == 400 && reply.body["field"] == name;
+            assert!(is_applied || is_refused, "{path}?{name}: {} {}", reply.status, reply.text);
+        }
+    }
+    let all = node.get("/v1/audit").await.body["items"].clone();
+    let oldest = all.as_array().unwrap().last().unwrap()["at"].as_str().unwrap();
+    assert_eq!(node.get(&format!("/v1/audit?since={oldest}")).await.body["items"], all);
+    assert_eq!(node.get(&format!("/v1/audit?until={oldest}")).await.body["items"], json!([]));
+    node.get("/v1/audit?since=yesterday").await.assert_problem(400, "RFC 3339");
+    for list in ["ledger", "invoices", "payments"] {
+        let reply = node.get(&format!("/v1/tenants/acme/{list}?since={oldest}")).await;
+        assert_eq!(reply.status, 200, "{list}: {}", reply.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_search_of_stored_resources_sees_only_what_their_json_shows() {
+    let node = Node::with_tenants().await;
+    let auth = json!({"username": "bob-login", "password": "nested-secret"});
+    let bob = json!({"name": "Bob", "password": "very-secret", "pin": "918273", "mobile": "+447700900123",
+        "calendar": {"url": "https://calendar.example/bob", "auth": auth}});
+    let created = node.send("PUT", &format!("{EXTENSIONS}/102"), &node.operator, bob).await;
+    assert_eq!(created.status, 200, "{}", created.text);
+    let ann = json!({"tenant": "acme", "role": "user", "extension": "101"});
+    let ann = node.send("POST", "/v1/tokens", &node.operator, ann).await.body["token"].clone();
+    let (ann, operator) = (ann.as_str().unwrap(), node.operator.as_str());
+    for (token, query, total) in [
+        (operator, "q=bob-login", 1),
+        (operator, "filter=calendar.auth.username:bob-login", 1),
+        (operator, "q=7700%20900123", 1),
+        (operator, "filter=registrations:0", 2),
+        (operator, "q=918273", 0),
+        (operator, "q=nested-secret", 0),
+        (operator, "filter=calendar.auth.password:nested-secret", 0),
+        (ann, "q=bob", 1),
+        (ann, "q=bob-login", 0),
+        (ann, "q=7700900123", 0),
+        (ann, "filter=mobile:447700900123", 0),
+    ] {
+        let reply = node.request("GET", &format!("{EXTENSIONS}?{query}"), token, None, &[]).await;
+        assert_eq!(reply.body["total"], total, "{query}: {}", reply.text);
+    }
+    node.stop().await;
+}

@@ -120,6 +120,10 @@ async fn a_report_equals_the_sum_of_its_cdrs_for_any_period() {
     let flaky = row(&node, &node.operator, "/v1/reports/traffic?by=trunk", "flaky").await;
     let refused = cdrs.iter().filter(|cdr| cdr.carriers.len() == 2).count();
     assert_eq!(json!([flaky["attempts"], flaky["asr_percent"], flaky["acd_s"]]), json!([refused, 0.0, null]));
+    assert_eq!(node.get("/v1/reports/traffic?by=trunk&trunk=flaky").await.column("key"), ["flaky"]);
+    assert_eq!(node.get("/v1/reports/traffic?by=trunk&trunk=nobody").await.body["items"], json!([]));
+    node.get("/v1/reports/traffic?by=day&trunk=flaky").await.assert_problem(400, "by=trunk");
+    node.get("/v1/reports/traffic?direction=inbound").await.assert_problem(400, "direction");
     node.stop().await;
 }
 

@@ -12,9 +12,10 @@ use super::Shared;
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -50,16 +51,16 @@ pub(crate) async fn show(
 /// Returns the balance of every tenant that has a prepaid account. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/accounts", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<BalanceView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<BalanceView>>, Problem> {
-    let first = page.after::<TenantId>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
-    let accounts = accounts.filter(|(id, _)| session.sells_to(**id));
-    let accounts = accounts.filter_map(|(id, _)| Some((*id, BalanceView::of(&session.view, *id)?)));
-    let (found, next_cursor) = page.paginate(accounts, |(id, _)| *id)?;
-    Ok(session.respond(List { items: found.into_iter().map(|(_, account)| account).collect(), next_cursor }))
+pub(crate) async fn list(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let first = page.after::<TenantId>()?.map_or(Bound::Unbounded, Bound::Excluded);
+        let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
+        let accounts = accounts.filter(|(id, _)| session.sells_to(**id));
+        let accounts = accounts.filter_map(|(id, _)| Some((*id, BalanceView::of(&session.view, *id)?)));
+        let (found, next_cursor) = page.paginate(accounts, |(id, _)| *id)?;
+        Ok(List { items: found.into_iter().map(|(_, account)| account).collect(), next_cursor })
+    })
+    .await
 }
 
 /// List a tenant's ledger entries
@@ -68,18 +69,14 @@ pub(crate) async fn list(
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/ledger", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<LedgerEntryView>)))]
-pub(crate) async fn ledger(
-    api: Shared,
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<LedgerEntryView>>, Problem> {
-    let (id, _) = session.tenant(&tenant)?;
-    let archive = api.cluster.archive();
-    let (cursor, limit) = (page.cursor().map(str::to_owned), page.limit()?);
-    let found = super::blocking(move || archive.ledger(id, cursor.as_deref(), limit)).await??;
-    let items = found.items.iter().map(|entry| LedgerEntryView::of(&session.view, entry)).collect();
-    Ok(session.respond(List { items, next_cursor: found.next_cursor }))
+pub(crate) async fn ledger(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (id, _) = session.tenant(&tenant)?;
+        let found = api.cluster.archive().ledger(id, page.cursor(), page.limit()?)?;
+        let items = found.items.iter().map(|entry| LedgerEntryView::of(&session.view, entry)).collect();
+        Ok(List { items, next_cursor: found.next_cursor })
+    })
+    .await
 }
 
 /// A manual ledger entry.
@@ -178,7 +175,7 @@ pub(super) fn visit_entries_since(
 
 const LEDGER_PAGE: usize = 1_000;
 
-type Blocks = Result<JsonResponse<List<FraudBlockView>>, Problem>;
+type Blocks = Result<List<FraudBlockView>, Problem>;
 
 /// List all blocked extensions
 ///
@@ -186,8 +183,8 @@ type Blocks = Result<JsonResponse<List<FraudBlockView>>, Problem>;
 /// customers.
 #[utoipa::path(get, path = "/v1/blocks", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<FraudBlockView>)))]
-pub(crate) async fn list_all_blocks(session: Session, Query(page): Query<PageQuery>) -> Blocks {
-    blocks_in(&session, &page, None)
+pub(crate) async fn list_all_blocks(list: Listing) -> Listed {
+    list.read(move |session, page| blocks_in(session, page, None)).await
 }
 
 /// List a tenant's blocked extensions
@@ -196,13 +193,12 @@ pub(crate) async fn list_all_blocks(session: Session, Query(page): Query<PageQue
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/blocks", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<FraudBlockView>)))]
-pub(crate) async fn blocks(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Blocks {
-    let (tenant, _) = session.tenant(&tenant)?;
-    blocks_in(&session, &page, Some(tenant))
+pub(crate) async fn blocks(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        blocks_in(session, page, Some(tenant))
+    })
+    .await
 }
 
 fn blocks_in(session: &Session, page: &PageQuery, only: Option<TenantId>) -> Blocks {
@@ -219,7 +215,7 @@ fn blocks_in(session: &Session, page: &PageQuery, only: Option<TenantId>) -> Blo
     });
     let blocked = blocked.filter(|(row, _)| after.as_ref().is_none_or(|after| row > after));
     let (found, next_cursor) = page.paginate(blocked, |(row, _)| row.clone())?;
-    Ok(session.respond(List { items: found.into_iter().map(|(_, block)| block).collect(), next_cursor }))
+    Ok(List { items: found.into_iter().map(|(_, block)| block).collect(), next_cursor })
 }
 
 /// Unblock an extension

@@ -8,12 +8,12 @@ use utoipa::ToSchema;
 use super::Shared;
 use crate::change::{JsonRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::session::Session;
 use crate::time::rfc3339;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -71,24 +71,24 @@ enum AgentAvailability {
 /// see the agents of their queues.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/agents", tag = "queues",
     params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = List<AgentView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-) -> Result<JsonResponse<List<AgentView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let view = &session.view;
-    let mut agents: Vec<&str> = view
-        .all_of::<Queue>(tenant)
-        .flat_map(|queue| &queue.agents)
-        .map(|agent| agent.extension.as_str())
-        .collect();
-    agents.sort_unstable();
-    agents.dedup();
-    agents.retain(|agent| {
-        session.only_extension().is_none_or(|only| only == *agent) && session.can_see_agent(tenant, agent)
-    });
-    let items = agents.into_iter().map(|agent| agent_view(view, tenant, agent)).collect();
-    Ok(session.respond(List { items, next_cursor: None }))
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, _| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let view = &session.view;
+        let mut agents: Vec<&str> = view
+            .all_of::<Queue>(tenant)
+            .flat_map(|queue| &queue.agents)
+            .map(|agent| agent.extension.as_str())
+            .collect();
+        agents.sort_unstable();
+        agents.dedup();
+        agents.retain(|agent| {
+            session.only_extension().is_none_or(|only| only == *agent) && session.can_see_agent(tenant, agent)
+        });
+        let items = agents.into_iter().map(|agent| agent_view(view, tenant, agent)).collect();
+        Ok(List { items, next_cursor: None })
+    })
+    .await
 }
 
 /// Set an agent's state

@@ -2,10 +2,8 @@
 
 use super::Shared;
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
-use crate::problem::Problem;
-use crate::query::Query;
-use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::AlertView;
@@ -20,18 +18,17 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// trunks and all tenants. Resellers and tenant administrators get those of their tenants. Works without a quorum.
 #[utoipa::path(get, path = "/v1/alerts", tag = "health", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<AlertView>)))]
-pub(crate) async fn list(
-    api: Shared,
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<AlertView>>, Problem> {
+pub(crate) async fn list(api: Shared, session: Session, list: Listing) -> Listed {
     let alerts = match session.is_operator() {
         true => api.cluster.status().await.alerts,
         false => api.cluster.alerts_of_tenants(|tenant| session.can_see_tenant(tenant)),
     };
-    let after: u64 = page.after()?.unwrap_or_default();
-    let following = (1_u64..).zip(alerts).filter(|(rank, _)| *rank > after);
-    let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
-    let items = found.iter().map(|(_, alert)| AlertView::of(&session.view, alert)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+    list.read(move |session, page| {
+        let after: u64 = page.after()?.unwrap_or_default();
+        let following = (1_u64..).zip(&alerts).filter(|(rank, _)| *rank > after);
+        let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
+        let items = found.iter().map(|(_, alert)| AlertView::of(&session.view, alert)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }

@@ -8,15 +8,15 @@ use tandem_state::{AuthFailureKey, Command, TenantId};
 
 use super::Shared;
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
-use crate::response::JsonResponse;
+use crate::query::Path;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{AuthFailureView, BanView};
 
-type AuthFailureList = Result<JsonResponse<List<AuthFailureView>>, Problem>;
+type AuthFailureList = Result<List<AuthFailureView>, Problem>;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list_all), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
@@ -30,9 +30,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the phones that were refused in the last day, including those whose SIP domain belongs to no tenant.
 #[utoipa::path(get, path = "/v1/registrations/refused", tag = "registrations", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<AuthFailureView>)))]
-pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> AuthFailureList {
-    session.require_operator()?;
-    read(&session, None, &page)
+pub(crate) async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| read(session, None, page)).await
 }
 
 /// List a tenant's failed registrations
@@ -41,13 +40,12 @@ pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) ->
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations/refused", tag = "registrations",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<AuthFailureView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> AuthFailureList {
-    let (tenant, _) = session.tenant(&tenant)?;
-    read(&session, Some(tenant), &page)
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        read(session, Some(tenant), page)
+    })
+    .await
 }
 
 fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> AuthFailureList {
@@ -56,7 +54,7 @@ fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> AuthFa
     let following = following.filter(|(_, one)| tenant.is_none() || one.report.tenant == tenant);
     let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
     let items = found.into_iter().map(|(_, one)| AuthFailureView::of(&session.view, one)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+    Ok(List { items, next_cursor })
 }
 
 /// List banned hosts
@@ -65,19 +63,17 @@ fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> AuthFa
 /// host keep working.
 #[utoipa::path(get, path = "/v1/bans", tag = "registrations", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<BanView>)))]
-pub(crate) async fn bans(
-    api: Shared,
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<BanView>>, Problem> {
-    session.require_operator()?;
-    let now = api.cluster.now();
-    let from = page.after::<IpAddr>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session.view.registrations.failing_hosts.range((from, Bound::Unbounded));
-    let following = following.filter(|(_, guesser)| guesser.banned_until > now);
-    let (found, next_cursor) = page.paginate(following, |(address, _)| **address)?;
-    let items = found.into_iter().map(|(address, guesser)| BanView::of(*address, guesser)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+pub(crate) async fn bans(api: Shared, list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let now = api.cluster.now();
+        let from = page.after::<IpAddr>()?.map_or(Bound::Unbounded, Bound::Excluded);
+        let following = session.view.registrations.failing_hosts.range((from, Bound::Unbounded));
+        let following = following.filter(|(_, guesser)| guesser.banned_until > now);
+        let (found, next_cursor) = page.paginate(following, |(address, _)| **address)?;
+        let items = found.into_iter().map(|(address, guesser)| BanView::of(*address, guesser)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// Lift a ban

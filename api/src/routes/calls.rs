@@ -11,15 +11,14 @@ use crate::api::Api;
 use crate::audit_queue::PendingAudit;
 use crate::change::{WriteRequest, audit};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{BusyView, CallView};
-
-type Calls = Result<JsonResponse<List<CallView>>, Problem>;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list_all), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
@@ -36,9 +35,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the active calls of all tenants.
 #[utoipa::path(get, path = "/v1/calls", tag = "calls", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<CallView>)))]
-pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> Calls {
-    session.require_operator()?;
-    Ok(session.respond(page_of_calls(&session.view, None, None, &page)?))
+pub(crate) async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| page_of_calls(&session.view, None, None, page)).await
 }
 
 /// List a tenant's active calls
@@ -46,14 +44,13 @@ pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) ->
 /// Users see only the calls of their own extension.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls", tag = "calls",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<CallView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Calls {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let only = session.only_extension();
-    Ok(session.respond(page_of_calls(&session.view, Some(tenant), only, &page)?))
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let only = session.only_extension();
+        page_of_calls(&session.view, Some(tenant), only, page)
+    })
+    .await
 }
 
 /// List busy extensions
@@ -63,23 +60,23 @@ pub(crate) async fn list(
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/busy", tag = "calls",
     params(("tenant" = String, Path), ReadConsistency),
     responses((status = 200, body = List<BusyView>)))]
-pub(crate) async fn busy(
-    session: Session,
-    Path(tenant): Path<String>,
-) -> Result<JsonResponse<List<BusyView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let view = &session.view;
-    let legs = view.calls.legs.values().filter_map(|leg| Some((leg, view.calls.active.get(&leg.call)?)));
-    let mut found: BTreeMap<&str, bool> = BTreeMap::new();
-    for (leg, call) in legs.filter(|(_, call)| call.tenant == tenant) {
-        if view.extension(tenant, &leg.party.number).is_some() {
-            let is_caller = leg.direction == LegDirection::In;
-            let talks = leg.answered.is_some() || (is_caller && call.answer.is_some());
-            *found.entry(&leg.party.number).or_default() |= talks;
+pub(crate) async fn busy(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, _| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let view = &session.view;
+        let legs = view.calls.legs.values().filter_map(|leg| Some((leg, view.calls.active.get(&leg.call)?)));
+        let mut found: BTreeMap<&str, bool> = BTreeMap::new();
+        for (leg, call) in legs.filter(|(_, call)| call.tenant == tenant) {
+            if view.extension(tenant, &leg.party.number).is_some() {
+                let is_caller = leg.direction == LegDirection::In;
+                let talks = leg.answered.is_some() || (is_caller && call.answer.is_some());
+                *found.entry(&leg.party.number).or_default() |= talks;
+            }
         }
-    }
-    let items = found.into_iter().map(|(number, talks)| BusyView { number: number.to_owned(), talks });
-    Ok(session.respond(List { items: items.collect(), next_cursor: None }))
+        let items = found.into_iter().map(|(number, talks)| BusyView { number: number.to_owned(), talks });
+        Ok(List { items: items.collect(), next_cursor: None })
+    })
+    .await
 }
 
 /// Get an active call of any tenant

@@ -10,16 +10,16 @@ use super::Shared;
 use super::quality_reports::PartyConditions;
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::CdrView;
 
-type Cdrs = Result<JsonResponse<List<CdrView>>, Problem>;
+type Cdrs = Result<List<CdrView>, Problem>;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Cdrs);
@@ -108,12 +108,11 @@ fn variant<T: DeserializeOwned>(parameter: &str, name: String) -> Result<T, Prob
     responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list_all(
     api: Shared,
-    session: Session,
+    list: Listing,
     Query(conditions): Query<CdrConditions>,
     Query(party): Query<PartyConditions>,
-    Query(page): Query<PageQuery>,
-) -> Cdrs {
-    read(&api, &session, None, &conditions, party, &page).await
+) -> Listed {
+    list.read(move |session, page| read(&api, session, None, &conditions, &party, page)).await
 }
 
 /// List a tenant's CDRs
@@ -125,22 +124,24 @@ pub(crate) async fn list_all(
         responses((status = 200, body = List<CdrView>)))]
 pub(crate) async fn list(
     api: Shared,
-    session: Session,
+    list: Listing,
     Path(tenant): Path<String>,
     Query(conditions): Query<CdrConditions>,
     Query(party): Query<PartyConditions>,
-    Query(page): Query<PageQuery>,
-) -> Cdrs {
-    let (tenant, _) = session.tenant(&tenant)?;
-    read(&api, &session, Some(tenant), &conditions, party, &page).await
+) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        read(&api, session, Some(tenant), &conditions, &party, page)
+    })
+    .await
 }
 
-async fn read(
+fn read(
     api: &Api,
     session: &Session,
     tenant: Option<TenantId>,
     conditions: &CdrConditions,
-    party: PartyConditions,
+    party: &PartyConditions,
     page: &PageQuery,
 ) -> Cdrs {
     let query = CdrQuery {
@@ -157,8 +158,7 @@ async fn read(
         let all = session.view.tenants.by_name.values().copied();
         filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
     }
-    let archive = api.cluster.archive();
-    let mut found = super::blocking(move || archive.search_cdrs(&query, &filter)).await??;
+    let mut found = api.cluster.archive().search_cdrs(&query, &filter)?;
     if session.only_extension().is_some() {
         found.items.iter_mut().flat_map(|cdr| &mut cdr.faults).for_each(|fault| fault.addresses.clear());
     }
@@ -168,11 +168,11 @@ async fn read(
         // A colleague's site may be a home.
         items.iter_mut().flat_map(|cdr| &mut cdr.phones).for_each(|phone| phone.site = None);
     }
-    Ok(session.respond(List { items, next_cursor: found.next_cursor }))
+    Ok(List { items, next_cursor: found.next_cursor })
 }
 
 /// Parses an optional RFC 3339 query parameter.
-pub(super) fn parse_time(name: &str, text: Option<&str>) -> Result<Option<ClusterTime>, Problem> {
+pub(crate) fn parse_time(name: &str, text: Option<&str>) -> Result<Option<ClusterTime>, Problem> {
     let Some(text) = text else { return Ok(None) };
     let time = parse_rfc3339(text);
     let wrong = || Problem::bad_parameter(name, "expected an RFC 3339 time such as 2026-11-22T13:00:00Z");

@@ -16,6 +16,7 @@ use tandem_state::{LegDirection, State, TenantId};
 use super::Shared;
 use super::events::{self, ResumeQuery, Scope};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
@@ -72,20 +73,19 @@ async fn show(session: Session, Path(tenant): Path<String>) -> Result<JsonRespon
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/chat/people", tag = "chat",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<ChatPersonView>)))]
-async fn people(
-    api: Shared,
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<ChatPersonView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let (view, after): (&State, String) = (&session.view, page.after()?.unwrap_or_default());
-    let following = view.all_of::<Extension>(tenant).filter(|one| one.number > after);
-    let (found, next_cursor) = page.paginate(following, |one| one.number.clone())?;
-    let (on_call, now) = (parties_on_call(view, tenant), api.cluster.now());
-    let person =
-        |one: &Extension| ChatPersonView::of(view, tenant, one, on_call.contains(one.number.as_str()), now);
-    Ok(session.respond(List { items: found.into_iter().map(person).collect(), next_cursor }))
+async fn people(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let (view, after): (&State, String) = (&session.view, page.after()?.unwrap_or_default());
+        let following = view.all_of::<Extension>(tenant).filter(|one| one.number > after);
+        let (found, next_cursor) = page.paginate(following, |one| one.number.clone())?;
+        let (on_call, now) = (parties_on_call(view, tenant), api.cluster.now());
+        let person = |one: &Extension| {
+            ChatPersonView::of(view, tenant, one, on_call.contains(one.number.as_str()), now)
+        };
+        Ok(List { items: found.into_iter().map(person).collect(), next_cursor })
+    })
+    .await
 }
 
 /// The numbers that have placed or answered an active call.
@@ -103,30 +103,30 @@ fn parties_on_call(view: &State, tenant: TenantId) -> BTreeSet<&str> {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/chat/conversations", tag = "chat",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<ConversationView>)))]
-async fn conversations(
-    api: Shared,
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<ConversationView>>, Problem> {
-    let (tenant, own) = chat_identity(&session, &tenant)?;
-    let (view, own): (&State, &str) = (&session.view, own.unwrap_or_default());
-    let after: u64 = page.after()?.unwrap_or_default();
-    let following = (1_u64..).zip(by_activity(view, tenant, own)).filter(|(rank, _)| *rank > after);
-    let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
-    let mut items: Vec<_> =
-        found.iter().map(|(_, key)| ConversationView::of(view, tenant, own, key)).collect();
-    let last_of = |key: &ConversationKey| {
-        let (conversation, _) = view.readable_conversation(tenant, own, key)?;
-        Some(MessageId { thread: conversation.thread, number: conversation.messages })
-    };
-    let ids: Vec<Option<MessageId>> = found.iter().map(|(_, key)| last_of(key)).collect();
-    let archive = api.cluster.archive();
-    // The list stays usable while the archive's index is being rebuilt.
-    let read = move |id: Option<MessageId>| archive.chat_message(id?).ok()?;
-    let last = super::blocking(move || ids.into_iter().map(read).collect::<Vec<_>>()).await?;
-    items.iter_mut().zip(last).for_each(|(item, message)| item.last_message = message.map(Into::into));
-    Ok(session.respond(List { items, next_cursor }))
+async fn conversations(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, own) = chat_identity(session, &tenant)?;
+        let (view, own): (&State, &str) = (&session.view, own.unwrap_or_default());
+        let after: u64 = page.after()?.unwrap_or_default();
+        let following = (1_u64..).zip(by_activity(view, tenant, own)).filter(|(rank, _)| *rank > after);
+        let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
+        let mut items: Vec<_> =
+            found.iter().map(|(_, key)| ConversationView::of(view, tenant, own, key)).collect();
+        let last_of = |key: &ConversationKey| {
+            let (conversation, _) = view.readable_conversation(tenant, own, key)?;
+            Some(MessageId { thread: conversation.thread, number: conversation.messages })
+        };
+        let ids: Vec<Option<MessageId>> = found.iter().map(|(_, key)| last_of(key)).collect();
+        let archive = api.cluster.archive();
+        // The list stays usable while the archive's index is being rebuilt.
+        let read = |id: Option<MessageId>| archive.chat_message(id?).ok()?;
+        items
+            .iter_mut()
+            .zip(ids.into_iter().map(read))
+            .for_each(|(item, message)| item.last_message = message.map(Into::into));
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 fn by_activity(view: &State, tenant: TenantId, own: &str) -> Vec<ConversationKey> {

@@ -15,12 +15,12 @@ use tandem_state::{State, TenantId};
 use super::Shared;
 use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::session::Session;
 use crate::views::crm::{CrmOffer, CrmRecord, LookupResult, TestLookup};
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -36,14 +36,14 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the built-in templates and the provider's own, each with the parameters that a connection needs.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/crm-catalog", tag = "crms",
     params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = List<CrmOffer>)))]
-async fn offers(
-    session: Session,
-    Path(tenant): Path<String>,
-) -> Result<JsonResponse<List<CrmOffer>>, Problem> {
-    session.tenant(&tenant)?;
-    let built_in = crm::built_in_templates().iter().map(|template| &**template);
-    let all = built_in.chain(session.view.all_of::<CrmTemplate>(TenantId::PROVIDER));
-    Ok(session.respond(List { items: all.map(CrmOffer::of).collect(), next_cursor: None }))
+async fn offers(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, _| {
+        session.tenant(&tenant)?;
+        let built_in = crm::built_in_templates().iter().map(|template| &**template);
+        let all = built_in.chain(session.view.all_of::<CrmTemplate>(TenantId::PROVIDER));
+        Ok(List { items: all.map(CrmOffer::of).collect(), next_cursor: None })
+    })
+    .await
 }
 
 /// List the built-in CRM templates
@@ -51,10 +51,12 @@ async fn offers(
 /// Returns each template in full. To adapt one, store it under another name in `crm_templates`.
 #[utoipa::path(get, path = "/v1/built-in-crm-templates", tag = "crm_templates", params(ReadConsistency),
     responses((status = 200, body = List<CrmTemplate>)))]
-async fn built_in(session: Session) -> Result<JsonResponse<List<CrmTemplate>>, Problem> {
-    session.require_operator()?;
-    let items = crm::built_in_templates().iter().map(|template| CrmTemplate::clone(template)).collect();
-    Ok(session.respond(List { items, next_cursor: None }))
+async fn built_in(list: Listing) -> Listed {
+    list.read(move |_, _| {
+        let items = crm::built_in_templates().iter().map(|template| CrmTemplate::clone(template)).collect();
+        Ok(List { items, next_cursor: None })
+    })
+    .await
 }
 
 /// Test a CRM's caller lookup

@@ -14,9 +14,10 @@ use super::Shared;
 use crate::api::Api;
 use crate::change::{JsonRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -67,17 +68,18 @@ async fn scan_permit(api: &Api, session: &Session) -> Result<Permit, Problem> {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/erasures", tag = "personal_data",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<ErasureView>)))]
-async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<ErasureView>>, Problem> {
-    let (tenant, before): (TenantId, u64) = (session.tenant(&tenant)?.0, page.after()?.unwrap_or(u64::MAX));
-    let all = session.view.privacy.erasures.iter().rev();
-    let own = all.filter(|(id, erasure)| **id < before && erasure.tenant == tenant);
-    let (found, next_cursor) = page.paginate(own, |(id, _)| **id)?;
-    let items = found.into_iter().map(|(id, erasure)| ErasureView::of(&session.view, *id, erasure)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, before): (TenantId, u64) =
+            (session.tenant(&tenant)?.0, page.after()?.unwrap_or(u64::MAX));
+        let all = session.view.privacy.erasures.iter().rev();
+        let own = all.filter(|(id, erasure)| **id < before && erasure.tenant == tenant);
+        let (found, next_cursor) = page.paginate(own, |(id, _)| **id)?;
+        let items =
+            found.into_iter().map(|(id, erasure)| ErasureView::of(&session.view, *id, erasure)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// Erase a person's data

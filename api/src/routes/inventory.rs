@@ -15,6 +15,7 @@ use self::available::{Buyer, NumberQuery};
 use super::{Shared, blocking};
 use crate::change::{WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
@@ -44,13 +45,13 @@ struct StateQuery {
 }
 
 impl StateQuery {
-    fn parse(self) -> Result<Option<NumberState>, Problem> {
+    fn parse(&self) -> Result<Option<NumberState>, Problem> {
         let why =
             "state must be available, reserved, in_service, porting_in, porting_out, aging or ported_out";
         let parse = |name: String| {
             serde_json::from_value(name.into()).map_err(|_| Problem::bad_parameter("state", why))
         };
-        self.state.filter(|name| !name.is_empty()).map(parse).transpose()
+        self.state.clone().filter(|name| !name.is_empty()).map(parse).transpose()
     }
 }
 
@@ -62,23 +63,25 @@ impl StateQuery {
     params(StateQuery, NumberQuery, PageQuery, ReadConsistency),
     responses((status = 200, body = List<InventoryNumberView>)))]
 async fn list(
-    session: Session,
+    list: Listing,
     Query(state): Query<StateQuery>,
     Query(mut search): Query<NumberQuery>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<InventoryNumberView>>, Problem> {
-    session.require_operator()?;
+) -> Listed {
     let tenant = search.q.take_if(|text| text.chars().any(char::is_alphabetic));
-    let ((prefix, contains), after) = (search.parse(None)?, page.after::<String>()?.unwrap_or_default());
-    let query = InventoryQuery { prefix: &prefix, contains: &contains, state: state.parse()?, after: &after };
-    let wanted = page.limit()? + 1;
-    let found = match tenant {
-        Some(name) => numbers_of_tenants(&session.view, query, &name.trim().to_lowercase(), wanted),
-        None => session.view.inventory(query).take(wanted).collect(),
-    };
-    let (found, next_cursor) = page.paginate(found.into_iter(), |entry| entry.number.clone())?;
-    let items = found.into_iter().map(|entry| InventoryNumberView::of(&session.view, entry)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+    list.read(move |session, page| {
+        let ((prefix, contains), after) = (search.parse(None)?, page.after::<String>()?.unwrap_or_default());
+        let query =
+            InventoryQuery { prefix: &prefix, contains: &contains, state: state.parse()?, after: &after };
+        let wanted = page.limit()? + 1;
+        let found = match &tenant {
+            Some(name) => numbers_of_tenants(&session.view, query, &name.trim().to_lowercase(), wanted),
+            None => session.view.inventory(query).take(wanted).collect(),
+        };
+        let (found, next_cursor) = page.paginate(found.into_iter(), |entry| entry.number.clone())?;
+        let items = found.into_iter().map(|entry| InventoryNumberView::of(&session.view, entry)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// The first numbers of the tenants whose names contain `name`. The available numbers are not looked at.
@@ -106,11 +109,10 @@ fn numbers_of_tenants<'a>(
 /// monthly cost of all numbers and of the idle ones.
 #[utoipa::path(get, path = "/v1/reports/inventory", tag = "inventory", params(ReadConsistency),
     responses((status = 200, body = List<InventoryShareView>)))]
-async fn report(session: Session) -> Result<JsonResponse<List<InventoryShareView>>, Problem> {
-    session.require_operator()?;
+async fn report(session: Session, list: Listing) -> Listed {
     let view = session.view.clone();
     let items = blocking(move || InventoryShareView::all(&view)).await?;
-    Ok(session.respond(List { items, next_cursor: None }))
+    list.whole(items).await
 }
 
 /// End a number's ageing

@@ -19,15 +19,16 @@ use tandem_state::{FileHash, State, TenantId};
 use super::{Shared, blocking};
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{InvoiceDocumentView, InvoiceView};
 
-type Invoices = Result<JsonResponse<List<InvoiceView>>, Problem>;
+type Invoices = Result<List<InvoiceView>, Problem>;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
@@ -46,20 +47,19 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the invoices and credit notes of all tenants, ordered by number. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<InvoiceView>)))]
-pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> Invoices {
-    read(&session, None, &page)
+pub(crate) async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| read(session, None, page)).await
 }
 
 /// List a tenant's invoices
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<InvoiceView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Invoices {
-    let (tenant, _) = session.tenant(&tenant)?;
-    read(&session, Some(tenant), &page)
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        read(session, Some(tenant), page)
+    })
+    .await
 }
 
 fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoices {
@@ -70,7 +70,7 @@ fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoic
     });
     let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
     let items = found.into_iter().map(|(_, invoice)| InvoiceView::of(&session.view, invoice)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+    Ok(List { items, next_cursor })
 }
 
 /// Get an invoice

@@ -10,9 +10,10 @@ use utoipa::ToSchema;
 use super::Shared;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -48,20 +49,20 @@ struct LineTestBody {
 /// Returns the links with their newest results, newest link first. A reseller sees only its own.
 #[utoipa::path(get, path = "/v1/line-tests", tag = "line_tests", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<LineTestView>)))]
-async fn list(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<LineTestView>>, Problem> {
-    let (view, after) = (&session.view, page.after::<(ClusterTime, String)>()?);
-    let follows = |created, id| after.as_ref().is_none_or(|(at, last)| (created, id) < (*at, last));
-    let links = view.integrations.line_tests.iter();
-    let mut links: Vec<_> =
-        links.filter(|(id, link)| is_visible(&session, link) && follows(link.created, *id)).collect();
-    links.sort_by_key(|(id, link)| std::cmp::Reverse((link.created, *id)));
-    let (found, next_cursor) =
-        page.paginate(links.into_iter(), |(id, link)| (link.created, String::clone(id)))?;
-    let items = found.into_iter().map(|(id, link)| LineTestView::of(view, id, link, true)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+async fn list(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let (view, after) = (&session.view, page.after::<(ClusterTime, String)>()?);
+        let follows = |created, id| after.as_ref().is_none_or(|(at, last)| (created, id) < (*at, last));
+        let links = view.integrations.line_tests.iter();
+        let mut links: Vec<_> =
+            links.filter(|(id, link)| is_visible(session, link) && follows(link.created, *id)).collect();
+        links.sort_by_key(|(id, link)| std::cmp::Reverse((link.created, *id)));
+        let (found, next_cursor) =
+            page.paginate(links.into_iter(), |(id, link)| (link.created, String::clone(id)))?;
+        let items = found.into_iter().map(|(id, link)| LineTestView::of(view, id, link, true)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// Create a line test

@@ -13,10 +13,11 @@ use super::{Shared, blocking, resources};
 use crate::api::Api;
 use crate::change::{Upload, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::media_file::{self, FileError, document, is_document, references};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -40,12 +41,11 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the uploaded audio prompts and fax documents.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/objects", tag = "objects",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<ObjectView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<ObjectView>>, Problem> {
-    resources::list_as::<Object, ObjectView>(&session, &tenant, &page)
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        resources::list_with(session, session.tenant(&tenant)?.0, page, |one: &Object| ObjectView::from(one))
+    })
+    .await
 }
 
 /// Download a file

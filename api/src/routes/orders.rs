@@ -13,6 +13,7 @@ use super::commerce::{act, provider_page, record_id, tenant_page};
 use super::inventory::available::Buyer;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
@@ -42,12 +43,12 @@ fn find(session: &Session, tenant: TenantId, id: u64) -> Result<&Order, Problem>
 /// Returns the orders of all tenants, newest first. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/orders", tag = "orders", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<OrderView>)))]
-async fn list_all(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<OrderView>>, Problem> {
-    let view = |tenant, order: &Order| view_of(&session, tenant, order);
-    Ok(session.respond(provider_page(&session, &session.view.commerce.orders, &page, view)?))
+async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let view = |tenant, order: &Order| view_of(session, tenant, order);
+        provider_page(session, &session.view.commerce.orders, page, view)
+    })
+    .await
 }
 
 /// List a tenant's orders
@@ -55,14 +56,13 @@ async fn list_all(
 /// Returns the orders, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/orders", tag = "orders",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<OrderView>)))]
-async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<OrderView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let view = |order: &Order| view_of(&session, tenant, order);
-    Ok(session.respond(tenant_page(&session.view.commerce.orders, tenant, &page, view)?))
+async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let view = |order: &Order| view_of(session, tenant, order);
+        tenant_page(&session.view.commerce.orders, tenant, page, view)
+    })
+    .await
 }
 
 /// Get an order

@@ -1,12 +1,10 @@
 //! The occupied parking slots of a tenant.
 
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
-use crate::problem::Problem;
-use crate::query::{Path, Query};
-use crate::response::JsonResponse;
+use crate::query::Path;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::session::Session;
 use crate::views::ParkedCallView;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -20,18 +18,17 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/parking", tag = "calls",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<ParkedCallView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<ParkedCallView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let calls = session.view.calls.active.values().filter(|call| call.tenant == tenant);
-    let mut parked: Vec<ParkedCallView> =
-        calls.filter_map(|call| ParkedCallView::of(&session.view, call)).collect();
-    parked.sort_by(|one, other| one.slot.cmp(&other.slot));
-    let after: String = page.after()?.unwrap_or_default();
-    let following = parked.into_iter().filter(|one| one.slot > after);
-    let (items, next_cursor) = page.paginate(following, |one| one.slot.clone())?;
-    Ok(session.respond(List { items, next_cursor }))
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let calls = session.view.calls.active.values().filter(|call| call.tenant == tenant);
+        let mut parked: Vec<ParkedCallView> =
+            calls.filter_map(|call| ParkedCallView::of(&session.view, call)).collect();
+        parked.sort_by(|one, other| one.slot.cmp(&other.slot));
+        let after: String = page.after()?.unwrap_or_default();
+        let following = parked.into_iter().filter(|one| one.slot > after);
+        let (items, next_cursor) = page.paginate(following, |one| one.slot.clone())?;
+        Ok(List { items, next_cursor })
+    })
+    .await
 }

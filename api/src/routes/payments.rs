@@ -21,9 +21,10 @@ use super::Shared;
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -33,7 +34,7 @@ use crate::views::payment::{PaymentBody, PaymentView};
 const GATEWAY_WAIT: Duration = Duration::from_secs(10);
 
 type PaymentResult = Result<JsonResponse<PaymentView>, Problem>;
-type PaymentList = Result<JsonResponse<List<PaymentView>>, Problem>;
+type PaymentList = Result<List<PaymentView>, Problem>;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
@@ -50,13 +51,12 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns card payments and bank transfers, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/payments", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<PaymentView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> PaymentList {
-    let (tenant, _) = session.tenant(&tenant)?;
-    page_of(&session, &page, session.view.payments(tenant).rev().map(|payment| (tenant, payment)))
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        page_of(session, page, session.view.payments(tenant).rev().map(|payment| (tenant, payment)))
+    })
+    .await
 }
 
 fn page_of<'a>(
@@ -68,7 +68,7 @@ fn page_of<'a>(
     let following = newest_first.filter(|(_, payment)| last.is_none_or(|last| payment.id < last));
     let (found, next_cursor) = page.paginate(following, |(_, payment)| payment.id)?;
     let view = |(tenant, payment)| PaymentView::of(&session.view, tenant, payment, session.sells_to(tenant));
-    Ok(session.respond(List { items: found.into_iter().map(view).collect(), next_cursor }))
+    Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
 }
 
 /// Get a payment

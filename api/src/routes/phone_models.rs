@@ -9,9 +9,8 @@ use tandem_state::{Cdr, Quality, State, TenantId};
 
 use super::{Shared, blocking};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
-use crate::problem::Problem;
-use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::PhoneModelView;
@@ -40,16 +39,12 @@ struct QualityTotals {
 /// Returns the average MOS and packet loss of the latest 10,000 calls for each desk phone model, worst first.
 #[utoipa::path(get, path = "/v1/phone-models", tag = "devices", params(ReadConsistency),
     responses((status = 200, body = List<PhoneModelView>)))]
-pub(crate) async fn list(
-    api: Shared,
-    session: Session,
-) -> Result<JsonResponse<List<PhoneModelView>>, Problem> {
-    session.require_operator()?;
+pub(crate) async fn list(api: Shared, session: Session, list: Listing) -> Listed {
     let (archive, view) = (api.cluster.archive(), session.view.clone());
     let models = blocking(move || totals_by_model(&archive, &view)).await??;
     let mut items: Vec<PhoneModelView> = models.into_iter().map(model_view).collect();
     items.sort_by_key(|model| (model.calls == 0, model.mos_x100, Reverse(model.calls)));
-    Ok(session.respond(List { items, next_cursor: None }))
+    list.whole(items).await
 }
 
 fn totals_by_model(archive: &Archive, view: &State) -> Result<BTreeMap<Model, QualityTotals>, ArchiveError> {

@@ -13,9 +13,10 @@ use super::commerce::{act, provider_page, record_id, tenant_page};
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -72,12 +73,12 @@ async fn change(
 /// Returns the port orders of all tenants, newest first. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/port-orders", tag = "porting", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<PortOrderView>)))]
-async fn list_all(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<PortOrderView>>, Problem> {
-    let view = |tenant, port: &PortOrder| view_of(&session, tenant, port);
-    Ok(session.respond(provider_page(&session, &session.view.commerce.ports, &page, view)?))
+async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let view = |tenant, port: &PortOrder| view_of(session, tenant, port);
+        provider_page(session, &session.view.commerce.ports, page, view)
+    })
+    .await
 }
 
 /// List a tenant's port orders
@@ -86,14 +87,13 @@ async fn list_all(
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/port-orders", tag = "porting",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<PortOrderView>)))]
-async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<PortOrderView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let view = |port: &PortOrder| view_of(&session, tenant, port);
-    Ok(session.respond(tenant_page(&session.view.commerce.ports, tenant, &page, view)?))
+async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let view = |port: &PortOrder| view_of(session, tenant, port);
+        tenant_page(&session.view.commerce.ports, tenant, page, view)
+    })
+    .await
 }
 
 /// Get a port order

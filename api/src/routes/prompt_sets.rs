@@ -14,10 +14,11 @@ use super::{Shared, blocking, objects};
 use crate::api::Api;
 use crate::change::{Upload, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::media_file::{self, is_document};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -44,15 +45,15 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the built-in languages, and those for which the provider has uploaded prompts.
 #[utoipa::path(get, path = "/v1/prompt-sets", tag = "speech", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<PromptSetView>)))]
-async fn list(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<PromptSetView>>, Problem> {
-    let after = page.after::<Language>()?;
-    let following = languages(&session.view).into_iter().filter(|language| Some(*language) > after);
-    let (found, next_cursor) = page.paginate(following, |language| *language)?;
-    let items = found.into_iter().map(|language| PromptSetView::of(&session.view, language)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+async fn list(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let after = page.after::<Language>()?;
+        let following = languages(&session.view).into_iter().filter(|language| Some(*language) > after);
+        let (found, next_cursor) = page.paginate(following, |language| *language)?;
+        let items = found.into_iter().map(|language| PromptSetView::of(&session.view, language)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// Get a prompt set

@@ -12,15 +12,15 @@ use super::cdrs::parse_time;
 use super::{Shared, blocking};
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{PhoneReportView, QualityRowView};
 
-type Report = Result<JsonResponse<List<QualityRowView>>, Problem>;
+type Report = Result<Vec<QualityRowView>, Problem>;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(of_all), Access::RESELLER, BodyLimit::None, ListKind::Whole);
@@ -74,9 +74,9 @@ pub(crate) struct PartyConditions {
 }
 
 impl PartyConditions {
-    pub(super) fn filter(self, session: &Session) -> Result<EndpointFilter, Problem> {
-        let given = |value: Option<String>| value.filter(|text| !text.trim().is_empty());
-        let (site, carrier, audio) = (given(self.site), given(self.carrier), given(self.audio));
+    pub(super) fn filter(&self, session: &Session) -> Result<EndpointFilter, Problem> {
+        let given = |value: &Option<String>| value.clone().filter(|text| !text.trim().is_empty());
+        let (site, carrier, audio) = (given(&self.site), given(&self.carrier), given(&self.audio));
         let (is_poor, has_fault) = (audio.as_deref() == Some("poor"), audio.as_deref() == Some("fault"));
         if audio.is_some() && !is_poor && !has_fault {
             return Err(Problem::bad_parameter("audio", "audio must be poor or fault"));
@@ -87,7 +87,7 @@ impl PartyConditions {
         if carrier.is_some() {
             session.require_operator()?;
         }
-        let (model, firmware) = (given(self.phone_model), given(self.firmware));
+        let (model, firmware) = (given(&self.phone_model), given(&self.firmware));
         Ok(EndpointFilter { model, firmware, site, carrier, is_poor, has_fault })
     }
 }
@@ -98,10 +98,15 @@ impl PartyConditions {
 /// come first.
 #[utoipa::path(get, path = "/v1/reports/quality", tag = "reports", params(QualityQuery, ReadConsistency),
     responses((status = 200, body = List<QualityRowView>)))]
-pub(crate) async fn of_all(api: Shared, session: Session, Query(query): Query<QualityQuery>) -> Report {
+pub(crate) async fn of_all(
+    api: Shared,
+    session: Session,
+    list: Listing,
+    Query(query): Query<QualityQuery>,
+) -> Listed {
     let visible = || session.view.tenants.by_name.values().copied().filter(|id| session.can_see_tenant(*id));
     let tenants: Option<Vec<TenantId>> = (!session.is_operator()).then(|| visible().collect());
-    report(&api, &session, tenants, &query).await
+    list.whole(report(&api, &session, tenants, &query).await?).await
 }
 
 /// Get a tenant's quality report
@@ -113,11 +118,12 @@ pub(crate) async fn of_all(api: Shared, session: Session, Query(query): Query<Qu
 pub(crate) async fn of_tenant(
     api: Shared,
     session: Session,
+    list: Listing,
     Path(tenant): Path<String>,
     Query(query): Query<QualityQuery>,
-) -> Report {
+) -> Listed {
     let (tenant, _) = session.tenant(&tenant)?;
-    report(&api, &session, Some(vec![tenant]), &query).await
+    list.whole(report(&api, &session, Some(vec![tenant]), &query).await?).await
 }
 
 async fn report(
@@ -142,7 +148,7 @@ async fn report(
     let rows = groups.into_iter().map(|(group, totals)| QualityRowView::of(&session.view, group, &totals));
     let mut items: Vec<QualityRowView> = rows.collect();
     items.sort_by_key(|row| Reverse((row.poor_calls, row.fault_calls, row.calls)));
-    Ok(session.respond(List { items, next_cursor: None }))
+    Ok(items)
 }
 
 /// List the phones' reports on a call
@@ -155,8 +161,9 @@ async fn report(
 pub(crate) async fn of_call(
     api: Shared,
     session: Session,
+    list: Listing,
     Path((tenant, id)): Path<(String, String)>,
-) -> Result<JsonResponse<List<PhoneReportView>>, Problem> {
+) -> Listed {
     let (tenant, _) = session.tenant(&tenant)?;
     let unknown = || Problem::not_found("the tenant has no CDR of this call");
     let (call, archive) = (id.parse::<CallId>().map_err(|_| unknown())?, api.cluster.archive());
@@ -169,7 +176,7 @@ pub(crate) async fn of_call(
         (!cdrs.is_empty()).then(|| published(&archive, &cdrs)).transpose()
     });
     let items = items.await??.ok_or_else(unknown)?;
-    Ok(session.respond(List { items, next_cursor: None }))
+    list.whole(items).await
 }
 
 fn published(archive: &Archive, cdrs: &[Cdr]) -> Result<Vec<PhoneReportView>, ArchiveError> {

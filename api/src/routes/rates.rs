@@ -15,12 +15,12 @@ use super::{Shared, blocking};
 use crate::api::Api;
 use crate::change::{Upload, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::session::Session;
 use crate::time::{parse_rfc3339, rfc3339};
 use crate::views::{ImportColumnView, LaterVersionView, PriceChangeView, RateImportView, RateVersionView};
 
@@ -265,21 +265,19 @@ fn diff(rates: &Rates, previous: &Rates) -> RateImportView {
 /// Returns the imported versions, latest first.
 #[utoipa::path(get, path = "/v1/rate-decks/{key}/versions", tag = "rate_decks",
     params(("key" = String, Path), ReadConsistency), responses((status = 200, body = List<RateVersionView>)))]
-pub(crate) async fn versions(
-    api: Shared,
-    session: Session,
-    Path(deck): Path<String>,
-) -> Result<JsonResponse<List<RateVersionView>>, Problem> {
-    session.require_operator()?;
-    find_deck(&session.view, &deck)?;
-    let (mut has_begun, now) = (false, api.cluster.now());
-    let version = |table: &RateTable| {
-        let is_over = has_begun;
-        has_begun |= table.since <= now;
-        RateVersionView::of(table, is_over, has_begun)
-    };
-    let items = session.view.rate_tables(&deck).map(version).collect();
-    Ok(session.respond(List { items, next_cursor: None }))
+pub(crate) async fn versions(api: Shared, list: Listing, Path(deck): Path<String>) -> Listed {
+    list.read(move |session, _| {
+        find_deck(&session.view, &deck)?;
+        let (mut has_begun, now) = (false, api.cluster.now());
+        let version = |table: &RateTable| {
+            let is_over = has_begun;
+            has_begun |= table.since <= now;
+            RateVersionView::of(table, is_over, has_begun)
+        };
+        let items = session.view.rate_tables(&deck).map(version).collect();
+        Ok(List { items, next_cursor: None })
+    })
+    .await
 }
 
 /// Withdraw a rate deck version

@@ -9,9 +9,10 @@ use utoipa::ToSchema;
 use super::{Shared, calls, objects, resources};
 use crate::change::{JsonRequest, WriteRequest, audit, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -42,13 +43,12 @@ pub(crate) struct RecordingStateBody {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings", tag = "recordings",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<RecordingView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<RecordingView>>, Problem> {
-    let (id, _) = session.tenant(&tenant)?;
-    resources::list_with(&session, id, &page, |one: &Recording| RecordingView::of(&session.view, id, one))
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (id, _) = session.tenant(&tenant)?;
+        resources::list_with(session, id, page, |one: &Recording| RecordingView::of(&session.view, id, one))
+    })
+    .await
 }
 
 /// Get a recording's details

@@ -9,10 +9,10 @@ use utoipa::IntoParams;
 
 use super::blocking;
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Query;
-use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::{RegisteredPhoneView, bound_or_asleep};
@@ -44,11 +44,7 @@ pub(crate) struct RuleConditions {
 /// conditions, it returns all registered phones.
 #[utoipa::path(get, path = "/v1/registered-phones", tag = "registrations", params(RuleConditions, ReadConsistency),
     responses((status = 200, body = List<RegisteredPhoneView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Query(given): Query<RuleConditions>,
-) -> Result<JsonResponse<List<RegisteredPhoneView>>, Problem> {
-    session.require_operator()?;
+pub(crate) async fn list(session: Session, list: Listing, Query(given): Query<RuleConditions>) -> Listed {
     let conditions = [given.model, given.firmware, given.firmware_min, given.firmware_max];
     let [model, firmware, firmware_min, firmware_max] = conditions.map(Option::unwrap_or_default);
     let rule = DeniedPhone { model, firmware, firmware_min, firmware_max, ..DeniedPhone::default() };
@@ -58,7 +54,7 @@ pub(crate) async fn list(
     }
     let view = session.view.clone();
     let items = blocking(move || matching(&view, rule.as_ref())).await?;
-    Ok(session.respond(List { items, next_cursor: None }))
+    list.whole(items).await
 }
 
 fn matching(view: &State, rule: Option<&DeniedPhone>) -> Vec<RegisteredPhoneView> {

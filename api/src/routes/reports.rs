@@ -13,16 +13,16 @@ use super::cdrs::parse_time;
 use super::{Shared, blocking};
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::TrafficView;
 use crate::views::traffic::{Viewer, traffic_views};
 
-type Report = Result<JsonResponse<List<TrafficView>>, Problem>;
+type Report = Result<Vec<TrafficView>, Problem>;
 
 /// The most days or hours in one report.
 const PERIODS_MAX: usize = 4_000;
@@ -58,6 +58,8 @@ pub(crate) struct ReportQuery {
     until: Option<String>,
     /// The IANA time zone of days and hours. The default is UTC.
     timezone: Option<String>,
+    /// Only the rows of this trunk. It needs `by=trunk`, because the other groupings are sums over all trunks.
+    trunk: Option<String>,
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -76,17 +78,18 @@ pub(crate) struct TenantQuery {
 pub(crate) async fn traffic(
     api: Shared,
     session: Session,
+    list: Listing,
     Query(query): Query<ReportQuery>,
     Query(only): Query<TenantQuery>,
-) -> Report {
+) -> Listed {
     let only = only.tenant.filter(|name| !name.is_empty()).map(|name| session.tenant(&name)).transpose()?;
     let only = only.map(|(id, _)| vec![id]);
     if session.is_operator() {
-        return report(&api, &session, Viewer::Operator, only, &query).await;
+        return list.whole(report(&api, &session, Viewer::Operator, only, &query).await?).await;
     }
     let mut customers = only.unwrap_or_else(|| session.view.tenants.by_name.values().copied().collect());
     customers.retain(|id| session.view.reseller(*id) == Some(session.identity.owner));
-    report(&api, &session, Viewer::Reseller, Some(customers), &query).await
+    list.whole(report(&api, &session, Viewer::Reseller, Some(customers), &query).await?).await
 }
 
 /// Get a tenant's usage report
@@ -98,11 +101,12 @@ pub(crate) async fn traffic(
 pub(crate) async fn usage(
     api: Shared,
     session: Session,
+    list: Listing,
     Path(tenant): Path<String>,
     Query(query): Query<ReportQuery>,
-) -> Report {
+) -> Listed {
     let (tenant, _) = session.tenant(&tenant)?;
-    report(&api, &session, Viewer::Tenant, Some(vec![tenant]), &query).await
+    list.whole(report(&api, &session, Viewer::Tenant, Some(vec![tenant]), &query).await?).await
 }
 
 async fn report(
@@ -117,6 +121,11 @@ async fn report(
     let until = parse_time("until", query.until.as_deref())?.unwrap_or(ClusterTime(u64::MAX));
     if until < since {
         return Err(Problem::bad_parameter("until", "until must not be before since"));
+    }
+    let trunk = query.trunk.as_deref().filter(|name| !name.is_empty());
+    if trunk.is_some() && by != GroupBy::Trunk {
+        let why = "trunk needs by=trunk, because the other groupings are sums over all trunks";
+        return Err(Problem::bad_parameter("trunk", why));
     }
     let (archive, view) = (api.cluster.archive(), session.view.clone());
     let items = blocking(move || {
@@ -137,7 +146,9 @@ async fn report(
         });
         Ok::<_, Problem>(rows.collect())
     });
-    Ok(session.respond(List { items: items.await??, next_cursor: None }))
+    let mut rows: Vec<TrafficView> = items.await??;
+    rows.retain(|row| trunk.is_none_or(|trunk| row.key == trunk));
+    Ok(rows)
 }
 
 fn time_zone(name: Option<&str>) -> Result<TimeZone, Problem> {

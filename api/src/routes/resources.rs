@@ -2,6 +2,7 @@
 //! get, put and delete operations.
 
 mod rights;
+mod row;
 mod table;
 
 use std::ops::Bound;
@@ -16,6 +17,7 @@ use crate::api::Api;
 use crate::caller_id;
 use crate::change::{JsonRequest, WriteRequest, schema_mismatch};
 use crate::config_edge::HostEnv;
+use crate::lists::Page;
 use crate::media_file::references;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
@@ -25,6 +27,7 @@ use crate::session::Session;
 use crate::warnings::{Warned, configure};
 
 pub(crate) use rights::Served;
+pub(super) use row::ResourceRow;
 pub(crate) use table::{ResourceSchema, add_to, schemas};
 
 /// A resource's fields as a request body gives them.
@@ -42,30 +45,24 @@ fn owner<'a>(session: &'a Session, tenant: &str) -> Result<(TenantId, &'a str), 
     session.tenant(tenant).map(|(id, tenant)| (id, tenant.domain.as_str()))
 }
 
-pub(super) fn list<T: ResourceTable>(
-    session: &Session,
+pub(super) fn list<'a, T: ResourceTable>(
+    session: &'a Session,
     tenant: &str,
     page: &PageQuery,
-) -> Result<JsonResponse<List<Value>>, Problem> {
-    let (owner, _) = owner(session, tenant)?;
-    list_with::<T, _>(session, owner, page, |one| to_json_for(session, owner, one))
+) -> Result<Page<'a>, Problem> {
+    let (tenant, _) = owner(session, tenant)?;
+    let List { items, next_cursor } =
+        list_with(session, tenant, page, |one: &'a T| ResourceRow { session, tenant, one })?;
+    Ok(Page::new(items, next_cursor))
 }
 
-/// Lists a resource type that has its own view type.
-pub(super) fn list_as<T: ResourceTable, V: for<'a> From<&'a T>>(
-    session: &Session,
-    tenant: &str,
-    page: &PageQuery,
-) -> Result<JsonResponse<List<V>>, Problem> {
-    list_with(session, session.tenant(tenant)?.0, page, |one: &T| one.into())
-}
-
-pub(super) fn list_with<T: ResourceTable, V>(
-    session: &Session,
+/// One page of the resources that the session may see, each as `view` shows it.
+pub(super) fn list_with<'a, T: ResourceTable, V>(
+    session: &'a Session,
     tenant: TenantId,
     page: &PageQuery,
-    to_json: impl Fn(&T) -> V,
-) -> Result<JsonResponse<List<V>>, Problem> {
+    view: impl Fn(&'a T) -> V,
+) -> Result<List<V>, Problem> {
     let from = match page.after::<String>()? {
         Some(key) => Bound::Excluded((tenant, key)),
         None => Bound::Included((tenant, String::new())),
@@ -74,8 +71,7 @@ pub(super) fn list_with<T: ResourceTable, V>(
     let following = following.take_while(|((of, _), _)| *of == tenant).map(|(_, one)| &**one);
     let following = following.filter(|one| is_visible(session, *one));
     let (found, next_cursor) = page.paginate(following, |one: &&T| one.key().to_owned())?;
-    let items = found.into_iter().map(to_json).collect();
-    Ok(session.respond(List { items, next_cursor }))
+    Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
 }
 
 fn is_visible<T: ResourceTable>(session: &Session, one: &T) -> bool {

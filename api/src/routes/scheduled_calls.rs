@@ -7,9 +7,10 @@ use tandem_state::config::{ScheduledCall, UserRole};
 use super::{Shared, resources};
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -29,12 +30,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/appointments", tag = "appointments",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<ScheduledCall>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<Value>>, Problem> {
-    resources::list::<ScheduledCall>(&session, &tenant, &page)
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.rows(move |session, page| resources::list::<ScheduledCall>(session, &tenant, page)).await
 }
 
 /// Get a scheduled call

@@ -124,7 +124,7 @@ impl Search {
         self.find(SearchKind::Trunk, Trunk::READ, rank, |one: &Trunk| (one.name.clone(), one.proxy.clone()))
     }
 
-    /// The best resources of one type, if the session has the role `required`. `describe` gives the label and the detail.
+    /// The best resources of one type, for the role `required` and above. `describe` gives the label and the detail.
     fn find<T: ResourceTable>(
         &self,
         kind: SearchKind,

@@ -13,9 +13,10 @@ use utoipa::ToSchema;
 use super::Shared;
 use crate::change::{JsonRequest, execute, read_body};
 use crate::freshness::ReadConsistency;
-use crate::page::{List, PageQuery};
+use crate::lists::{Listed, Listing};
+use crate::page::{LIMIT_MAX, List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -74,17 +75,16 @@ async fn send(
 /// Returns the SMS to and from all of the tenant's DIDs, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/sms", tag = "chat",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<SmsView>)))]
-async fn list(
-    api: Shared,
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<SmsView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let (archive, cursor, limit) = (api.cluster.archive(), page.cursor().map(str::to_owned), page.limit()?);
-    let found = super::blocking(move || archive.sms_messages(tenant, cursor.as_deref(), limit)).await??;
-    let items = found.items.into_iter().filter_map(|message| SmsView::of(&session.view, message)).collect();
-    Ok(session.respond(List { items, next_cursor: found.next_cursor }))
+async fn list(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let found =
+            api.cluster.archive().sms_messages(tenant, page.cursor(), page.limit()?.min(LIMIT_MAX))?;
+        let items =
+            found.items.into_iter().filter_map(|message| SmsView::of(&session.view, message)).collect();
+        Ok(List { items, next_cursor: found.next_cursor })
+    })
+    .await
 }
 
 /// Get an SMS

@@ -8,6 +8,7 @@ use tandem_state::{CallId, Reply};
 use super::{Shared, calls};
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
@@ -34,13 +35,13 @@ fn find_call(session: &Session, tenant: &str, id: &str) -> Result<CallId, Proble
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls/{id}/streams", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
     responses((status = 200, body = List<StreamView>)))]
-async fn list(
-    session: Session,
-    Path((tenant, id)): Path<(String, String)>,
-) -> Result<JsonResponse<List<StreamView>>, Problem> {
-    let call = find_call(&session, &tenant, &id)?;
-    let items = session.view.streams_of(call).map(|(key, stream)| StreamView::of(key, stream)).collect();
-    Ok(session.respond(List { items, next_cursor: None }))
+async fn list(list: Listing, Path((tenant, id)): Path<(String, String)>) -> Listed {
+    list.read(move |session, _| {
+        let call = find_call(session, &tenant, &id)?;
+        let items = session.view.streams_of(call).map(|(key, stream)| StreamView::of(key, stream)).collect();
+        Ok(List { items, next_cursor: None })
+    })
+    .await
 }
 
 /// Fork a call's audio to a listener

@@ -4,12 +4,9 @@ use tandem_state::State;
 use tandem_state::commerce::{Work, WorkStatus};
 
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
-use crate::problem::Problem;
-use crate::query::Query;
-use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::session::Session;
 use crate::time::rfc3339;
 use crate::views::task::{TaskKind, TaskView};
 
@@ -23,16 +20,15 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// relays, each with its last error. Tandem retries a task until it succeeds.
 #[utoipa::path(get, path = "/v1/tasks", tag = "health", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<TaskView>)))]
-async fn list(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<TaskView>>, Problem> {
-    session.require_operator()?;
-    let (view, after): (&State, u64) = (&session.view, page.after()?.unwrap_or_default());
-    let following = (1_u64..).zip(&view.commerce.work).filter(|(rank, _)| *rank > after);
-    let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
-    let items = found.into_iter().map(|(_, (work, status))| view_of(view, work, status)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+async fn list(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let (view, after): (&State, u64) = (&session.view, page.after()?.unwrap_or_default());
+        let following = (1_u64..).zip(&view.commerce.work).filter(|(rank, _)| *rank > after);
+        let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
+        let items = found.into_iter().map(|(_, (work, status))| view_of(view, work, status)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 fn view_of(view: &State, work: &Work, status: &WorkStatus) -> TaskView {

@@ -11,9 +11,10 @@ use super::Shared;
 use super::tokens::{self, TokenBody};
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::{Session, TokenIdentity};
@@ -32,21 +33,20 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// higher role than yours are not listed.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/tokens", tag = "tokens",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<TokenView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<TokenView>>, Problem> {
-    let (owner, _) = session.tenant(&tenant)?;
-    let after = page.after::<String>()?.unwrap_or_default();
-    let is_listed = |token: &&Token| token.id > after && !token.once && is_managed(&session, owner, token);
-    let following = session.view.all_of::<Token>(owner).filter(is_listed);
-    let (found, next_cursor) = page.paginate(following, |token| token.id.clone())?;
-    let view = |token: &Token| TokenView {
-        id: short_id(&tenant, &token.id).to_owned(),
-        ..TokenView::of(&session.view, owner, token)
-    };
-    Ok(session.respond(List { items: found.into_iter().map(view).collect(), next_cursor }))
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (owner, _) = session.tenant(&tenant)?;
+        let after = page.after::<String>()?.unwrap_or_default();
+        let is_listed = |token: &&Token| token.id > after && !token.once && is_managed(session, owner, token);
+        let following = session.view.all_of::<Token>(owner).filter(is_listed);
+        let (found, next_cursor) = page.paginate(following, |token| token.id.clone())?;
+        let view = |token: &Token| TokenView {
+            id: short_id(&tenant, &token.id).to_owned(),
+            ..TokenView::of(&session.view, owner, token)
+        };
+        Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
+    })
+    .await
 }
 
 /// Create a tenant's API token

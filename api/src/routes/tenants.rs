@@ -5,12 +5,14 @@ use std::ops::Bound;
 use serde_json::{Map, Value};
 use tandem_state::config::{Tenant, UserRole};
 
+use super::resources::ResourceRow;
 use super::{Shared, resources};
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing, Page};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::resale::Customer;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
@@ -32,21 +34,21 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the tenants that the token has access to.
 #[utoipa::path(get, path = "/v1/tenants", tag = "tenants", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<Tenant>)))]
-pub(crate) async fn list(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<Value>>, Problem> {
-    let from = page.after::<String>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session
-        .view
-        .tenants
-        .by_name
-        .range((from, Bound::Unbounded))
-        .filter(|(_, id)| session.can_see_tenant(**id));
-    let (found, next_cursor) = page.paginate(following, |(name, _)| (*name).clone())?;
-    let found = found.into_iter().filter_map(|(_, id)| Some((*id, session.view.tenant(*id)?)));
-    let items = found.map(|(id, tenant)| resources::to_json(&session.view, id, tenant)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+pub(crate) async fn list(list: Listing) -> Listed {
+    list.rows(|session, page| {
+        let from = page.after::<String>()?.map_or(Bound::Unbounded, Bound::Excluded);
+        let following = session
+            .view
+            .tenants
+            .by_name
+            .range((from, Bound::Unbounded))
+            .filter(|(_, id)| session.can_see_tenant(**id));
+        let (found, next_cursor) = page.paginate(following, |(name, _)| (*name).clone())?;
+        let found = found.into_iter().filter_map(|(_, id)| Some((*id, session.view.tenant(*id)?)));
+        let rows = found.map(|(tenant, one)| ResourceRow { session, tenant, one });
+        Ok(Page::new(rows.collect(), next_cursor))
+    })
+    .await
 }
 
 /// Get a tenant

@@ -12,9 +12,10 @@ use super::Shared;
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -154,17 +155,18 @@ impl TokenBody {
 /// Returns all tokens, without their secrets.
 #[utoipa::path(get, path = "/v1/tokens", tag = "tokens", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<TokenView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<TokenView>>, Problem> {
-    session.require_operator()?;
-    let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session.view.config.tokens.range((from, Bound::Unbounded));
-    let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
-    let items =
-        found.into_iter().map(|((owner, _), token)| TokenView::of(&session.view, *owner, token)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+pub(crate) async fn list(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
+        let following = session.view.config.tokens.range((from, Bound::Unbounded));
+        let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
+        let items = found
+            .into_iter()
+            .map(|((owner, _), token)| TokenView::of(&session.view, *owner, token))
+            .collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// Create an API token

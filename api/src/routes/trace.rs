@@ -6,10 +6,9 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::Shared;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
-use crate::query::Query;
-use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::switch::TraceSelection;
@@ -39,12 +38,8 @@ pub(crate) struct TraceQuery {
 /// masked. Each erasure of a person's data clears the trace.
 #[utoipa::path(get, path = "/v1/sip/trace", tag = "calls", params(TraceQuery),
     responses((status = 200, body = List<SipMessageView>)))]
-pub(crate) async fn trace(
-    api: Shared,
-    session: Session,
-    Query(query): Query<TraceQuery>,
-) -> Result<JsonResponse<List<SipMessageView>>, Problem> {
-    session.require_operator()?;
+pub(crate) async fn trace(api: Shared, session: Session, list: Listing) -> Listed {
+    let query: TraceQuery = list.own_query()?;
     let call =
         query.call.map(|id| id.parse().map_err(|_| Problem::bad_parameter("call", "call must be a call ID")));
     let host = query
@@ -59,5 +54,5 @@ pub(crate) async fn trace(
     let erased_at = session.view.privacy.erasures.get_max().map(|(_, erasure)| erasure.at);
     found.retain(|message| Some(message.at) > erased_at);
     let items = found.iter().map(|message| SipMessageView::of(&session.view, message)).collect();
-    Ok(session.respond(List { items, next_cursor: None }))
+    list.whole(items).await
 }

@@ -9,9 +9,10 @@ use utoipa::ToSchema;
 use super::{Shared, objects, resources};
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -46,15 +47,14 @@ pub(crate) struct VoicemailUpdate {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages", tag = "messages",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<VoicemailView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<VoicemailView>>, Problem> {
-    let (id, _) = session.tenant(&tenant)?;
-    resources::list_with(&session, id, &page, |one: &VoicemailMessage| {
-        VoicemailView::of(&session.view, id, one)
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (id, _) = session.tenant(&tenant)?;
+        resources::list_with(session, id, page, |one: &VoicemailMessage| {
+            VoicemailView::of(&session.view, id, one)
+        })
     })
+    .await
 }
 
 /// Get a voicemail message's details

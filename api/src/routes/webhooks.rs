@@ -12,9 +12,9 @@ use super::owned::OwnedPath;
 use super::session::NO_STORE;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::Query;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
@@ -51,12 +51,8 @@ macro_rules! paths {
                 description = "Returns the events that are being retried, and then the last 50 others, newest first.",
                 params($($parameters)*, PageQuery, ReadConsistency),
                 responses((status = 200, body = List<WebhookDeliveryView>)))]
-            async fn list(
-                session: Session,
-                path: OwnedPath,
-                Query(page): Query<PageQuery>,
-            ) -> Result<JsonResponse<List<WebhookDeliveryView>>, Problem> {
-                deliveries::list(&session, &path, &page)
+            async fn list(list: Listing, path: OwnedPath) -> Listed {
+                list.read(move |session, page| deliveries::list(session, &path, page)).await
             }
 
             #[utoipa::path(post, path = concat!($base, "/test"), tag = "webhooks",

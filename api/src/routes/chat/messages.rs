@@ -10,12 +10,13 @@ use utoipa::ToSchema;
 use super::chat_member;
 use crate::change::{JsonRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::routes::{Shared, blocking};
+use crate::routes::Shared;
 use crate::session::Session;
 use crate::views::chat::{ChatMessageView, SentChatView};
 
@@ -59,23 +60,21 @@ fn with_e164(view: &State, tenant: TenantId, key: ConversationKey) -> Conversati
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/chat/conversations/{conversation}/history", tag = "chat",
     params(("tenant" = String, Path), ("conversation" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<ChatMessageView>)))]
-async fn history(
-    api: Shared,
-    session: Session,
-    Path((tenant, id)): Path<(String, String)>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<ChatMessageView>>, Problem> {
-    let (tenant, own, key) = find(&session, &tenant, &id)?;
-    let (before, limit): (u64, usize) = (page.after()?.unwrap_or(u64::MAX), page.limit()?);
-    let Some((conversation, membership)) = session.view.readable_conversation(tenant, &own, &key) else {
-        return Ok(session.respond(List { items: Vec::new(), next_cursor: None }));
-    };
-    let numbers = membership.joined_after + 1..=conversation.messages.min(before.saturating_sub(1));
-    let (archive, thread) = (api.cluster.archive(), conversation.thread);
-    let found = blocking(move || archive.chat_messages(thread, numbers, limit + 1)).await??;
-    let (items, next_cursor) =
-        page.paginate(found.into_iter().map(ChatMessageView::from), |one| one.number)?;
-    Ok(session.respond(List { items, next_cursor }))
+async fn history(api: Shared, list: Listing, Path((tenant, id)): Path<(String, String)>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, own, key) = find(session, &tenant, &id)?;
+        let (before, limit): (u64, usize) = (page.after()?.unwrap_or(u64::MAX), page.limit()?);
+        let Some((conversation, membership)) = session.view.readable_conversation(tenant, &own, &key) else {
+            return Ok(List { items: Vec::new(), next_cursor: None });
+        };
+        let numbers = membership.joined_after + 1..=conversation.messages.min(before.saturating_sub(1));
+        let (archive, thread) = (api.cluster.archive(), conversation.thread);
+        let found = archive.chat_messages(thread, numbers, limit + 1)?;
+        let (items, next_cursor) =
+            page.paginate(found.into_iter().map(ChatMessageView::from), |one| one.number)?;
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// A message to send.

@@ -6,18 +6,17 @@ use tandem_state::billing::money::Money;
 use tandem_state::commerce::{Action, NewPayment, Payment, PaymentMethod, PaymentState, TenantAction};
 
 use super::{
-    PaymentList, PaymentResult, find, invoice_number, open_amount, page_of, parse_id, start_with_amount,
-    wait_until,
+    PaymentResult, find, invoice_number, open_amount, page_of, parse_id, start_with_amount, wait_until,
 };
 use crate::change::{JsonRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
-use crate::session::Session;
 use crate::views::payment::{BankTransferBody, PaymentView, RefundBody};
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -31,11 +30,14 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the payments of all tenants, newest first. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/payments", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<PaymentView>)))]
-pub(crate) async fn list_all(session: Session, Query(page): Query<PageQuery>) -> PaymentList {
-    let all = session.view.commerce.payments.iter().map(|((tenant, _), payment)| (*tenant, &**payment));
-    let mut visible: Vec<_> = all.filter(|(tenant, _)| session.sells_to(*tenant)).collect();
-    visible.sort_unstable_by_key(|(_, payment)| Reverse(payment.id));
-    page_of(&session, &page, visible.into_iter())
+pub(crate) async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let all = session.view.commerce.payments.iter().map(|((tenant, _), payment)| (*tenant, &**payment));
+        let mut visible: Vec<_> = all.filter(|(tenant, _)| session.sells_to(*tenant)).collect();
+        visible.sort_unstable_by_key(|(_, payment)| Reverse(payment.id));
+        page_of(session, page, visible.into_iter())
+    })
+    .await
 }
 
 /// Enter a bank transfer

@@ -13,9 +13,10 @@ use super::{Fields, PROVIDER, Served};
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listing, Page};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, Handler, ListKind, RouteTable};
 use crate::routes::Shared;
@@ -30,7 +31,7 @@ type Place = (String, String);
 /// The operations of one resource type.
 #[derive(Clone, Copy)]
 struct Operations {
-    list: fn(&Session, &str, &PageQuery) -> Read<List<Value>>,
+    list: for<'a> fn(&'a Session, &str, &PageQuery) -> Result<Page<'a>, Problem>,
     show: fn(&Session, &str, &str) -> Read<Value>,
     put: fn(Shared, Place, JsonRequest<Fields>) -> Written<JsonResponse<Value>>,
     remove: fn(Shared, Place, WriteRequest) -> Written<NoContent>,
@@ -50,12 +51,9 @@ impl Operations {
 
     fn for_tenants(self, verb: Verb, method: MethodFilter) -> MethodRouter<Api> {
         match verb {
-            Verb::List => on(
-                method,
-                move |session: Session, Path(tenant): Path<String>, Query(page): Query<PageQuery>| async move {
-                    (self.list)(&session, &tenant, &page)
-                },
-            ),
+            Verb::List => on(method, move |list: Listing, Path(tenant): Path<String>| {
+                list.rows(move |session, page| (self.list)(session, &tenant, page))
+            }),
             Verb::Show => on(method, move |session: Session, Path((tenant, key)): Path<Place>| async move {
                 (self.show)(&session, &tenant, &key)
             }),
@@ -72,8 +70,8 @@ impl Operations {
 
     fn for_provider(self, verb: Verb, method: MethodFilter) -> MethodRouter<Api> {
         match verb {
-            Verb::List => on(method, move |session: Session, Query(page): Query<PageQuery>| async move {
-                (self.list)(&session, PROVIDER, &page)
+            Verb::List => on(method, move |list: Listing| {
+                list.rows(move |session, page| (self.list)(session, PROVIDER, page))
             }),
             Verb::Show => on(method, move |session: Session, Path(key): Path<String>| async move {
                 (self.show)(&session, PROVIDER, &key)

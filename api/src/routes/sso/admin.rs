@@ -8,9 +8,9 @@ use tandem_state::integrations::identity::IdentityAction;
 use crate::api::Api;
 use crate::change::{WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::Query;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
@@ -45,12 +45,8 @@ macro_rules! paths {
                 summary = concat!("List the linked users of ", $which),
                 params($($parameters)*, PageQuery, ReadConsistency),
                 responses((status = 200, body = List<IdentityLinkView>)))]
-            async fn list(
-                session: Session,
-                path: OwnedPath,
-                Query(page): Query<PageQuery>,
-            ) -> Result<JsonResponse<List<IdentityLinkView>>, Problem> {
-                super::list(&session, &path, &page)
+            async fn list(list: Listing, path: OwnedPath) -> Listed {
+                list.read(move |session, page| super::list(session, &path, page)).await
             }
 
             #[utoipa::path(delete, path = concat!($base, "/links/{email}"), tag = "identity_providers",
@@ -99,18 +95,14 @@ async fn check(
     Ok(session.respond(IdentityProviderTestView { error }))
 }
 
-fn list(
-    session: &Session,
-    path: &OwnedPath,
-    page: &PageQuery,
-) -> Result<JsonResponse<List<IdentityLinkView>>, Problem> {
+fn list(session: &Session, path: &OwnedPath, page: &PageQuery) -> Result<List<IdentityLinkView>, Problem> {
     let (owner, provider) = path.find::<IdentityProvider>(session)?;
     let after: String = page.after()?.unwrap_or_default();
     let following = session.view.links_of(owner, provider).filter(|(email, _)| *email > after.as_str());
     let following =
         following.map(|(email, subject)| IdentityLinkView { email: email.into(), subject: subject.into() });
     let (items, next_cursor) = page.paginate(following, |link| link.email.clone())?;
-    Ok(session.respond(List { items, next_cursor }))
+    Ok(List { items, next_cursor })
 }
 
 async fn unlink(

@@ -51,13 +51,13 @@ pub(super) fn list(
     session: &Session,
     path: &OwnedPath,
     page: &PageQuery,
-) -> Result<JsonResponse<List<WebhookDeliveryView>>, Problem> {
+) -> Result<List<WebhookDeliveryView>, Problem> {
     let (owner, webhook) = path.find::<Webhook>(session)?;
     let after: u64 = page.after()?.unwrap_or_default();
     let following =
         (1_u64..).zip(session.view.deliveries_of(owner, &webhook.name)).filter(|(rank, _)| *rank > after);
     let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
-    Ok(session.respond(List { items: found.into_iter().map(|(_, one)| one.into()).collect(), next_cursor }))
+    Ok(List { items: found.into_iter().map(|(_, one)| one.into()).collect(), next_cursor })
 }
 
 pub(super) async fn send_test(

@@ -1,0 +1,127 @@
+//! Finds the rows that a request selects. All of this blocks, and runs on a worker.
+
+use std::time::Instant;
+
+use super::order::Order;
+use super::routes::ListRoute;
+use super::rows::Page;
+use super::selection::Selection;
+use super::{Pager, Rendered};
+use crate::page::{LIMIT_MAX, PageQuery};
+use crate::problem::Problem;
+use crate::session::Session;
+use crate::workers::Priority;
+
+/// The most records of the archive that are sorted.
+const SORTED_MAX: usize = 50_000;
+/// The most pages of the archive that one search reads.
+const SCANNED_PAGES_MAX: usize = 200;
+
+pub(super) struct Search {
+    pub(super) route: &'static ListRoute,
+    pub(super) session: Session,
+    pub(super) read: Box<Pager>,
+    pub(super) selection: Selection,
+    /// When the request times out, which does not stop a worker.
+    pub(super) deadline: Instant,
+}
+
+/// All rows that match.
+pub(super) struct Matches<'a> {
+    /// The JSON of the matches before the last page. A list in memory has only one page.
+    earlier: Vec<Vec<u8>>,
+    last: Page<'a>,
+    order: Order,
+}
+
+impl Matches<'_> {
+    /// The JSON of up to `limit` matches, from the rank `first` on.
+    pub(super) fn select(self, first: usize, limit: usize) -> impl Iterator<Item = Vec<u8>> {
+        let Matches { mut earlier, last, order } = self;
+        order.select(first, limit).into_iter().filter_map(move |at| match at.checked_sub(earlier.len()) {
+            Some(at) => last.row(at).map(|row| row.json()),
+            None => earlier.get_mut(at).map(std::mem::take),
+        })
+    }
+}
+
+impl Search {
+    /// A long scan of the archive shares locks with its writer, so it must not be slowed down.
+    pub(super) fn priority(&self) -> Priority {
+        if self.route.is_archive { Priority::Normal } else { Priority::Low }
+    }
+
+    /// The page that the caller asks for. Unless the archive is read in its own order, the cursor is an offset.
+    pub(super) fn page(&self, page: &PageQuery) -> Result<Rendered, Problem> {
+        if self.route.is_archive && self.selection.sort.is_none() {
+            return self.scan(page);
+        }
+        let matches = self.all()?;
+        let bad =
+            || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of the same search");
+        let offset =
+            |cursor: &str| cursor.strip_prefix("at").and_then(|offset| offset.parse().ok()).ok_or_else(bad);
+        let first: usize = page.cursor().map_or(Ok(0), offset)?;
+        let limit = if self.route.is_paged { page.limit()? } else { usize::MAX };
+        let (next, total) = (first.saturating_add(limit), matches.order.count());
+        let items = matches.select(first, limit).collect();
+        Ok(Rendered { items, next_cursor: (next < total).then(|| format!("at{next}")), total: Some(total) })
+    }
+
+    /// The matches among the `limit` rows after a cursor of the route.
+    pub(super) fn matches_after(&self, cursor: Option<String>, limit: usize) -> Result<Rendered, Problem> {
+        let (page, mut matcher) =
+            ((self.read)(&self.session, &PageQuery::at(cursor, limit))?, self.selection.matcher());
+        let items = page.rows().filter(|row| matcher.matches(*row)).map(|row| row.json()).collect();
+        Ok(Rendered { items, next_cursor: page.next_cursor, total: None })
+    }
+
+    /// Reads on from the caller's cursor until the page is full.
+    fn scan(&self, page: &PageQuery) -> Result<Rendered, Problem> {
+        let (limit, mut cursor, mut items) = (page.limit()?, page.cursor().map(str::to_owned), Vec::new());
+        for _ in 0..if self.selection.has_conditions() { SCANNED_PAGES_MAX } else { 1 } {
+            self.check_deadline()?;
+            let found = self.matches_after(cursor, limit - items.len())?;
+            items.extend(found.items);
+            cursor = found.next_cursor;
+            if cursor.is_none() || items.len() >= limit {
+                break;
+            }
+        }
+        Ok(Rendered { items, next_cursor: cursor, total: None })
+    }
+
+    pub(super) fn all(&self) -> Result<Matches<'_>, Problem> {
+        let (mut order, mut matcher) = (Order::new(self.selection.is_descending), self.selection.matcher());
+        let (mut earlier, mut cursor) = (Vec::new(), None);
+        loop {
+            self.check_deadline()?;
+            let extent =
+                if self.route.is_archive { PageQuery::at(cursor, LIMIT_MAX) } else { PageQuery::all(cursor) };
+            let page = (self.read)(&self.session, &extent)?;
+            let is_last = page.next_cursor.is_none();
+            for (at, row) in page.rows().enumerate() {
+                if matcher.matches(row) {
+                    order.push(earlier.len() + if is_last { at } else { 0 }, matcher.sort_key(row));
+                    earlier.extend((!is_last).then(|| row.json()));
+                }
+            }
+            if self.route.is_archive && order.count() > SORTED_MAX {
+                let why = format!("more than {SORTED_MAX} records match; narrow the search, or omit sort");
+                return Err(Problem::bad_parameter("sort", why));
+            }
+            if is_last {
+                return Ok(Matches { earlier, last: page, order });
+            }
+            cursor = page.next_cursor;
+        }
+    }
+
+    fn check_deadline(&self) -> Result<(), Problem> {
+        if Instant::now() < self.deadline {
+            Ok(())
+        } else {
+            Err(Problem::timeout("the search timed out; narrow it"))
+        }
+    }
+}
