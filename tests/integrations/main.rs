@@ -27,6 +27,7 @@ mod postgres_feed;
 mod push;
 mod push_faults;
 mod quality_reports;
+mod request_memory;
 mod single_sign_on;
 mod site_phones;
 mod sms;
