@@ -2,7 +2,7 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub reports"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports"  a part
 #
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
@@ -14,7 +14,7 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub reports}
+only=${BENCH_ONLY:-register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports}
 rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
 if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
 
@@ -533,6 +533,50 @@ bench_scrub() {
     stop "$tandem"
 }
 
+list_pages() { # list_pages TOKEN QUERY COUNT: requests the page on one connection, and prints each status and time
+    curl -s -o /dev/null -w '%{http_code} %{time_total}\n' -H "Authorization: Bearer $1" \
+        "http://127.0.40.1:8080/v1/tenants/big/extensions?$2&nth=[1-$3]"
+}
+
+# A sorted or searched page of a large tenant, and what ten clients that request such pages do to another tenant's calls.
+bench_lists() {
+    local common=(--local 127.0.0.41:5099 --domain "$domain" --first 1000 --count 500 --calls "$calls" --rate 50 --hold 1
+        --target 127.0.40.1:5060) size token query alone beside clients client round
+    local -A queries=([sort]='sort=-name' [search]='q=person+12' [both]='q=person&sort=name&cursor=at2500')
+    for size in 5000 50000; do
+        tandem_up
+        jq -n --argjson size "$size" '{tenants: [{name: "big", domain: "big.example", extensions: [range($size) |
+            {number: "\(100000 + .)", name: "Person \(. * 7919 % $size)", password: env.PHONES_PASSWORD}]}]}' | configure
+        token=$(curl -sf --json '{"tenant": "big"}' http://127.0.40.1:8080/v1/tokens \
+            -H "Authorization: Bearer $(jq -r .admin_token "$work/cluster/credentials.json")" | jq -r .token)
+        "$phones" calls "${common[@]}" >/dev/null
+        for round in $(seq "$rounds"); do
+            say "lists of $size extensions, round $round"
+            for query in "${!queries[@]}"; do
+                note "lists/$size/$query" "$(list_pages "$token" "${queries[$query]}" 21 | sort -gk2 |
+                    awk '$1 != 200 { failed = 1 } NR == 11 { ms = $2 * 1000 } END { print failed ? "-" : ms }')"
+            done
+            alone=$("$phones" calls "${common[@]}")
+            clients=()
+            for client in $(seq 10); do
+                if ((client % 2)); then query=${queries[sort]}; else query=${queries[search]}; fi
+                start "lists.$client" curl -s -o /dev/null -w '%{stderr}%{http_code}\n' -H "Authorization: Bearer $token" \
+                    "http://127.0.40.1:8080/v1/tenants/big/extensions?$query&nth=[1-10000000]"
+                clients+=("$pid")
+            done
+            beside=$("$phones" calls "${common[@]}")
+            for client in "${clients[@]}"; do stop "$client"; done
+            sound Tandem "$alone"
+            sound Tandem "$beside"
+            take "$alone" "lists/$size/alone" .setup_ms.p99
+            take "$beside" "lists/$size/beside" .setup_ms.p99
+            take "$beside" "lists/$size/percent" ".setup_ms.p99 / $(jq .setup_ms.p99 <<<"$alone") * 100"
+            note "lists/$size/pages" "$(cat "$work"/lists.* | grep -cx 200)"
+        done
+        stop "$tandem"
+    done
+}
+
 bench_reports() {
     local size own peer query
     for size in $((commands / 10)) $commands; do
@@ -672,6 +716,17 @@ table() { # table PART
         row '... while all three nodes scrub, ms' scrub/during - ''
         row '... in % of that without (goal: at most 110)' scrub/percent - ''
         ;;
+    lists)
+        for size in 5000 50000; do
+            row "$size extensions: a page sorted by name, ms (goal: at most 25)" "lists/$size/sort" - ''
+            row '... a searched page, ms' "lists/$size/search" - ''
+            row '... a later page of a search that matches all, sorted, ms' "lists/$size/both" - ''
+            row '... set-up p99 at 50 calls per second, alone, ms' "lists/$size/alone" - ''
+            row '... beside ten clients that request such pages, ms' "lists/$size/beside" - ''
+            row '... in % of that alone (goal: at most 120)' "lists/$size/percent" - ''
+            row '... pages that those clients got meanwhile' "lists/$size/pages" - ''
+        done
+        ;;
     reports)
         for size in $((commands / 10)) $commands; do
             beside() { row "$1" "reports/$size/$2" "reports/$size/$2/sqlite" 'SQLite with indexes'; }
@@ -709,7 +764,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub reports; do section $part; done >"$work/section"
+for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }
