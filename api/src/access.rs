@@ -1,4 +1,4 @@
-//! Who may call a route. [`crate::session`] decides which tenants and extensions a token can see.
+//! The rights that a route requires. [`crate::session`] decides which tenants and extensions a token can see.
 
 use axum::http::Method;
 use tandem_state::config::UserRole;

@@ -28,7 +28,7 @@ const TENANT_TABLE_MAX: usize = 256 * KIB;
 /// How long the rest of a refused body is discarded.
 const DISCARD_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// What a route accepts as its body.
+/// The kind and the maximum size of the body that a route accepts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum BodyLimit {
     /// The route has no body. A small one, such as `{}`, is ignored.
@@ -67,7 +67,7 @@ impl BodyLimit {
         let allowed = size.saturating_mul(COST_FACTOR).max(COST_MAX);
         match self {
             BodyLimit::None | BodyLimit::Text(_) | BodyLimit::Bulk if size <= SMALL => 0,
-            // A webhook is parsed only if its signature is valid. Strangers must not be able to reserve more.
+            // A webhook is parsed only if its signature is valid. An unauthenticated source reserves no more.
             _ if matches!(client, Client::Host(_)) => size,
             BodyLimit::None | BodyLimit::Text(_) | BodyLimit::Bulk => {
                 size.saturating_mul(json_cost::FACTOR).min(allowed)

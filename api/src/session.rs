@@ -116,7 +116,7 @@ impl Session {
         }
     }
 
-    /// Whose share of the node the request counts against.
+    /// The client whose share the request counts against.
     pub(crate) fn client(&self) -> Client {
         if self.is_operator() { Client::Operator } else { Client::Tenant(self.identity.owner) }
     }

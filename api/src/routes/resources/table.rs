@@ -128,7 +128,7 @@ fn add<T: Served, P: utoipa::Path + SchemaReferences + Tags<'static>>(
     table.route(handler, access, body, list);
 }
 
-/// What the OpenAPI document needs to know about a resource type.
+/// The parts of a resource type that complete its schema in the OpenAPI document.
 pub(crate) struct ResourceSchema {
     pub(crate) name: String,
     /// The field that a body may omit, because the path gives it.
