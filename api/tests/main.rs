@@ -12,6 +12,7 @@ mod guards;
 mod http;
 mod imports;
 mod isolation;
+mod limits;
 mod line_tests;
 mod lists;
 mod node;

@@ -8,27 +8,29 @@ use std::time::Duration;
 use serde::Deserialize;
 use tandem_state::privacy::{Person, PrivacyAction};
 use tandem_state::{Reply, TenantId};
-use tokio::sync::{Semaphore, SemaphorePermit};
 use utoipa::{IntoParams, ToSchema};
 
 use super::Shared;
 use crate::api::Api;
 use crate::change::{JsonRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
+use crate::shares::Permit;
 use crate::views::erasure::ErasureView;
 
-/// Previews and exports read whole streams of the archive, so few may run at once.
-static SCANS: Semaphore = Semaphore::const_new(2);
 const SCAN_WAIT: Duration = Duration::from_secs(5);
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(list, erase)).routes(routes!(preview::show)).routes(routes!(export::download))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(erase), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    export::add_to(table);
+    preview::add_to(table);
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -51,8 +53,10 @@ fn person(session: &Session, tenant: &str, number: &str) -> Result<Person, Probl
     Ok(session.view.person(session.tenant(tenant)?.0, number)?)
 }
 
-async fn scan_permit() -> Result<SemaphorePermit<'static>, Problem> {
-    let permit = tokio::time::timeout(SCAN_WAIT, SCANS.acquire()).await.ok().and_then(Result::ok);
+/// Previews and exports read whole streams of the archive, so few may run at once.
+async fn scan_permit(api: &Api, session: &Session) -> Result<Permit, Problem> {
+    let permit = api.pools.personal_data.take(session.client(), 1);
+    let permit = tokio::time::timeout(SCAN_WAIT, permit).await.ok().and_then(Result::ok);
     permit.ok_or_else(|| {
         Problem::too_many("this node is busy with other exports; wait, or use another node", 30)
     })
@@ -64,17 +68,18 @@ async fn scan_permit() -> Result<SemaphorePermit<'static>, Problem> {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/erasures", tag = "personal_data",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<ErasureView>)))]
-async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<ErasureView>>, Problem> {
-    let (tenant, before): (TenantId, u64) = (session.tenant(&tenant)?.0, page.after()?.unwrap_or(u64::MAX));
-    let all = session.view.privacy.erasures.iter().rev();
-    let own = all.filter(|(id, erasure)| **id < before && erasure.tenant == tenant);
-    let (found, next_cursor) = page.paginate(own, |(id, _)| **id)?;
-    let items = found.into_iter().map(|(id, erasure)| ErasureView::of(&session.view, *id, erasure)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, before): (TenantId, u64) =
+            (session.tenant(&tenant)?.0, page.after()?.unwrap_or(u64::MAX));
+        let all = session.view.privacy.erasures.iter().rev();
+        let own = all.filter(|(id, erasure)| **id < before && erasure.tenant == tenant);
+        let (found, next_cursor) = page.paginate(own, |(id, _)| **id)?;
+        let items =
+            found.into_iter().map(|(id, erasure)| ErasureView::of(&session.view, *id, erasure)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// Erase a person's data

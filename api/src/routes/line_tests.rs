@@ -8,14 +8,14 @@ use tandem_state::{ClusterTime, Principal, TenantId};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::token;
 use crate::views::line_test::LineTestView;
@@ -24,8 +24,12 @@ const CALLS: u32 = 20;
 const VALID_S: u64 = 7 * 24 * 3_600;
 const VALID_S_MAX: u64 = 30 * 24 * 3_600;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    prospect::add_to(router.routes(routes!(list, create)).routes(routes!(show, remove)))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(create), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(show), Access::RESELLER, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::RESELLER, BodyLimit::None, ListKind::No);
+    prospect::add_to(table);
 }
 
 /// A request for a line test's link.
@@ -45,20 +49,20 @@ struct LineTestBody {
 /// Returns the links with their newest results, newest link first. A reseller sees only its own.
 #[utoipa::path(get, path = "/v1/line-tests", tag = "line_tests", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<LineTestView>)))]
-async fn list(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<LineTestView>>, Problem> {
-    let (view, after) = (&session.view, page.after::<(ClusterTime, String)>()?);
-    let follows = |created, id| after.as_ref().is_none_or(|(at, last)| (created, id) < (*at, last));
-    let links = view.integrations.line_tests.iter();
-    let mut links: Vec<_> =
-        links.filter(|(id, link)| is_visible(&session, link) && follows(link.created, *id)).collect();
-    links.sort_by_key(|(id, link)| std::cmp::Reverse((link.created, *id)));
-    let (found, next_cursor) =
-        page.paginate(links.into_iter(), |(id, link)| (link.created, String::clone(id)))?;
-    let items = found.into_iter().map(|(id, link)| LineTestView::of(view, id, link, true)).collect();
-    Ok(session.respond(List { items, next_cursor }))
+async fn list(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let (view, after) = (&session.view, page.after::<(ClusterTime, String)>()?);
+        let follows = |created, id| after.as_ref().is_none_or(|(at, last)| (created, id) < (*at, last));
+        let links = view.integrations.line_tests.iter();
+        let mut links: Vec<_> =
+            links.filter(|(id, link)| is_visible(session, link) && follows(link.created, *id)).collect();
+        links.sort_by_key(|(id, link)| std::cmp::Reverse((link.created, *id)));
+        let (found, next_cursor) =
+            page.paginate(links.into_iter(), |(id, link)| (link.created, String::clone(id)))?;
+        let items = found.into_iter().map(|(id, link)| LineTestView::of(view, id, link, true)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
 }
 
 /// Create a line test

@@ -11,28 +11,41 @@ use tandem_state::{Command, FileHash};
 
 use super::{Shared, blocking, resources};
 use crate::api::Api;
-use crate::change::{MediaUpload, Upload, WriteRequest, execute};
+use crate::change::{Upload, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::media_file::{self, FileError, document, is_document, references};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::ObjectView;
 use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::SUPERVISOR, BodyLimit::None, ListKind::Paged);
+    table.route(
+        handler!(show).also_returns(&["application/pdf"]),
+        Access::SUPERVISOR,
+        BodyLimit::None,
+        ListKind::No,
+    );
+    table.route(handler!(put), Access::TENANT_ADMIN, BodyLimit::Media, ListKind::No);
+    table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
 
 /// List a tenant's files
 ///
 /// Returns the uploaded audio prompts and fax documents.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/objects", tag = "objects",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<ObjectView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<ObjectView>>, Problem> {
-    resources::list_as::<Object, ObjectView>(&session, &tenant, &page)
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        resources::list_with(session, session.tenant(&tenant)?.0, page, |one: &Object| ObjectView::from(one))
+    })
+    .await
 }
 
 /// Download a file
@@ -62,9 +75,8 @@ pub(crate) async fn show(
 pub(crate) async fn put(
     api: Shared,
     Path((tenant, name)): Path<(String, String)>,
-    upload: MediaUpload,
+    Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<ObjectView>, Problem> {
-    let Upload { session, key, bytes, _permit } = upload.0;
     let (id, _) = session.tenant(&tenant)?;
     let bytes = blocking(move || media_file::prepare(bytes)).await?.map_err(refusal)?;
     references::check_upload(&session.view, id, &name, is_document(&bytes))?;

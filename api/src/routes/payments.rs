@@ -21,11 +21,12 @@ use super::Shared;
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::payment::{PaymentBody, PaymentView};
 
@@ -33,20 +34,16 @@ use crate::views::payment::{PaymentBody, PaymentView};
 const GATEWAY_WAIT: Duration = Duration::from_secs(10);
 
 type PaymentResult = Result<JsonResponse<PaymentView>, Problem>;
-type PaymentList = Result<JsonResponse<List<PaymentView>>, Problem>;
+type PaymentList = Result<List<PaymentView>, Problem>;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(list, create))
-        .routes(routes!(show))
-        .routes(routes!(cancel))
-        .routes(routes!(staff::list_all))
-        .routes(routes!(staff::enter_transfer))
-        .routes(routes!(staff::refund))
-        .routes(routes!(settings::show, settings::put))
-        .routes(routes!(settings::add_card))
-        .routes(routes!(settings::remove_card))
-        .routes(routes!(webhook::receive))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(create), Access::PAYER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(cancel), Access::PAYER, BodyLimit::None, ListKind::No);
+    settings::add_to(table);
+    staff::add_to(table);
+    webhook::add_to(table);
 }
 
 /// List a tenant's payments
@@ -54,13 +51,12 @@ pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
 /// Returns card payments and bank transfers, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/payments", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<PaymentView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> PaymentList {
-    let (tenant, _) = session.tenant(&tenant)?;
-    page_of(&session, &page, session.view.payments(tenant).rev().map(|payment| (tenant, payment)))
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        page_of(session, page, session.view.payments(tenant).rev().map(|payment| (tenant, payment)))
+    })
+    .await
 }
 
 fn page_of<'a>(
@@ -72,7 +68,7 @@ fn page_of<'a>(
     let following = newest_first.filter(|(_, payment)| last.is_none_or(|last| payment.id < last));
     let (found, next_cursor) = page.paginate(following, |(_, payment)| payment.id)?;
     let view = |(tenant, payment)| PaymentView::of(&session.view, tenant, payment, session.sells_to(tenant));
-    Ok(session.respond(List { items: found.into_iter().map(view).collect(), next_cursor }))
+    Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
 }
 
 /// Get a payment

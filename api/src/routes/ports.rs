@@ -13,27 +13,28 @@ use super::commerce::{act, provider_page, record_id, tenant_page};
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::port::{PortCommentBody, PortOrderBody, PortOrderView, PortProgressBody};
 
 type PortResponse = Result<JsonResponse<PortOrderView>, Problem>;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router
-        .routes(routes!(list_all))
-        .routes(routes!(list, create))
-        .routes(routes!(show, edit))
-        .routes(routes!(documents::upload))
-        .routes(routes!(documents::download))
-        .routes(routes!(comment))
-        .routes(routes!(submit))
-        .routes(routes!(cancel))
-        .routes(routes!(progress))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(create), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(edit), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(comment), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(submit), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(cancel), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(progress), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
+    documents::add_to(table);
 }
 
 fn view_of(session: &Session, tenant: TenantId, port: &PortOrder) -> PortOrderView {
@@ -72,12 +73,12 @@ async fn change(
 /// Returns the port orders of all tenants, newest first. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/port-orders", tag = "porting", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<PortOrderView>)))]
-async fn list_all(
-    session: Session,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<PortOrderView>>, Problem> {
-    let view = |tenant, port: &PortOrder| view_of(&session, tenant, port);
-    Ok(session.respond(provider_page(&session, &session.view.commerce.ports, &page, view)?))
+async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let view = |tenant, port: &PortOrder| view_of(session, tenant, port);
+        provider_page(session, &session.view.commerce.ports, page, view)
+    })
+    .await
 }
 
 /// List a tenant's port orders
@@ -86,14 +87,13 @@ async fn list_all(
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/port-orders", tag = "porting",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<PortOrderView>)))]
-async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<PortOrderView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let view = |port: &PortOrder| view_of(&session, tenant, port);
-    Ok(session.respond(tenant_page(&session.view.commerce.ports, tenant, &page, view)?))
+async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let view = |port: &PortOrder| view_of(session, tenant, port);
+        tenant_page(&session.view.commerce.ports, tenant, page, view)
+    })
+    .await
 }
 
 /// Get a port order

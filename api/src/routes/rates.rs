@@ -15,14 +15,20 @@ use super::{Shared, blocking};
 use crate::api::Api;
 use crate::change::{Upload, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
-use crate::session::Session;
-use crate::table_upload::TableUpload;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::time::{parse_rfc3339, rfc3339};
 use crate::views::{ImportColumnView, LaterVersionView, PriceChangeView, RateImportView, RateVersionView};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(import), Access::OPERATOR, BodyLimit::Table, ListKind::No);
+    table.route(handler!(versions), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
 
 /// Options for a rate deck import.
 #[derive(Debug, Deserialize, IntoParams)]
@@ -69,7 +75,7 @@ pub(crate) async fn import(
     api: Shared,
     Path(deck): Path<String>,
     Query(options): Query<ImportOptions>,
-    TableUpload(Upload { session, key, bytes, _permit }): TableUpload,
+    Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<RateImportView>, Problem> {
     session.require_operator()?;
     let config = find_deck(&session.view, &deck)?;
@@ -259,21 +265,19 @@ fn diff(rates: &Rates, previous: &Rates) -> RateImportView {
 /// Returns the imported versions, latest first.
 #[utoipa::path(get, path = "/v1/rate-decks/{key}/versions", tag = "rate_decks",
     params(("key" = String, Path), ReadConsistency), responses((status = 200, body = List<RateVersionView>)))]
-pub(crate) async fn versions(
-    api: Shared,
-    session: Session,
-    Path(deck): Path<String>,
-) -> Result<JsonResponse<List<RateVersionView>>, Problem> {
-    session.require_operator()?;
-    find_deck(&session.view, &deck)?;
-    let (mut has_begun, now) = (false, api.cluster.now());
-    let version = |table: &RateTable| {
-        let is_over = has_begun;
-        has_begun |= table.since <= now;
-        RateVersionView::of(table, is_over, has_begun)
-    };
-    let items = session.view.rate_tables(&deck).map(version).collect();
-    Ok(session.respond(List { items, next_cursor: None }))
+pub(crate) async fn versions(api: Shared, list: Listing, Path(deck): Path<String>) -> Listed {
+    list.read(move |session, _| {
+        find_deck(&session.view, &deck)?;
+        let (mut has_begun, now) = (false, api.cluster.now());
+        let version = |table: &RateTable| {
+            let is_over = has_begun;
+            has_begun |= table.since <= now;
+            RateVersionView::of(table, is_over, has_begun)
+        };
+        let items = session.view.rate_tables(&deck).map(version).collect();
+        Ok(List { items, next_cursor: None })
+    })
+    .await
 }
 
 /// Withdraw a rate deck version

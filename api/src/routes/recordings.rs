@@ -9,13 +9,23 @@ use utoipa::ToSchema;
 use super::{Shared, calls, objects, resources};
 use crate::change::{JsonRequest, WriteRequest, audit, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::RecordingView;
 use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(audio), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(recording), Access::SUPERVISOR, BodyLimit::JSON, ListKind::No);
+}
 
 /// The recording state of a call.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
@@ -33,13 +43,12 @@ pub(crate) struct RecordingStateBody {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings", tag = "recordings",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<RecordingView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<RecordingView>>, Problem> {
-    let (id, _) = session.tenant(&tenant)?;
-    resources::list_with(&session, id, &page, |one: &Recording| RecordingView::of(&session.view, id, one))
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (id, _) = session.tenant(&tenant)?;
+        resources::list_with(session, id, page, |one: &Recording| RecordingView::of(&session.view, id, one))
+    })
+    .await
 }
 
 /// Get a recording's details

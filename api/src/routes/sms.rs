@@ -11,21 +11,24 @@ use tandem_state::{Principal, Refusal, Reply, TenantId, e164};
 use utoipa::ToSchema;
 
 use super::Shared;
-use crate::api::Api;
 use crate::change::{JsonRequest, execute, read_body};
 use crate::freshness::ReadConsistency;
-use crate::page::{List, PageQuery};
+use crate::lists::{Listed, Listing};
+use crate::page::{LIMIT_MAX, List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::JsonResponse;
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::sms::SmsView;
 
 const WEBHOOK_BYTES_MAX: usize = 64 * 1024;
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(list, send)).routes(routes!(show)).routes(routes!(receive))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(send), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(receive), Access::Public, BodyLimit::Text(WEBHOOK_BYTES_MAX), ListKind::No);
 }
 
 /// An SMS to send.
@@ -72,17 +75,16 @@ async fn send(
 /// Returns the SMS to and from all of the tenant's DIDs, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/sms", tag = "chat",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<SmsView>)))]
-async fn list(
-    api: Shared,
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<SmsView>>, Problem> {
-    let (tenant, _) = session.tenant(&tenant)?;
-    let (archive, cursor, limit) = (api.cluster.archive(), page.cursor().map(str::to_owned), page.limit()?);
-    let found = super::blocking(move || archive.sms_messages(tenant, cursor.as_deref(), limit)).await??;
-    let items = found.items.into_iter().filter_map(|message| SmsView::of(&session.view, message)).collect();
-    Ok(session.respond(List { items, next_cursor: found.next_cursor }))
+async fn list(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let found =
+            api.cluster.archive().sms_messages(tenant, page.cursor(), page.limit()?.min(LIMIT_MAX))?;
+        let items =
+            found.items.into_iter().filter_map(|message| SmsView::of(&session.view, message)).collect();
+        Ok(List { items, next_cursor: found.next_cursor })
+    })
+    .await
 }
 
 /// Get an SMS
@@ -122,7 +124,7 @@ async fn receive(
     headers: HeaderMap,
     body: Body,
 ) -> Result<StatusCode, Problem> {
-    let body = read_body(body, WEBHOOK_BYTES_MAX).await?;
+    let body = read_body(body).await?;
     let view = api.consistent_view().await?;
     let gateway = view.find::<SmsGateway>(TenantId::PROVIDER, &name);
     let gateway = gateway.ok_or_else(|| Problem::not_found(format!("no SMS gateway {name}")))?;

@@ -6,19 +6,22 @@ use tandem_state::integrations::streams::{StreamAction, StreamCause, StreamKey};
 use tandem_state::{CallId, Reply};
 
 use super::{Shared, calls};
-use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::stream::{ForkBody, StreamView};
 
-pub(crate) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    router.routes(routes!(list, fork)).routes(routes!(stop)).routes(routes!(twilio::update_call))
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(fork), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(stop), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    twilio::add_to(table);
 }
 
 fn find_call(session: &Session, tenant: &str, id: &str) -> Result<CallId, Problem> {
@@ -32,13 +35,13 @@ fn find_call(session: &Session, tenant: &str, id: &str) -> Result<CallId, Proble
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/calls/{id}/streams", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
     responses((status = 200, body = List<StreamView>)))]
-async fn list(
-    session: Session,
-    Path((tenant, id)): Path<(String, String)>,
-) -> Result<JsonResponse<List<StreamView>>, Problem> {
-    let call = find_call(&session, &tenant, &id)?;
-    let items = session.view.streams_of(call).map(|(key, stream)| StreamView::of(key, stream)).collect();
-    Ok(session.respond(List { items, next_cursor: None }))
+async fn list(list: Listing, Path((tenant, id)): Path<(String, String)>) -> Listed {
+    list.read(move |session, _| {
+        let call = find_call(session, &tenant, &id)?;
+        let items = session.view.streams_of(call).map(|(key, stream)| StreamView::of(key, stream)).collect();
+        Ok(List { items, next_cursor: None })
+    })
+    .await
 }
 
 /// Fork a call's audio to a listener

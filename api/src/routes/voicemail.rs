@@ -9,13 +9,28 @@ use utoipa::ToSchema;
 use super::{Shared, objects, resources};
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::{Path, Query};
+use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
 use crate::views::VoicemailView;
 use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(
+        handler!(audio).also_returns(&["application/pdf"]),
+        Access::USER,
+        BodyLimit::None,
+        ListKind::No,
+    );
+    table.route(handler!(put), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(remove), Access::USER, BodyLimit::None, ListKind::No);
+}
 
 /// An update of a voicemail message.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -32,15 +47,14 @@ pub(crate) struct VoicemailUpdate {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages", tag = "messages",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<VoicemailView>)))]
-pub(crate) async fn list(
-    session: Session,
-    Path(tenant): Path<String>,
-    Query(page): Query<PageQuery>,
-) -> Result<JsonResponse<List<VoicemailView>>, Problem> {
-    let (id, _) = session.tenant(&tenant)?;
-    resources::list_with(&session, id, &page, |one: &VoicemailMessage| {
-        VoicemailView::of(&session.view, id, one)
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (id, _) = session.tenant(&tenant)?;
+        resources::list_with(session, id, page, |one: &VoicemailMessage| {
+            VoicemailView::of(&session.view, id, one)
+        })
     })
+    .await
 }
 
 /// Get a voicemail message's details

@@ -8,23 +8,25 @@ use tandem_state::integrations::identity::IdentityAction;
 use crate::api::Api;
 use crate::change::{WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::Query;
 use crate::response::{JsonResponse, NoContent};
-use crate::route_table::{RouteTable, routes};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::routes::owned::OwnedPath;
 use crate::session::Session;
 use crate::views::sso::{IdentityLinkView, IdentityProviderTestView};
 
 macro_rules! paths {
-    ($scope:ident, $base:tt, $which:tt, $($parameters:tt)*) => {
+    ($scope:ident, $access:expr, $base:tt, $which:tt, $($parameters:tt)*) => {
         mod $scope {
             use super::*;
 
-            pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-                router.routes(routes!(check)).routes(routes!(list)).routes(routes!(unlink))
+            pub(super) fn add_to(table: &mut RouteTable) {
+                table.route(handler!(check), $access, BodyLimit::None, ListKind::No);
+                table.route(handler!(list), $access, BodyLimit::None, ListKind::Paged);
+                table.route(handler!(unlink), $access, BodyLimit::None, ListKind::No);
             }
 
             #[utoipa::path(post, path = concat!($base, "/test"), tag = "identity_providers",
@@ -43,12 +45,8 @@ macro_rules! paths {
                 summary = concat!("List the linked users of ", $which),
                 params($($parameters)*, PageQuery, ReadConsistency),
                 responses((status = 200, body = List<IdentityLinkView>)))]
-            async fn list(
-                session: Session,
-                path: OwnedPath,
-                Query(page): Query<PageQuery>,
-            ) -> Result<JsonResponse<List<IdentityLinkView>>, Problem> {
-                super::list(&session, &path, &page)
+            async fn list(list: Listing, path: OwnedPath) -> Listed {
+                list.read(move |session, page| super::list(session, &path, page)).await
             }
 
             #[utoipa::path(delete, path = concat!($base, "/links/{email}"), tag = "identity_providers",
@@ -66,15 +64,23 @@ macro_rules! paths {
 
 paths!(
     of_tenant,
+    Access::TENANT_ADMIN,
     "/v1/tenants/{tenant}/identity-providers/{key}",
     "a tenant's identity provider",
     ("tenant" = String, Path),
     ("key" = String, Path)
 );
-paths!(of_provider, "/v1/identity-providers/{key}", "a top-level identity provider", ("key" = String, Path));
+paths!(
+    of_provider,
+    Access::OPERATOR,
+    "/v1/identity-providers/{key}",
+    "a top-level identity provider",
+    ("key" = String, Path)
+);
 
-pub(super) fn add_to(router: RouteTable<Api>) -> RouteTable<Api> {
-    of_provider::add_to(of_tenant::add_to(router))
+pub(super) fn add_to(table: &mut RouteTable) {
+    of_tenant::add_to(table);
+    of_provider::add_to(table);
 }
 
 async fn check(
@@ -89,18 +95,14 @@ async fn check(
     Ok(session.respond(IdentityProviderTestView { error }))
 }
 
-fn list(
-    session: &Session,
-    path: &OwnedPath,
-    page: &PageQuery,
-) -> Result<JsonResponse<List<IdentityLinkView>>, Problem> {
+fn list(session: &Session, path: &OwnedPath, page: &PageQuery) -> Result<List<IdentityLinkView>, Problem> {
     let (owner, provider) = path.find::<IdentityProvider>(session)?;
     let after: String = page.after()?.unwrap_or_default();
     let following = session.view.links_of(owner, provider).filter(|(email, _)| *email > after.as_str());
     let following =
         following.map(|(email, subject)| IdentityLinkView { email: email.into(), subject: subject.into() });
     let (items, next_cursor) = page.paginate(following, |link| link.email.clone())?;
-    Ok(session.respond(List { items, next_cursor }))
+    Ok(List { items, next_cursor })
 }
 
 async fn unlink(
