@@ -82,7 +82,7 @@ pub(crate) async fn execute(
     let reply = committed.outcome.map_err(|refusal| match refusal {
         // Only operators may learn which tenant owns the value.
         Refusal::Taken { what, .. } if session.require_operator().is_err() => {
-            Problem::conflict(format!("{what} is already in use"))
+            Problem::new(crate::ErrorCode::AlreadyInUse, format!("{what} is already in use"))
         }
         refusal => refusal.into(),
     })?;

@@ -53,7 +53,7 @@ pub use mailer::{LinkMail, MailFuture, Mailer};
 pub use metrics_access::MetricsAccess;
 pub use openapi::{openapi, published as published_openapi};
 pub use page::List;
-pub use problem::Problem;
+pub use problem::{ErrorCode, Problem};
 pub use routes::backup::BACKUP_FAILED;
 pub use routes::phone_failover::{PhoneFailoverView, SitePhonesView};
 pub use server::serve;

@@ -1,5 +1,7 @@
 //! API errors as RFC 9457 problem details, and the mapping of internal errors to HTTP status codes.
 
+mod code;
+
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -11,8 +13,9 @@ use tandem_state::Refusal;
 use tandem_state::config::ValidationError;
 use utoipa::ToSchema;
 
+use self::code::Class;
+pub use self::code::ErrorCode;
 use crate::refusal_text::{missing_prompt, reword};
-
 use crate::switch::HangupError;
 
 /// An error response (RFC 9457), sent as `application/problem+json`.
@@ -22,6 +25,11 @@ pub struct Problem {
     /// Example: `"urn:tandem:problem:invalid"`.
     #[serde(rename = "type")]
     pub kind: String,
+    /// Code. A stable identifier of the reason, for programs. Later releases add codes, so handle an unknown one by its
+    /// status. Example: `"invalid_value"`.
+    #[serde(default)]
+    #[schema(value_type = String, required = true)]
+    pub code: ErrorCode,
     /// Title. A short summary, which is the same for all errors of this type. Example: `"Invalid value"`.
     #[schema(value_type = String)]
     pub title: Box<str>,
@@ -44,11 +52,13 @@ pub struct Problem {
 }
 
 impl Problem {
-    fn new(status: StatusCode, name: &str, title: &str, detail: impl Into<String>) -> Problem {
+    pub(crate) fn new(code: ErrorCode, detail: impl Into<String>) -> Problem {
+        let Class(status, name, title) = code.class();
         Problem {
             kind: format!("urn:tandem:problem:{name}"),
             title: title.into(),
-            status: status.as_u16(),
+            code,
+            status,
             detail: detail.into(),
             field: None,
             errors: Box::default(),
@@ -71,70 +81,68 @@ impl Problem {
 
     /// 400: the request is malformed.
     pub(crate) fn bad_request(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::BAD_REQUEST, "bad-request", "Bad request", detail)
+        Problem::new(ErrorCode::BadRequest, detail)
     }
 
     /// 400 for a named parameter.
     pub(crate) fn bad_parameter(name: &str, detail: impl Into<String>) -> Problem {
-        Problem::bad_request(detail).with_field(name)
+        Problem::new(ErrorCode::BadParameter, detail).with_field(name)
     }
 
     /// 401: the token is missing or unknown.
     pub(crate) fn unauthorized(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::UNAUTHORIZED, "unauthorized", "Authentication required", detail)
+        Problem::new(ErrorCode::Unauthorized, detail)
     }
 
     /// 403: the token is valid but lacks the permission.
     pub(crate) fn forbidden(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::FORBIDDEN, "forbidden", "Permission denied", detail)
+        Problem::new(ErrorCode::Forbidden, detail)
     }
 
     /// 404, also for other tenants' resources.
     pub(crate) fn not_found(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::NOT_FOUND, "not-found", "Not found", detail)
+        Problem::new(ErrorCode::NotFound, detail)
     }
 
     /// 405.
     pub(crate) fn method_not_allowed(detail: impl Into<String>) -> Problem {
-        let title = "Method not allowed";
-        Problem::new(StatusCode::METHOD_NOT_ALLOWED, "method-not-allowed", title, detail)
+        Problem::new(ErrorCode::MethodNotAllowed, detail)
     }
 
     /// 408: receiving or handling the request took too long.
     pub(crate) fn timeout(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::REQUEST_TIMEOUT, "timeout", "Request timed out", detail)
+        Problem::new(ErrorCode::Timeout, detail)
     }
 
     /// 409.
     pub(crate) fn conflict(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::CONFLICT, "conflict", "Conflict with the current state", detail)
+        Problem::new(ErrorCode::Conflict, detail)
     }
 
     /// 402.
     pub(crate) fn payment_required(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::PAYMENT_REQUIRED, "payment-required", "Payment required", detail)
+        Problem::new(ErrorCode::PaymentRequired, detail)
+    }
+
+    /// 412: the condition in this header is false.
+    pub(crate) fn precondition_failed(header: &str, detail: impl Into<String>) -> Problem {
+        Problem::new(ErrorCode::PreconditionFailed, detail).with_field(header)
     }
 
     /// 413.
     pub(crate) fn too_large(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "too-large", "Request body too large", detail)
+        Problem::new(ErrorCode::TooLarge, detail)
     }
 
     /// 415.
     pub(crate) fn not_json() -> Problem {
         let detail = "send the body as JSON, with Content-Type: application/json";
-        Problem::new(
-            StatusCode::UNSUPPORTED_MEDIA_TYPE,
-            "unsupported-media-type",
-            "Unsupported media type",
-            detail,
-        )
+        Problem::new(ErrorCode::UnsupportedMediaType, detail)
     }
 
     /// 422: the request is well-formed, but a value is invalid.
     pub(crate) fn invalid(field: impl Into<String>, detail: impl Into<String>) -> Problem {
-        let title = "Invalid value";
-        Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "invalid", title, detail).with_field(field)
+        Problem::new(ErrorCode::InvalidValue, detail).with_field(field)
     }
 
     /// 422 with a reason from the replicated state's validation.
@@ -146,38 +154,34 @@ impl Problem {
     pub(crate) fn key_reused() -> Problem {
         let detail =
             "this Idempotency-Key was used with another method, path or body within the last 24 hours";
-        let title = "Idempotency key already used";
-        Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "key-reused", title, detail)
-            .with_field("Idempotency-Key")
+        Problem::new(ErrorCode::IdempotencyKeyReused, detail).with_field("Idempotency-Key")
     }
 
     /// 429.
     pub(crate) fn too_many(detail: impl Into<String>, after_s: u32) -> Problem {
-        Problem::new(StatusCode::TOO_MANY_REQUESTS, "too-many", "Too many requests", detail)
-            .with_retry_after(after_s)
+        Problem::new(ErrorCode::TooManyRequests, detail).with_retry_after(after_s)
     }
 
     /// 500. The caller should log the cause.
     pub(crate) fn internal() -> Problem {
         let detail = "see the node's log for the cause";
-        Problem::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", "Internal error", detail)
+        Problem::new(ErrorCode::Internal, detail)
     }
 
     /// 502: another node does not respond.
     pub(crate) fn unreachable(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::BAD_GATEWAY, "unreachable", "Node unreachable", detail).with_retry_after(2)
+        Problem::new(ErrorCode::NodeUnreachable, detail).with_retry_after(2)
     }
 
     /// 503: no quorum, or overload.
     pub(crate) fn unavailable(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "Service unavailable", detail)
-            .with_retry_after(2)
+        Problem::new(ErrorCode::Unavailable, detail).with_retry_after(2)
     }
 
     /// 504: the requested Raft log position was not applied in time.
     pub(crate) fn not_applied(position: u64) -> Problem {
         let detail = format!("this node has not yet applied Raft log position {position}");
-        Problem::new(StatusCode::GATEWAY_TIMEOUT, "behind", "Node is lagging", detail).with_retry_after(1)
+        Problem::new(ErrorCode::NodeBehind, detail).with_retry_after(1)
     }
 }
 
@@ -208,42 +212,46 @@ impl From<ImportError> for Problem {
 impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Problem {
         let text = refusal.to_string();
-        match refusal {
+        let code = match refusal {
             Refusal::NoTenant(_)
             | Refusal::NoExtension(_)
             | Refusal::NoSuch(_)
             | Refusal::NoBinding
-            | Refusal::NoCall => Problem::not_found(missing_prompt(&text).unwrap_or(text)),
-            Refusal::Invalid { field, why } => Problem::refused_value(field, &why),
-            Refusal::NotInForce { needs, current } => Problem::conflict(format!(
-                "nothing was changed: this request needs state machine version {needs}, and version {current} is \
-                 active until every node is upgraded; finish the upgrade, then try again"
-            )),
-            Refusal::KeyReused => Problem::key_reused(),
-            Refusal::OutcomeForgotten
-            | Refusal::StaleIncarnation
+            | Refusal::NoCall => return Problem::not_found(missing_prompt(&text).unwrap_or(text)),
+            Refusal::Invalid { field, why } => return Problem::refused_value(field, &why),
+            Refusal::NotInForce { needs, current } => {
+                let detail = format!(
+                    "nothing was changed: this request needs state machine version {needs}, and version {current} is \
+                     active until every node is upgraded; finish the upgrade, then try again"
+                );
+                return Problem::new(ErrorCode::UpgradePending, detail);
+            }
+            Refusal::KeyReused => return Problem::key_reused(),
+            Refusal::OutcomeForgotten => ErrorCode::OutcomeUnknown,
+            Refusal::StaleIncarnation
             | Refusal::StaleNodeEpoch { .. }
             | Refusal::StaleCallEpoch { .. }
             | Refusal::StaleRevision { .. }
-            | Refusal::ResourceChanged
             | Refusal::OutOfOrder
-            | Refusal::Exists(_)
-            | Refusal::Taken { .. }
-            | Refusal::LimitReached { .. }
-            | Refusal::TrunkFull(_)
             | Refusal::NoLease { .. }
             | Refusal::StaleAttempt { .. }
             | Refusal::LeaseRenewed { .. }
-            | Refusal::TooOld { .. }
-            | Refusal::StaleClusterKey { .. }
-            | Refusal::NoCredit
-            | Refusal::SpendLimit(_)
-            | Refusal::ClassNotAllowed(_)
-            | Refusal::ExtensionBlocked(_)
-            | Refusal::Conflict(_)
-            | Refusal::Busy(_) => Problem::conflict(text),
-            Refusal::PaymentRequired(_) | Refusal::Suspended => Problem::payment_required(text),
-        }
+            | Refusal::StaleClusterKey { .. } => ErrorCode::StaleRequest,
+            Refusal::ResourceChanged => ErrorCode::ResourceChanged,
+            Refusal::Exists(_) => ErrorCode::AlreadyExists,
+            Refusal::Taken { .. } => ErrorCode::AlreadyInUse,
+            Refusal::LimitReached { .. } => ErrorCode::LimitReached,
+            Refusal::TrunkFull(_) => ErrorCode::TrunkFull,
+            Refusal::NoCredit => ErrorCode::InsufficientCredit,
+            Refusal::SpendLimit(_) => ErrorCode::SpendLimitReached,
+            Refusal::ClassNotAllowed(_) => ErrorCode::NumberClassBarred,
+            Refusal::ExtensionBlocked(_) => ErrorCode::ExtensionBlocked,
+            Refusal::Busy(_) => ErrorCode::ActiveCalls,
+            Refusal::TooOld { .. } | Refusal::Conflict(_) => ErrorCode::Conflict,
+            Refusal::PaymentRequired(_) => return Problem::payment_required(text),
+            Refusal::Suspended => ErrorCode::AccountSuspended,
+        };
+        Problem::new(code, text)
     }
 }
 
@@ -257,9 +265,10 @@ impl From<ProposeError> for Problem {
     fn from(error: ProposeError) -> Problem {
         match error {
             ProposeError::TooLong => Problem::too_large(error.to_string()),
-            ProposeError::Unknown { .. } => Problem::unavailable(
+            ProposeError::Unknown { .. } => Problem::new(
+                ErrorCode::NoQuorum,
                 "no quorum responded in time; the change may still be applied, so retry with the same Idempotency-Key",
-            ),
+            ).with_retry_after(2),
             ProposeError::Overloaded | ProposeError::Stopped => Problem::unavailable(error.to_string()),
         }
     }
@@ -318,6 +327,22 @@ mod tests {
         assert_eq!(Problem::from(Refusal::NoTenant("x".into())).status, 404);
         assert_eq!(Problem::from(Refusal::Taken { what: "a".into(), owner: "b".into() }).status, 409);
         assert_eq!(Problem::from(Refusal::KeyReused).status, 422);
+    }
+
+    #[test]
+    fn a_refusal_has_its_own_code_and_the_released_type() {
+        let problem = serde_json::to_value(Problem::from(Refusal::Busy("tenant acme".into()))).unwrap();
+        let expected = serde_json::json!({"type": "urn:tandem:problem:conflict", "code": "active_calls", "status": 409,
+            "title": "Conflict with the current state", "detail": "tenant acme has active calls"});
+        assert_eq!(problem, expected);
+    }
+
+    #[test]
+    fn a_client_reads_the_errors_of_other_releases() {
+        for code in ["", r#""code": "of_a_later_release","#] {
+            let text = format!(r#"{{{code} "type": "t", "title": "T", "status": 409, "detail": "d"}}"#);
+            assert_eq!(serde_json::from_str::<Problem>(&text).unwrap().code, ErrorCode::Unknown);
+        }
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use tandem_api::ErrorCode;
 
 use super::Page;
 use super::schema::{Schemas, in_api_types, kind, list, on_this_page, text};
@@ -15,7 +16,8 @@ Every node serves the API on its `api.listen` address, and this reference as Ope
 
 - **Authentication.** Send an [API token](../guide/tenants.md#api-tokens) as `Authorization: Bearer TOKEN`. Each \
 operation names the lowest [role](../guide/tenants.md#users-and-roles) that may use it.
-- **Errors** are RFC 9457 problem details of the type [Problem](api-types.md#problem).
+- **Errors** are RFC 9457 problem details of the type [Problem](api-types.md#problem). Each has a stable \
+[code](#error-codes).
 - **Retries.** Send an `Idempotency-Key` header with a change. For 24 hours, the same request with the same key is \
 applied only once, at any node.
 - **Consistency.** A node answers reads from its own replica, which may lag. Each response gives its Raft log \
@@ -74,11 +76,18 @@ pub(super) fn operations() -> Page {
     let common =
         COMMON.map(|name| parameters().find(|parameter| text(parameter, "name") == name).expect(name));
     page.table(["Parameter", "Type", "Meaning"], common.map(parameter_row));
+    page.heading(2, "Error codes");
+    page.table(["Code", "Status", "Meaning"], ErrorCode::ALL.iter().map(code_row));
     for (heading, operations) in &by_heading {
         page.heading(2, heading);
         operations.iter().for_each(|(route, operation)| describe(&mut page, route, operation));
     }
     page
+}
+
+fn code_row((code, status, meaning): &(ErrorCode, u16, &str)) -> [String; 3] {
+    let name = serde_json::to_value(code).expect("a string");
+    [format!("`{}`", name.as_str().unwrap_or_default()), status.to_string(), (*meaning).to_owned()]
 }
 
 fn describe(page: &mut Page, route: &str, operation: &Value) {

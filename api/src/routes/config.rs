@@ -127,7 +127,8 @@ pub(crate) async fn apply(
     }
     if !busy.is_empty() {
         let busy = busy.join(", ");
-        return Err(Problem::conflict(format!("cannot delete resources that have active calls: {busy}")));
+        let detail = format!("cannot delete resources that have active calls: {busy}");
+        return Err(Problem::new(crate::ErrorCode::ActiveCalls, detail));
     }
     if parts.len() > 1 {
         if key.is_some() {
