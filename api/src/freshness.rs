@@ -54,6 +54,13 @@ impl ReadConsistency {
     }
 }
 
+/// Returns a view with every write that any node has acknowledged so far, without the delay of [`ConsistentReads`]. It
+/// is for authenticated requests.
+pub(crate) async fn catch_up(api: &Api) -> Result<Arc<State>, Problem> {
+    ReadConsistency { at_least: None, consistent: Some("true".to_owned()) }.wait(api).await?;
+    Ok(api.cluster.view())
+}
+
 /// Batches consistent reads: concurrent callers share one read index request. Holds the time of the last request, and
 /// whether it succeeded.
 #[derive(Debug, Default)]

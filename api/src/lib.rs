@@ -27,6 +27,7 @@ mod metrics_access;
 mod openapi;
 mod page;
 mod password_link;
+mod precondition;
 mod problem;
 mod query;
 mod refusal_text;

@@ -3,6 +3,7 @@
 //! The doc comment of a field has the form "Title. Description. Default: `x`. Example: `JSON`." The
 //! published document has these parts under their own keys, and a test fails if a field lacks one.
 
+mod conditions;
 mod corrections;
 mod export;
 mod fields;
@@ -38,6 +39,7 @@ pub fn published() -> &'static Value {
         corrections::apply(&mut document);
         export::describe(&mut document);
         operations::annotate(&mut document);
+        conditions::describe(&mut document);
         document
     })
 }
@@ -111,6 +113,7 @@ fn complete_operations(document: &mut OpenApi) {
         let operations = [
             ("get", &mut item.get),
             ("put", &mut item.put),
+            ("patch", &mut item.patch),
             ("post", &mut item.post),
             ("delete", &mut item.delete),
         ];

@@ -1,7 +1,7 @@
 //! Response types that report their Raft log position in the `X-Tandem-Applied` header.
 
 use axum::Json;
-use axum::http::{HeaderName, StatusCode};
+use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 
@@ -14,21 +14,31 @@ pub(crate) struct JsonResponse<T> {
     pub(crate) status: StatusCode,
     pub(crate) position: u64,
     pub(crate) body: T,
+    etag: Option<String>,
 }
 
 impl<T> JsonResponse<T> {
+    pub(crate) fn new(status: StatusCode, position: u64, body: T) -> JsonResponse<T> {
+        JsonResponse { status, position, body, etag: None }
+    }
+
     pub(crate) fn ok(position: u64, body: T) -> JsonResponse<T> {
-        JsonResponse { status: StatusCode::OK, position, body }
+        JsonResponse::new(StatusCode::OK, position, body)
     }
 
     pub(crate) fn created(position: u64, body: T) -> JsonResponse<T> {
-        JsonResponse { status: StatusCode::CREATED, position, body }
+        JsonResponse::new(StatusCode::CREATED, position, body)
+    }
+
+    pub(crate) fn with_etag(self, etag: String) -> JsonResponse<T> {
+        JsonResponse { etag: Some(etag), ..self }
     }
 }
 
 impl<T: Serialize> IntoResponse for JsonResponse<T> {
     fn into_response(self) -> Response {
-        (self.status, [(APPLIED, self.position.to_string())], Json(self.body)).into_response()
+        let etag = self.etag.map(|etag| [(header::ETAG, etag)]);
+        (self.status, [(APPLIED, self.position.to_string())], etag, Json(self.body)).into_response()
     }
 }
 

@@ -86,8 +86,11 @@ const RIGHTS: &[(&str, UserRole, UserRole)] = &[
 ];
 
 /// Operations that need a higher role than their prefix.
-const EXCEPTIONS: [(Method, &str, UserRole); 2] =
-    [(Method::PUT, "/v1/tenants/{tenant}", Reseller), (Method::DELETE, "/v1/tenants/{tenant}", Operator)];
+const EXCEPTIONS: [(Method, &str, UserRole); 3] = [
+    (Method::PUT, "/v1/tenants/{tenant}", Reseller),
+    (Method::PATCH, "/v1/tenants/{tenant}", Reseller),
+    (Method::DELETE, "/v1/tenants/{tenant}", Operator),
+];
 
 /// The minimum role for a method and route.
 pub(crate) fn required_role(method: &Method, route: &str) -> UserRole {
@@ -108,6 +111,7 @@ pub(crate) fn allowed_operations(role: UserRole) -> Vec<String> {
         let known = [
             (Method::GET, &item.get),
             (Method::PUT, &item.put),
+            (Method::PATCH, &item.patch),
             (Method::POST, &item.post),
             (Method::DELETE, &item.delete),
         ];

@@ -55,9 +55,16 @@ fn cors_layer(api: &Api) -> CorsLayer {
     };
     CorsLayer::new()
         .allow_origin(AllowOrigin::predicate(is_node))
-        .allow_methods([Method::GET, Method::PUT, Method::POST, Method::DELETE])
-        .allow_headers([header::AUTHORIZATION, header::CONTENT_TYPE, IDEMPOTENCY_KEY, LAST_EVENT_ID])
-        .expose_headers([crate::warnings::WARNING])
+        .allow_methods([Method::GET, Method::PUT, Method::PATCH, Method::POST, Method::DELETE])
+        .allow_headers([
+            header::AUTHORIZATION,
+            header::CONTENT_TYPE,
+            header::IF_MATCH,
+            header::IF_NONE_MATCH,
+            IDEMPOTENCY_KEY,
+            LAST_EVENT_ID,
+        ])
+        .expose_headers([header::ETAG, crate::warnings::WARNING])
         .max_age(Duration::from_secs(600))
 }
 
@@ -111,14 +118,19 @@ pub(crate) fn documented() -> RouteTable<Api> {
         .routes(routes!(members::undrain))
         .routes(routes!(config::export, config::apply))
         .routes(routes!(tenants::list))
-        .routes(routes!(tenants::show, tenants::put, tenants::remove))
+        .routes(routes!(tenants::show, tenants::put, tenants::patch, tenants::remove))
         .routes(routes!(objects::list))
         .routes(routes!(objects::show, objects::put, objects::remove))
         .routes(routes!(voicemail::list))
         .routes(routes!(voicemail::show, voicemail::put, voicemail::remove))
         .routes(routes!(voicemail::audio))
         .routes(routes!(scheduled_calls::list))
-        .routes(routes!(scheduled_calls::show, scheduled_calls::put, scheduled_calls::remove))
+        .routes(routes!(
+            scheduled_calls::show,
+            scheduled_calls::put,
+            scheduled_calls::patch,
+            scheduled_calls::remove
+        ))
         .routes(routes!(agents::list))
         .routes(routes!(agents::set_state))
         .routes(routes!(queue_statistics::queue_stats))

@@ -12,6 +12,7 @@ use tandem_state::{Principal, State, TenantId};
 use crate::api::{Api, Limits};
 use crate::connections::ConnectionSlot;
 use crate::freshness::ReadConsistency;
+use crate::precondition::Preconditions;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::rights;
@@ -23,6 +24,7 @@ pub(crate) struct Session {
     pub(crate) token_id: String,
     pub(crate) identity: TokenIdentity,
     pub(crate) view: Arc<State>,
+    pub(crate) preconditions: Preconditions,
 }
 
 /// The identity and permissions behind a token.
@@ -199,7 +201,8 @@ impl FromRequestParts<Api> for Session {
         if let Some(connection) = parts.extensions.get::<ConnectionSlot>() {
             connection.authenticate(&token_id);
         }
-        Ok(Session { token_id, identity, view })
+        let preconditions = Preconditions::of(parts, api.cluster.derived_key("entity tags"));
+        Ok(Session { token_id, identity, view, preconditions })
     }
 }
 

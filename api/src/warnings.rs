@@ -3,6 +3,7 @@
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use tandem_state::command::IdempotencyKey;
+use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{ConfigChange, ReferenceReport};
 use tandem_state::emergency::setup;
 use tandem_state::{Command, Refusal, State};
@@ -70,9 +71,26 @@ pub(crate) async fn configure(
     key: Option<IdempotencyKey>,
     changes: Vec<ConfigChange>,
 ) -> Result<Warned<u64>, Problem> {
+    configure_if(api, session, key, None, changes).await
+}
+
+/// Like [`configure`], but refused unless a resource still has the `expected` version.
+pub(crate) async fn configure_if(
+    api: &Api,
+    session: &Session,
+    key: Option<IdempotencyKey>,
+    expected: Option<StoredVersion>,
+    changes: Vec<ConfigChange>,
+) -> Result<Warned<u64>, Problem> {
     printable::check_changes(&session.view, &changes).await?;
     check_emergency_references(session, &changes)?;
-    let done = execute(api, session, key, Command::Configure { changes: changes.clone() }).await;
+    let command = match expected {
+        Some(expected) => {
+            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes: changes.clone() }))
+        }
+        None => Command::Configure { changes: changes.clone() },
+    };
+    let done = execute(api, session, key, command).await;
     let done = done.map_err(|problem| with_all_references(session, &changes, problem))?;
     let after = api.cluster.view();
     let warnings = report(session, &after).warnings(&session.view, changes.iter());

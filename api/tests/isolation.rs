@@ -69,7 +69,7 @@ fn protected_operations(document: &Value) -> Vec<(String, String)> {
             && !path.starts_with("/provision")
     });
     let methods = |item: &Value| {
-        let known = ["get", "put", "post", "delete"];
+        let known = ["get", "put", "patch", "post", "delete"];
         item.as_object()
             .unwrap()
             .keys()

@@ -6,6 +6,7 @@
 mod backups;
 mod chat;
 mod commerce;
+mod conditional;
 mod crm;
 mod events;
 mod http;

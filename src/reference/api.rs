@@ -20,17 +20,31 @@ operation names the lowest [role](../guide/tenants.md#users-and-roles) that may 
 [code](#error-codes).
 - **Retries.** Send an `Idempotency-Key` header with a change. For 24 hours, the same request with the same key is \
 applied only once, at any node.
+- **Concurrent changes.** A single resource has an `ETag` for `If-Match`, and `PATCH` changes only some of its fields; \
+see [Change one resource](../guide/tenants.md#change-one-resource).
 - **Consistency.** A node answers reads from its own replica, which may lag. Each response gives its Raft log \
 position in `X-Tandem-Applied`.
-- **Warnings.** A PUT or DELETE that leaves a [reference](../guide/tenants.md#references-between-resources) without a \
+- **Warnings.** A write that leaves a [reference](../guide/tenants.md#references-between-resources) without a \
 target succeeds, and its response has an `X-Tandem-Warning` header for each such reference.
 - **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page.
 
-Most reads accept `at_least` and `consistent`, and lists accept the other parameters below:";
+Most reads accept `at_least` and `consistent`, the writes of single resources accept the two headers, and \
+lists accept the other parameters below:";
 
-/// The query parameters that the page describes once.
-const COMMON: [&str; 9] =
-    ["at_least", "consistent", "limit", "cursor", "q", "filter", "sort", "format", "columns"];
+/// The parameters that the page describes once.
+const COMMON: [&str; 11] = [
+    "at_least",
+    "consistent",
+    "If-Match",
+    "If-None-Match",
+    "limit",
+    "cursor",
+    "q",
+    "filter",
+    "sort",
+    "format",
+    "columns",
+];
 
 /// The headings of tags whose name is not the usual term.
 const HEADINGS: [(&str, &str); 11] = [

@@ -69,6 +69,7 @@ def scheduled_call(api: Api) -> None:
     api.call("put_tenants_tenant_appointments_id", TENANT, "wake-up", body=body)
     assert api.items("get_tenants_tenant_appointments", TENANT)
     api.call("get_tenants_tenant_appointments_id", TENANT, "wake-up")
+    api.call("patch_tenants_tenant_appointments_id", TENANT, "wake-up", body={})
     api.call("delete_tenants_tenant_appointments_id", TENANT, "wake-up")
 
 

@@ -67,7 +67,15 @@ class Api:
         assert isinstance(response.parsed, Problem) == bool(refused), f"{operation} returned {response.parsed!r}"
         assert response.parsed is not None or not response.content, f"{operation} discards the response's body"
         self._validate(operation, self._responses.pop())
+        if operation.startswith("put_") and not refused and (patch := "patch" + operation[3:]) in self.operations:
+            self._check_patch(patch, path, response.headers["etag"], arguments.get("client", self.client))
         return response.parsed.to_dict() if hasattr(response.parsed, "to_dict") else response.parsed
+
+    def _check_patch(self, operation: str, path: tuple[Any, ...], etag: str, client: Any) -> None:
+        """Checks that an empty patch keeps all that a PUT has stored. The ETag covers the secrets too."""
+        if "appointments" not in operation:  # A scheduled call may be over by now, and calls.py patches one.
+            self.call(operation, *path, body={}, if_match=etag, client=client)
+            self.call(operation, *path, body={}, if_match=etag, client=client)  # The first has left the ETag as it was.
 
     def csv(self, operation: str, *path: Any) -> str:
         """Requests an operation's CSV form. A generated function would parse it as JSON, the first media type."""

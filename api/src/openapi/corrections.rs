@@ -134,7 +134,7 @@ fn name_setting(schemas: &mut Map<String, Value>, key: &str, name: &str) {
 /// Declares an operation's uploads and downloads as binary files.
 fn describe_files(operation: &mut Value) {
     if let Some(Value::Object(content)) = operation.pointer_mut("/requestBody/content")
-        && !content.contains_key("application/json")
+        && !content.keys().any(|media_type| media_type.ends_with("json"))
     {
         *content = Map::from_iter([(ANY_FILE.to_owned(), binary())]);
     }

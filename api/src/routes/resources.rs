@@ -1,6 +1,8 @@
 //! Generic CRUD routes for configuration resources. Each resource type of [`tandem_state::config`] gets the same list,
-//! get, put and delete operations.
+//! get, put, patch and delete operations.
 
+mod conditional;
+mod patch;
 mod table;
 
 use std::ops::Bound;
@@ -10,6 +12,7 @@ use tandem_state::command::IdempotencyKey;
 use tandem_state::config::*;
 use tandem_state::{State, TenantId};
 
+use self::conditional::{expected_version, until_settled};
 use super::commerce::is_repeated;
 use crate::api::Api;
 use crate::caller_id;
@@ -21,8 +24,9 @@ use crate::problem::Problem;
 use crate::resale;
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
-use crate::warnings::{Warned, configure};
+use crate::warnings::{Warned, configure_if};
 
+pub(crate) use patch::MergePatch;
 pub(crate) use table::{add_to, read_only_fields};
 
 /// A resource's fields as a request body gives them.
@@ -98,6 +102,7 @@ pub(super) fn show<T: ResourceTable>(
     key: &str,
 ) -> Result<JsonResponse<Value>, Problem> {
     let one = find::<T>(session, tenant, key)?;
+    let etag = session.preconditions.etag(tenant, one);
     let (tenant, _) = owner(session, tenant)?;
     let mut to_json = to_json_for(session, tenant, one);
     let now = |live: &LiveField| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
@@ -106,13 +111,62 @@ pub(super) fn show<T: ResourceTable>(
     if let Some(fields) = to_json.as_object_mut() {
         fields.extend(visible.map(now));
     }
-    Ok(session.respond(to_json))
+    Ok(session.respond(to_json).with_etag(etag))
 }
 
+/// One attempt at a PUT or PATCH, with the whole resource as its body.
+pub(super) struct Replacement {
+    pub(super) session: Session,
+    pub(super) idempotency_key: Option<IdempotencyKey>,
+    pub(super) tenant: String,
+    pub(super) key: String,
+    pub(super) body: Fields,
+}
+
+/// Handles a PUT or a PATCH.
 pub(super) async fn put<T: ResourceTable>(
     api: &Api,
+    place: (String, String),
+    request: JsonRequest<Fields>,
+) -> Result<Warned<JsonResponse<Value>>, Problem> {
+    put_with::<T, _>(api, place, request, |wanted| replace::<T>(api, wanted)).await
+}
+
+/// Like [`put`], for a type with rules of its own. `replace` runs again if a concurrent write overtakes it.
+pub(super) async fn put_with<
+    T: ResourceTable,
+    F: Future<Output = Result<Warned<JsonResponse<Value>>, Problem>>,
+>(
+    api: &Api,
     (tenant, key): (String, String),
-    JsonRequest { session, key: idempotency_key, mut body }: JsonRequest<Fields>,
+    JsonRequest { session, key: idempotency_key, body, .. }: JsonRequest<Fields>,
+    replace: impl Fn(Replacement) -> F,
+) -> Result<Warned<JsonResponse<Value>>, Problem> {
+    let attempt = |session: Session| {
+        let started = whole_body::<T>(&session, &tenant, &key, body.clone()).map(|body| {
+            let (idempotency_key, tenant, key) = (idempotency_key.clone(), tenant.clone(), key.clone());
+            replace(Replacement { session, idempotency_key, tenant, key, body })
+        });
+        async move { started?.await }
+    };
+    until_settled(api, session, attempt).await
+}
+
+fn whole_body<T: ResourceTable>(
+    session: &Session,
+    tenant: &str,
+    key: &str,
+    body: Fields,
+) -> Result<Fields, Problem> {
+    if !session.preconditions.is_patch() {
+        return Ok(body);
+    }
+    MergePatch(body).apply_to(find::<T>(session, tenant, key)?, owner(session, tenant)?.1)
+}
+
+pub(super) async fn replace<T: ResourceTable>(
+    api: &Api,
+    Replacement { session, idempotency_key, tenant, key, mut body }: Replacement,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
     let known = match owner(&session, &tenant) {
         // The tenant is being created.
@@ -176,6 +230,7 @@ pub(super) async fn store<T: ResourceTable>(
     let known = owner(session, &tenant).ok();
     let existing = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
     let domain = known.map_or("", |(_, domain)| domain);
+    let expected = expected_version::<T>(session, idempotency_key.as_ref(), &tenant, one.key())?;
     one.complete(existing, domain, &HostEnv)?;
     let mut changes = Vec::from_iter(before);
     changes.push(ConfigChange::put(tenant.clone(), one.clone()));
@@ -191,17 +246,30 @@ pub(super) async fn store<T: ResourceTable>(
     }
     references::check_changes(api, &session.view, &changes).await?;
     super::crm::check_changes(&session.view, &changes)?;
-    let done = configure(api, session, idempotency_key, changes).await?;
+    let done = configure_if(api, session, idempotency_key, expected, changes).await?;
+    // The tag is that of this write. The view may already have a later one.
+    let mut stored = one.clone();
+    existing.into_iter().for_each(|former| stored.keep_runtime_fields(former));
+    let etag = session.preconditions.etag(&tenant, &stored);
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };
     let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
-    Ok(done.map(|position| JsonResponse::ok(position, to_json(&view, *id, &one))))
+    Ok(done.map(|position| JsonResponse::ok(position, to_json(&view, *id, &one)).with_etag(etag)))
 }
 
 pub(super) async fn remove<T: ResourceTable>(
     api: &Api,
+    place: (String, String),
+    WriteRequest { session, key, .. }: WriteRequest,
+) -> Result<Warned<NoContent>, Problem> {
+    until_settled(api, session, |session| try_remove::<T>(api, session, key.clone(), place.clone())).await
+}
+
+async fn try_remove<T: ResourceTable>(
+    api: &Api,
+    mut session: Session,
+    idempotency_key: Option<IdempotencyKey>,
     (tenant, key): (String, String),
-    WriteRequest { mut session, key: idempotency_key }: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
     // An earlier request with the same `Idempotency-Key` may already have deleted the tenant.
     if !T::IS_TENANT || session.require_operator().is_err() {
@@ -232,8 +300,10 @@ pub(super) async fn remove<T: ResourceTable>(
     {
         session.require_operator()?;
     }
-    let changes = vec![ConfigChange::remove::<T>(tenant, T::normalize_key(&key))];
-    let done = configure(api, &session, idempotency_key, changes).await?;
+    let key = T::normalize_key(&key);
+    let expected = expected_version::<T>(&session, idempotency_key.as_ref(), &tenant, &key)?;
+    let changes = vec![ConfigChange::remove::<T>(tenant, key)];
+    let done = configure_if(api, &session, idempotency_key, expected, changes).await?;
     Ok(done.map(|position| NoContent { position }))
 }
 
@@ -278,15 +348,25 @@ fn to_json_for<T: ResourceTable>(session: &Session, tenant: TenantId, one: &T) -
     to_json
 }
 
-/// Serialises a resource without its secrets, and adds its counters.
-pub(super) fn to_json<T: ResourceTable>(state: &State, tenant: TenantId, one: &T) -> Value {
-    let mut one = one.clone();
-    one.redact();
-    let mut fields = match serde_json::to_value(&one) {
+fn fields_of<T: Resource>(one: &T) -> Fields {
+    match serde_json::to_value(one) {
         Ok(Value::Object(fields)) => fields,
         Ok(_) | Err(_) => Fields::new(),
-    };
+    }
+}
+
+/// A resource's fields without its secrets.
+fn public_fields<T: Resource>(one: &T) -> Fields {
+    let mut one = one.clone();
+    one.redact();
+    let mut fields = fields_of(&one);
     fields.retain(|name, _| !T::SECRETS.contains(&name.as_str()));
+    fields
+}
+
+/// Serialises a resource without its secrets, and adds its counters.
+pub(super) fn to_json<T: ResourceTable>(state: &State, tenant: TenantId, one: &T) -> Value {
+    let mut fields = public_fields(one);
     for stat in T::STATS {
         fields.insert(stat.name.to_owned(), (stat.count)(state, tenant, one.key()).into());
     }

@@ -4,7 +4,9 @@
 use serde_json::{Map, Value};
 use tandem_state::config::{ScheduledCall, UserRole};
 
-use super::{Shared, resources};
+use super::Shared;
+use super::resources::{self, MergePatch, Replacement};
+use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
@@ -53,15 +55,32 @@ pub(crate) async fn put(
     Path(path): Path<(String, String)>,
     change: JsonRequest<Map<String, Value>>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    let identity = &change.session.identity;
-    let text_of = |field| change.body.get(field).and_then(Value::as_str).filter(|text| !text.is_empty());
+    resources::put_with::<ScheduledCall, _>(&api, path, change, |wanted| replace(&api, wanted)).await
+}
+
+/// Change fields of a scheduled call
+#[utoipa::path(patch, path = "/v1/tenants/{tenant}/appointments/{id}", tag = "appointments",
+    params(("tenant" = String, Path), ("id" = String, Path)),
+    request_body(content = MergePatch, content_type = "application/merge-patch+json"),
+    responses((status = 200, body = ScheduledCall)))]
+pub(crate) async fn patch(
+    api: Shared,
+    path: Path<(String, String)>,
+    change: JsonRequest<Map<String, Value>>,
+) -> Result<Warned<JsonResponse<Value>>, Problem> {
+    put(api, path, change).await
+}
+
+async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<Value>>, Problem> {
+    let identity = &wanted.session.identity;
+    let text_of = |field| wanted.body.get(field).and_then(Value::as_str).filter(|text| !text.is_empty());
     if identity.role < UserRole::TenantAdmin
         && text_of("by").or_else(|| text_of("calls")) != Some(&identity.extension)
     {
         return Err(Problem::forbidden("`by`, or `calls` if `by` is omitted, must be your own extension"));
     }
-    may_change(&change.session, &path)?;
-    resources::put::<ScheduledCall>(&api, path, change).await
+    may_change(&wanted.session, &wanted.tenant, &wanted.key)?;
+    resources::replace::<ScheduledCall>(api, wanted).await
 }
 
 /// Cancel a scheduled call
@@ -75,12 +94,12 @@ pub(crate) async fn remove(
     Path(path): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
-    may_change(&order.session, &path)?;
+    may_change(&order.session, &path.0, &path.1)?;
     resources::remove::<ScheduledCall>(&api, path, order).await
 }
 
 /// A supervisor can see other users' scheduled calls, but cannot change them. Queue callbacks are exempt.
-fn may_change(session: &Session, (tenant, id): &(String, String)) -> Result<(), Problem> {
+fn may_change(session: &Session, tenant: &str, id: &str) -> Result<(), Problem> {
     let (tenant, _) = session.tenant(tenant)?;
     let known = session.view.find::<ScheduledCall>(tenant, id).filter(|one| one.callback.is_none());
     let belongs_to_another = known.is_some_and(|one| one.calling_extension() != session.identity.extension);

@@ -5,7 +5,9 @@ use std::ops::Bound;
 use serde_json::{Map, Value};
 use tandem_state::config::Tenant;
 
-use super::{Shared, resources};
+use super::Shared;
+use super::resources::{self, MergePatch, Replacement};
+use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
@@ -61,19 +63,41 @@ pub(crate) async fn put(
     Path(tenant): Path<String>,
     change: JsonRequest<Map<String, Value>>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    if change.session.is_operator() {
-        return resources::put::<Tenant>(&api, (tenant.clone(), tenant), change).await;
+    resources::put_with::<Tenant, _>(&api, (tenant.clone(), tenant), change, |wanted| replace(&api, wanted))
+        .await
+}
+
+/// Change fields of a tenant
+///
+/// A reseller can change its own customers, within the same limits as with `PUT`.
+#[utoipa::path(patch, path = "/v1/tenants/{tenant}", tag = "tenants", params(("tenant" = String, Path)),
+    request_body(content = MergePatch, content_type = "application/merge-patch+json"),
+    responses((status = 200, body = Tenant)))]
+pub(crate) async fn patch(
+    api: Shared,
+    tenant: Path<String>,
+    change: JsonRequest<Map<String, Value>>,
+) -> Result<Warned<JsonResponse<Value>>, Problem> {
+    put(api, tenant, change).await
+}
+
+async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<Value>>, Problem> {
+    if wanted.session.is_operator() {
+        return resources::replace::<Tenant>(api, wanted).await;
     }
-    let JsonRequest { mut session, key, mut body } = change;
-    // On a stale view, a tenant that another node has just created would look like an unused name.
-    session.view = api.consistent_view().await?;
+    let Replacement { mut session, idempotency_key: key, tenant, mut body, .. } = wanted;
+    // On a stale view, a tenant that another node has just created would look like an unused name. A conditional write
+    // has a current view, and must keep it.
+    if !session.preconditions.is_conditional() {
+        session.view = api.consistent_view().await?;
+    }
     let customer = Customer::of(&session, &tenant)?;
     customer.fill_defaults(&mut body);
     let wanted = customer.admit(resources::parse_body(body, tenant.clone())?)?;
     if wanted.speech.as_ref().is_some_and(|speech| !speech.service.is_empty()) {
         super::speech::check_selection(&session, &wanted)?;
     }
-    resources::store(&api, &session, key, (tenant, wanted), None).await
+    resources::store(api, &session, key, (tenant, wanted), None).await
 }
 
 /// Delete a tenant

@@ -119,5 +119,5 @@ async fn request(
             (execute(api, &session, key, command).await?.position, TranscriptSummaryView::pending())
         }
     };
-    Ok(JsonResponse { status: StatusCode::ACCEPTED, position, body })
+    Ok(JsonResponse::new(StatusCode::ACCEPTED, position, body))
 }

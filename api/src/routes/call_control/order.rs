@@ -97,7 +97,7 @@ impl ControlledCall {
             None => CallView::of(self.view(), &self.call),
         };
         let status = if is_move(action) { StatusCode::ACCEPTED } else { StatusCode::OK };
-        Ok(JsonResponse { status, position: view.position, body })
+        Ok(JsonResponse::new(status, view.position, body))
     }
 
     /// The text of the audit record. DTMF digits may be a PIN, so it omits them.

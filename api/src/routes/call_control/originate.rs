@@ -73,7 +73,7 @@ pub(super) async fn originate(
     let call = view.as_deref().and_then(started).flatten().map(|call| call.to_string());
     let position = view.map_or(position, |view| view.position);
     let body = OriginatedCallView { interaction: interaction.to_string(), appointment, call };
-    Ok(JsonResponse { status: StatusCode::ACCEPTED, position, body })
+    Ok(JsonResponse::new(StatusCode::ACCEPTED, position, body))
 }
 
 /// A request that is repeated with its idempotency key gets the same interaction.

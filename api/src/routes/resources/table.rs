@@ -9,7 +9,7 @@ use serde_json::Value;
 use tandem_state::config::*;
 use utoipa::__dev::{SchemaReferences, Tags};
 
-use super::{Fields, PROVIDER};
+use super::{Fields, MergePatch, PROVIDER};
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
@@ -67,7 +67,7 @@ impl Operations {
             (self.remove)(api, place, change)
         };
         let router = router.routes((all, get(list)));
-        router.routes((one, get(show).put(put).delete(remove)))
+        router.routes((one, get(show).put(put).patch(put).delete(remove)))
     }
 
     fn add_for_provider(
@@ -89,7 +89,7 @@ impl Operations {
             (self.remove)(api, (PROVIDER.to_owned(), key), change)
         };
         let router = router.routes((all, get(list)));
-        router.routes((one, get(show).put(put).delete(remove)))
+        router.routes((one, get(show).put(put).patch(put).delete(remove)))
     }
 }
 
@@ -107,7 +107,7 @@ fn read_only_fields_of<T: Resource>() -> ReadOnlyFields {
     (T::name().into_owned(), T::STATS, T::LIVE_FIELDS)
 }
 
-/// Describes the four operations of each type, and defines `add_to` and `read_only_fields`.
+/// Describes the five operations of each type, and defines `add_to` and `read_only_fields`.
 macro_rules! routes_of {
     ($add:ident, $root:literal, $owner:literal, $params:tt; $($list:ident $type:ident,)*) => {
         $(describe!($root, $owner, $params; $list $type);)*
@@ -118,6 +118,7 @@ macro_rules! routes_of {
                 let one = vec![
                     operation::<$list::__path_show>(),
                     operation::<$list::__path_put>(),
+                    operation::<$list::__path_patch>(),
                     operation::<$list::__path_remove>(),
                 ];
                 router = Operations::of::<$type>().$add(router, all, one);
@@ -153,6 +154,13 @@ macro_rules! describe {
                 params($($params)* ("key" = String, Path)), request_body = $type,
                 responses((status = 200, body = $type)))]
             pub(super) fn put() {}
+
+            #[utoipa::path(patch, path = concat!($root, stringify!($list), "/{key}"), tag = stringify!($list),
+                summary = concat!("Change fields of one of the ", stringify!($list), $owner),
+                params($($params)* ("key" = String, Path)),
+                request_body(content = MergePatch, content_type = "application/merge-patch+json"),
+                responses((status = 200, body = $type)))]
+            pub(super) fn patch() {}
 
             #[utoipa::path(delete, path = concat!($root, stringify!($list), "/{key}"), tag = stringify!($list),
                 summary = concat!("Delete one of the ", stringify!($list), $owner),
