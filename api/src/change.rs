@@ -243,7 +243,8 @@ pub(crate) fn idempotency_key(parts: &Parts, body: &[u8]) -> Result<Option<Idemp
         hash.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
         hash.update(part);
     }
-    Ok(Some(IdempotencyKey { key: key.to_owned(), body_hash: hash.finalize().into() }))
+    let key = IdempotencyKey { key: key.to_owned(), body_hash: hash.finalize().into() };
+    crate::idempotency::admit(parts, key).map(Some)
 }
 
 #[cfg(test)]

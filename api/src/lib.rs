@@ -17,6 +17,7 @@ mod config_edge;
 mod connections;
 mod console;
 mod freshness;
+mod idempotency;
 mod lists;
 mod liveness;
 mod login;

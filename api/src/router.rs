@@ -13,6 +13,7 @@ use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use crate::api::Api;
 use crate::console;
+use crate::idempotency::{self, Running};
 use crate::problem::Problem;
 use crate::route_table::{RouteTable, routes};
 use crate::routes::phone_failover;
@@ -36,6 +37,10 @@ pub(crate) fn router(api: Api) -> Router {
     documented()
         .router
         .layer(axum::middleware::from_fn(crate::lists::middleware))
+        .layer(axum::middleware::from_fn_with_state(
+            (api.clone(), Running::default()),
+            idempotency::middleware,
+        ))
         .fallback(console::serve)
         .method_not_allowed_fallback(|method: Method| async move {
             Problem::method_not_allowed(format!("{method} is not allowed on this path; see the Allow header"))

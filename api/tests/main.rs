@@ -10,6 +10,7 @@ mod conditional;
 mod crm;
 mod events;
 mod http;
+mod idempotency;
 mod imports;
 mod isolation;
 mod line_tests;

@@ -19,7 +19,9 @@ operation names the lowest [role](../guide/tenants.md#users-and-roles) that may 
 - **Errors** are RFC 9457 problem details of the type [Problem](api-types.md#problem). Each has a stable \
 [code](#error-codes).
 - **Retries.** Send an `Idempotency-Key` header with a change. For 24 hours, the same request with the same key is \
-applied only once, at any node.
+applied only once, at any node. Repeat an action on the cluster or on a call at the same node while the first request \
+may still be running there. Its repetition gets the first response, or 204 if that was over 2 KB. Routes that take no \
+token, and those under `/v1/session`, ignore the header.
 - **Concurrent changes.** A single resource has an `ETag` for `If-Match`, and `PATCH` changes only some of its fields; \
 see [Change one resource](../guide/tenants.md#change-one-resource).
 - **Consistency.** A node answers reads from its own replica, which may lag. Each response gives its Raft log \

@@ -44,7 +44,8 @@ const REASON_WAIT: Duration = Duration::from_secs(5);
 ///
 /// Streams the replicated state at one Raft log position and the archive up to that position, encrypted with the
 /// passphrase. Restore the file with `tandem restore`. If the backup fails on the way, the node sends the line
-/// `tandem backup failed: REASON`, and aborts the response.
+/// `tandem backup failed: REASON`, and aborts the response. A repetition with the same `Idempotency-Key` gets a new
+/// backup, without a second audit record.
 #[utoipa::path(post, path = "/v1/cluster/backup", tag = "cluster", request_body = BackupBody,
     responses((status = 200, description = "The encrypted backup", content_type = "application/octet-stream")))]
 pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Result<Response, Problem> {
@@ -65,7 +66,7 @@ pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Resu
         ))
     };
     api.cluster.fetch_missing_files().await.map_err(missing)?;
-    write_audit_record(&api, &change.session, None, "take a backup".to_owned()).await?;
+    write_audit_record(&api, &change.session, change.key, "take a backup".to_owned()).await?;
     let (chunks, receiver) = mpsc::channel(CHUNKS_MAX);
     let cluster = api.cluster.clone();
     tokio::task::spawn_blocking(move || {

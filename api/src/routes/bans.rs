@@ -7,6 +7,7 @@ use axum::http::StatusCode;
 use tandem_state::{AuthFailureKey, Command, TenantId};
 
 use super::Shared;
+use crate::change::WriteRequest;
 use crate::freshness::ReadConsistency;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
@@ -80,8 +81,8 @@ pub(crate) async fn bans(
     responses((status = 204, description = "The ban is lifted")))]
 pub(crate) async fn lift(
     api: Shared,
-    session: Session,
     Path(address): Path<String>,
+    WriteRequest { session, key, .. }: WriteRequest,
 ) -> Result<StatusCode, Problem> {
     session.require_operator()?;
     let unspecified = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
@@ -94,6 +95,6 @@ pub(crate) async fn lift(
     let address =
         address.ok_or_else(|| Problem::bad_parameter("address", "address must be an IP address"))?;
     let command = Command::LiftBan { address };
-    api.cluster.propose(session.principal(), None, command).await?.outcome?;
+    api.cluster.propose(session.principal(), key, command).await?.outcome?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -80,8 +80,8 @@ pub(crate) async fn doctor(api: Shared, session: Session) -> Result<JsonResponse
 
 /// Create a join token
 ///
-/// The token lets one node join the cluster, once. The request is recorded in the audit log. The token is not
-/// replicated, and becomes invalid when the node that issued it stops.
+/// The token lets one node join the cluster, once. The request is recorded in the audit log. The token becomes
+/// invalid when the node that issued it stops.
 #[utoipa::path(post, path = "/v1/cluster/invite", tag = "cluster", request_body = JoinTokenBody,
     responses((status = 201, body = JoinTokenView)))]
 pub(crate) async fn create_join_token(

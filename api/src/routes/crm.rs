@@ -17,6 +17,7 @@ use super::provision::phone_book::{__path_download, download};
 use crate::api::Api;
 use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
+use crate::idempotency::Repeatable;
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::Path;
@@ -70,6 +71,7 @@ async fn built_in(session: Session) -> Result<JsonResponse<List<CrmTemplate>>, P
     responses((status = 200, body = LookupResult)))]
 async fn test_lookup(
     api: Shared,
+    _: Repeatable,
     Path((tenant, key)): Path<(String, String)>,
     JsonRequest { mut session, body, .. }: JsonRequest<TestLookup>,
 ) -> Result<JsonResponse<LookupResult>, Problem> {

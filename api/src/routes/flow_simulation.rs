@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 
 use super::Shared;
 use crate::change::JsonRequest;
+use crate::idempotency::Repeatable;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
@@ -55,6 +56,7 @@ pub(crate) enum DialFailure {
     responses((status = 200, body = SimulationView)))]
 pub(crate) async fn run(
     api: Shared,
+    _: Repeatable,
     Path((tenant_name, name)): Path<(String, String)>,
     JsonRequest { session, body, .. }: JsonRequest<SimulationBody>,
 ) -> Result<JsonResponse<SimulationView>, Problem> {

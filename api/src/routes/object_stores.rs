@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 use super::Shared;
 use crate::api::Api;
 use crate::change::{WriteRequest, execute, write_audit_record};
+use crate::idempotency::Repeatable;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
@@ -38,6 +39,7 @@ pub(crate) struct ObjectStoreTest {
     responses((status = 200, body = ObjectStoreTest)))]
 async fn try_store(
     api: Shared,
+    _: Repeatable,
     Path(name): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<JsonResponse<ObjectStoreTest>, Problem> {

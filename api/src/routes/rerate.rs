@@ -14,6 +14,7 @@ use super::account::visit_entries_since;
 use super::{Shared, blocking};
 use crate::api::Api;
 use crate::change::{JsonRequest, execute};
+use crate::idempotency::Repeatable;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
@@ -57,6 +58,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
     request_body = RerateBody, responses((status = 200, body = RerateView)))]
 pub(crate) async fn rerate(
     api: Shared,
+    _: Repeatable,
     Path(tenant): Path<String>,
     JsonRequest { session, key, body }: JsonRequest<RerateBody>,
 ) -> Result<JsonResponse<RerateView>, Problem> {

@@ -15,6 +15,7 @@ use super::{Shared, objects};
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::idempotency::Repeatable;
 use crate::media_file::references;
 use crate::problem::Problem;
 use crate::query::Path;
@@ -114,6 +115,7 @@ pub(super) fn check_selection(session: &Session, tenant: &Tenant) -> Result<(), 
     request_body = SpokenText, responses((status = 200, description = "The audio", content_type = "audio/wav")))]
 async fn preview(
     api: Shared,
+    _: Repeatable,
     Path(tenant): Path<String>,
     JsonRequest { session, body, .. }: JsonRequest<SpokenText>,
 ) -> Result<Response, Problem> {
@@ -164,6 +166,7 @@ async fn speak(api: &Api, session: &Session, tenant: &str, text: &str) -> Result
     responses((status = 200, body = SpeechTestView)))]
 async fn try_service(
     api: Shared,
+    _: Repeatable,
     Path(name): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<JsonResponse<SpeechTestView>, Problem> {

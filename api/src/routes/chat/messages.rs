@@ -11,6 +11,7 @@ use super::chat_member;
 use crate::api::Api;
 use crate::change::{JsonRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::idempotency::Repeatable;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
@@ -147,6 +148,7 @@ struct ChatReadBody {
     responses((status = 204, description = "The messages are marked as read.")))]
 async fn mark_read(
     api: Shared,
+    _: Repeatable,
     Path((tenant, id)): Path<(String, String)>,
     JsonRequest { session, body, .. }: JsonRequest<ChatReadBody>,
 ) -> Result<NoContent, Problem> {

@@ -1,0 +1,84 @@
+//! Tests that all writes honour `Idempotency-Key`.
+
+use serde_json::{Value, json};
+use tandem_state::archive::Stream;
+
+use crate::node::{Node, Reply};
+
+async fn keyed(node: &Node, method: &str, path: &str, body: &Value, key: &str) -> Reply {
+    node.request(method, path, &node.operator, Some(body), &[("idempotency-key", key)]).await
+}
+
+/// An operation's path, with the examples of its required parameters.
+fn example_path(template: &str, operation: &Value) -> String {
+    let (mut path, mut query) = (template.to_owned(), String::new());
+    for parameter in
+        operation["parameters"].as_array().into_iter().flatten().filter(|one| one["required"] == true)
+    {
+        let (name, example) = (parameter["name"].as_str().unwrap(), parameter["example"].to_string());
+        let example = example.trim_matches('"').replace(' ', "%20");
+        match parameter["in"].as_str() {
+            Some("path") => path = path.replace(&format!("{{{name}}}"), &example),
+            _ => query += &format!("{name}={example}&"),
+        }
+    }
+    format!("{path}?{query}")
+}
+
+/// A route that refuses a used key has passed it to `idempotency::admit`, and so has its response stored.
+#[tokio::test(flavor = "multi_thread")]
+async fn every_write_with_a_token_refuses_the_key_of_another_request() {
+    let node = Node::with_tenants().await;
+    assert_eq!(keyed(&node, "POST", "/v1/tokens", &json!({"tenant": "acme"}), "used").await.status, 201);
+    let document = node.get("/v1/openapi.json").await.body;
+    let (mut writes, mut ignoring) = (0, Vec::new());
+    for (template, item) in document["paths"].as_object().unwrap() {
+        for (verb, operation) in item.as_object().unwrap() {
+            if verb == "get" || operation.get("security").is_some() || template.starts_with("/v1/session") {
+                continue;
+            }
+            writes += 1;
+            let path = example_path(template, operation);
+            let reply = keyed(&node, &verb.to_uppercase(), &path, &json!({}), "used").await;
+            if reply.body["code"] != "idempotency_key_reused" {
+                ignoring.push(format!("{verb} {path}: {} {}", reply.status, reply.text));
+            }
+        }
+    }
+    assert!(writes > 200 && ignoring.is_empty(), "{writes} writes; {ignoring:#?}");
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_action_on_the_cluster_happens_once_and_its_repetition_gets_the_same_response() {
+    let node = Node::start().await;
+    let audited = || node.cluster.view().streams.get(&Stream::Audit).map_or(0, |head| head.count);
+    let body = json!({});
+    for path in ["/v1/cluster/invite", "/v1/cluster/key", "/v1/cluster/nodes/n1/lead"] {
+        let before = audited();
+        let send = || keyed(&node, "POST", path, &body, path);
+        let (first, second) = tokio::join!(send(), send());
+        assert!(first.status < 300, "{path}: {}", first.text);
+        for again in [second, send().await] {
+            assert_eq!((again.status, &again.text), (first.status, &first.text), "{path}");
+        }
+        assert_eq!(audited(), before + 1, "{path}");
+    }
+    let before = audited();
+    for _ in 0..2 {
+        let body = json!({"passphrase": "correct-horse-battery-staple"});
+        let backup = keyed(&node, "POST", "/v1/cluster/backup", &body, "backup").await;
+        assert!(backup.status == 200 && !backup.text.is_empty());
+    }
+    assert_eq!(audited(), before + 1);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failed_action_and_a_dry_run_leave_their_key_unused() {
+    let node = Node::start().await;
+    assert_eq!(keyed(&node, "POST", "/v1/cluster/nodes/n9/lead", &json!({}), "k").await.status, 404);
+    assert_eq!(keyed(&node, "POST", "/v1/config?dry_run=true", &json!({}), "k").await.status, 200);
+    assert_eq!(keyed(&node, "POST", "/v1/cluster/invite", &json!({}), "k").await.status, 201);
+    node.stop().await;
+}
