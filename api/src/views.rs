@@ -54,7 +54,7 @@ pub use cluster::{
     ClusterCaView, ClusterKeyView, DoctorView, DrainView, FaultToleranceView, FindingView, HashView,
     JoinTokenView, MemberView, NodeHashView, PeerView, SalvageView, StatusView,
 };
-pub use event::{EventCallView, EventView, ResetView};
+pub use event::{EventCallView, EventView, ResetView, catalogue as event_catalogue};
 pub use explain::{DecisionView, ExplanationView, SimulationView, StepView};
 pub use import_column::ImportColumnView;
 pub use invoice::*;

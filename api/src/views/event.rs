@@ -1,5 +1,7 @@
 //! JSON types for the event stream.
 
+pub mod catalogue;
+
 use serde::{Deserialize, Serialize};
 use tandem_state::commerce::CommerceEvent;
 use tandem_state::event::{CallInfo, QueueEventKind, RecordingEventKind};
