@@ -5,6 +5,7 @@
 
 mod conditions;
 mod corrections;
+mod events;
 mod export;
 mod fields;
 mod operations;
@@ -37,6 +38,7 @@ pub fn published() -> &'static Value {
         crate::lists::routes::document(&mut document);
         fields::annotate(&mut document);
         corrections::apply(&mut document);
+        events::describe(&mut document);
         export::describe(&mut document);
         operations::annotate(&mut document);
         conditions::describe(&mut document);

@@ -155,8 +155,9 @@ pub(super) fn types() -> Page {
     let mut configuration = vec!["Tenant"];
     schemas.used_by(schemas.get("ConfigFile"), &mut configuration);
     let mut page = Page::new("API types", ORIGIN);
-    page.text("These are the JSON bodies of the [HTTP API](api.md), in alphabetical order.");
-    for name in schemas.names().filter(|name| !name.starts_with("List_")) {
+    page.text("These are the JSON bodies of the [HTTP API](api.md), in alphabetical order. [Events](events.md) have their own page.");
+    let is_listed = |name: &&str| !name.starts_with("List_") && schemas.get(name).get("x-event").is_none();
+    for name in schemas.names().filter(is_listed) {
         page.heading(2, name);
         if let Some(original) = name.strip_prefix("Exported") {
             page.text(&format!(

@@ -1,6 +1,6 @@
 //! The reference of the event stream. `tests/surface.rs` fails if the code has an event that is missing here.
 
-use tandem_api::views::event_catalogue::{Event, GROUPS};
+use tandem_api::views::event_catalogue::{Event, GROUPS, schema_name};
 
 use super::schema::{Schemas, in_api_types};
 use super::{Page, code_list};
@@ -13,7 +13,8 @@ const INTRODUCTION: &str = "\
     only.\n\n\
     Each message has the event's ID in the SSE field `id`, its name in `event`, and a JSON object in `data`. \
     Except in `reset`, the object always has `id`, `event`, `at` (an RFC 3339 time) and `tenant`; the tables \
-    list the additional fields. `tenant` is `null` in events that only operators see, such as those about \
+    list the additional fields, with `?` after one that may be absent. The OpenAPI document has a schema for each \
+    event, and `AnyEvent` for their union. `tenant` is `null` in events that only operators see, such as those about \
     nodes, trunks and bans.\n\n\
     A stream delivers each event once, in the order of the Raft log, and starts with the next event that \
     occurs. To resume a stream, send the last ID that you received, such as `120.0`, in the `Last-Event-ID` \
@@ -39,20 +40,14 @@ fn check_webhook_names() {
 pub(super) fn page() -> Page {
     check_webhook_names();
     let schemas = Schemas::of_api();
-    let known: Vec<&str> =
-        schemas.fields(schemas.get("EventView")).into_iter().map(|field| field.name).collect();
     let mut page = Page::new("Events", "api/src/views/event/catalogue.rs and the OpenAPI document");
     page.text(INTRODUCTION);
     let row = |(name, meaning, fields): &Event| {
-        assert!(
-            *name == "reset" || fields.iter().all(|field| known.contains(field)),
-            "{name}: unknown field"
-        );
-        [format!("`{name}`"), (*meaning).to_owned(), code_list(*fields)]
+        [format!("`{name}`"), (*meaning).to_owned(), code_list(*fields), code_list(schema_name(name))]
     };
     for (title, events) in GROUPS {
         page.heading(2, title);
-        page.table(["Event", "Meaning", "Fields"], events.iter().map(row));
+        page.table(["Event", "Meaning", "Fields", "Schema"], events.iter().map(row));
     }
     page.heading(2, "Fields");
     schemas.write_fields(&mut page, schemas.fields(schemas.get("EventView")), &in_api_types);

@@ -1,6 +1,6 @@
 //! The catalogue of events, from which the manual and the OpenAPI document describe them.
 
-/// An event's name, its meaning, and the optional fields of `EventView` that it has.
+/// An event's name, its meaning, and its fields of `EventView` after `tenant`. One that ends in `?` may be absent.
 pub type Event = (&'static str, &'static str, &'static [&'static str]);
 
 /// All events, under the manual's headings.
@@ -22,6 +22,13 @@ pub const GROUPS: &[(&str, &[Event])] = &[
     ("Alerts", ALERTS),
     ("The stream", STREAM),
 ];
+
+/// The name of an event's own schema, such as `CallAnsweredEvent`. Alerts and `reset` are no `EventView`, and have none.
+pub fn schema_name(event: &str) -> Option<String> {
+    let capitalized = |word: &str| word.split_at_checked(1).map(|(first, rest)| first.to_uppercase() + rest);
+    let is_view = !ALERTS.iter().chain(STREAM).any(|(name, ..)| *name == event);
+    is_view.then(|| event.split(['.', '_']).filter_map(capitalized).collect::<String>() + "Event")
+}
 
 const ALERTS: &[Event] = &[
     (
@@ -59,7 +66,7 @@ const CHAT: &[Event] = &[
         "chat.message",
         "A [conversation](../guide/chat.md) has a new message. `extension` is the sender, if that is an extension. \
          No chat event has a message's text.",
-        &["conversation", "message_number", "extension"],
+        &["conversation", "message_number", "extension?"],
     ),
     (
         "chat.read",
@@ -69,7 +76,7 @@ const CHAT: &[Event] = &[
     (
         "chat.updated",
         "The delivery state of an SMS in a conversation changed.",
-        &["conversation", "message_number"],
+        &["conversation", "message_number", "extension?"],
     ),
 ];
 
@@ -114,7 +121,7 @@ const CALLS: &[Event] = &[
         "call.emergency",
         "An extension has dialled an [emergency number](../guide/emergency-calls.md), whether or not the call gets \
          through. Without a quorum, the event follows when the quorum returns.",
-        &["call", "extension", "callback", "location"],
+        &["call", "extension?", "callback?", "location?"],
     ),
     ("call.created", "Tandem created a call.", &["call"]),
     ("call.ringing", "The call's destination is ringing.", &["call"]),
@@ -180,7 +187,7 @@ const RECORDING: &[Event] = &[
     (
         "transcript.ready",
         "A voicemail message or a recording was transcribed. The event has one of the two IDs, and no text.",
-        &["voicemail", "recording"],
+        &["voicemail?", "recording?"],
     ),
 ];
 
@@ -221,7 +228,7 @@ const QUEUES: &[Event] = &[
     (
         "agent.paused",
         "An agent paused. `cause` is the pause reason, and is absent if none was given.",
-        &["extension", "cause"],
+        &["extension", "cause?"],
     ),
     ("agent.left", "An agent logged out of the queues.", &["extension"]),
     ("agent.back", "An agent logged in or ended a pause.", &["extension"]),
