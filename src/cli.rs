@@ -1,12 +1,17 @@
 //! The command line. Doc comments on the clap types are the help text and the generated CLI reference.
 
+mod access;
 mod billing;
 pub(crate) mod call_control;
+mod calls;
+mod cdrs;
 mod cluster;
 pub(crate) mod commerce;
+mod demo;
 mod devices;
 pub(crate) mod erase;
 pub(crate) mod line_test;
+mod objects;
 pub(crate) mod quality;
 pub(crate) mod sms;
 
@@ -17,11 +22,16 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use tandem_state::config::LISTS;
 
+pub(crate) use access::{BansCommand, TokenCommand, TokenScope};
 pub(crate) use billing::{
     AccountCommand, BlocksCommand, EntryArgs, ExplainCommand, ImportArgs, InvoiceCommand, RatesCommand,
 };
+pub(crate) use calls::{CallCommand, SipCommand, TraceArgs};
+pub(crate) use cdrs::{CdrsArgs, Layout};
 pub(crate) use cluster::{ClusterCommand, NodeCommand};
+pub(crate) use demo::{DemoArgs, DemoLayout};
 pub(crate) use devices::{DeviceImportOptions, DevicesCommand};
+pub(crate) use objects::ObjectsCommand;
 
 /// A multi-tenant SIP softswitch that runs as a replicated cluster.
 #[derive(Debug, Parser)]
@@ -263,274 +273,6 @@ pub(crate) enum Command {
     Token(TokenCommand),
 }
 
-#[derive(Debug, Subcommand)]
-pub(crate) enum CallCommand {
-    /// Show a call and its legs
-    #[command(after_help = "Example:\n  tandem call show 0123456789abcdef0123456789abcdef")]
-    Show {
-        /// The call ID, from `tandem calls`
-        id: String,
-        #[command(flatten)]
-        remote: Remote,
-    },
-    /// Hang up a call on any node
-    #[command(after_help = "Example:\n  tandem call hangup 0123456789abcdef0123456789abcdef")]
-    Hangup {
-        /// The call ID, from `tandem calls`
-        id: String,
-        #[command(flatten)]
-        remote: Remote,
-    },
-    #[command(flatten)]
-    Control(call_control::ControlCommand),
-}
-
-/// The subcommands of `tandem sip`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum SipCommand {
-    /// Show the recent SIP messages of a call, number or IP address, from all nodes, as a ladder diagram
-    #[command(
-        after_help = "Examples:\n  tandem sip trace --number 101\n  tandem sip trace --ip 203.0.113.7 --pcap phone.pcap"
-    )]
-    Trace(TraceArgs),
-}
-
-#[derive(Debug, Args)]
-#[group(required = true, multiple = true, args = ["call", "number", "ip"])]
-pub(crate) struct TraceArgs {
-    /// The call ID, from `tandem calls`
-    #[arg(long)]
-    pub(crate) call: Option<String>,
-    /// The number of a caller, a callee or a registering extension
-    #[arg(long)]
-    pub(crate) number: Option<String>,
-    /// The IP address of a phone or carrier
-    #[arg(long)]
-    pub(crate) ip: Option<String>,
-    /// Print the full messages below the diagram
-    #[arg(long)]
-    pub(crate) full: bool,
-    /// Write the messages to this pcap file for Wireshark, instead of printing them
-    #[arg(long, value_name = "FILE")]
-    pub(crate) pcap: Option<PathBuf>,
-    #[command(flatten)]
-    pub(crate) remote: Remote,
-}
-
-/// The subcommands of `tandem objects`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum ObjectsCommand {
-    /// Upload a file. Call flows refer to it as `prompt: NAME`. Audio is WAV, MP3, M4A, OGG or FLAC, up to 128 MiB
-    /// and 15 minutes. A fax is a PDF, up to 32 MiB and 200 pages
-    #[command(after_help = "Example:\n  tandem objects put --tenant acme our-menu menu.wav")]
-    Put {
-        /// The tenant that owns the file
-        #[arg(long)]
-        tenant: String,
-        /// The name to store it under, such as our-menu. The name of a built-in prompt (welcome, goodbye, ...)
-        /// overrides that prompt
-        name: String,
-        /// The file to upload
-        file: PathBuf,
-        #[command(flatten)]
-        remote: Remote,
-    },
-    /// Download a file
-    #[command(after_help = "Example:\n  tandem objects get --tenant acme our-menu copy.wav")]
-    Get {
-        /// The tenant that owns the file
-        #[arg(long)]
-        tenant: String,
-        /// The file's name, from `tandem objects list`
-        name: String,
-        /// The path to write to. If omitted, writes to standard output
-        file: Option<PathBuf>,
-        #[command(flatten)]
-        remote: Remote,
-    },
-    /// List a tenant's files
-    #[command(after_help = "Example:\n  tandem objects list --tenant acme")]
-    List {
-        /// The tenant that owns the files
-        #[arg(long)]
-        tenant: String,
-        #[command(flatten)]
-        remote: Remote,
-    },
-    /// Delete a file; refused while a call flow refers to it
-    #[command(after_help = "Example:\n  tandem objects remove --tenant acme our-menu")]
-    Remove {
-        /// The tenant that owns the file
-        #[arg(long)]
-        tenant: String,
-        /// The file's name, from `tandem objects list`
-        name: String,
-        #[command(flatten)]
-        remote: Remote,
-    },
-}
-
-/// The subcommands of `tandem bans`.
-#[derive(Debug, Subcommand)]
-pub(crate) enum BansCommand {
-    /// List banned addresses and when their bans expire
-    #[command(after_help = "Example:\n  tandem bans list")]
-    List {
-        #[command(flatten)]
-        remote: Remote,
-    },
-    /// Lift the ban of an address
-    #[command(after_help = "Example:\n  tandem bans lift 203.0.113.7")]
-    Lift {
-        /// The IP address, from `tandem bans list`
-        address: String,
-        #[command(flatten)]
-        remote: Remote,
-    },
-}
-
-/// A token's permissions. One flag is required, so that omitting them all cannot create an operator token.
-#[derive(Debug, Args)]
-#[group(required = true, multiple = true)]
-pub(crate) struct TokenScope {
-    /// Restrict the token to this tenant. The default role is then `tenant_admin`
-    #[arg(long)]
-    pub(crate) tenant: Option<String>,
-    /// The token's role. `operator` has full access and takes no --tenant; the other roles require --tenant
-    #[arg(long, value_parser = ["operator", "reseller", "tenant_admin", "supervisor"])]
-    pub(crate) role: Option<String>,
-    /// Create a console login link for this user. It works once, within 24 hours
-    #[arg(long, value_name = "EMAIL", conflicts_with_all = ["tenant", "role"])]
-    pub(crate) user: Option<String>,
-    /// Create a provisioning URL for this desk phone. It works once, within 24 hours
-    #[arg(long, value_name = "MAC", conflicts_with_all = ["tenant", "role", "user"])]
-    pub(crate) device: Option<String>,
-    /// Create a provisioning URL for all desk phones of --tenant, for DHCP option 66. It works once for each new phone
-    #[arg(long, requires = "tenant", conflicts_with_all = ["role", "user", "device"])]
-    pub(crate) provisioning: bool,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum TokenCommand {
-    /// Create a token; its secret is printed only once
-    #[command(
-        after_help = "Example:\n  tandem token create --tenant acme --id acme-admin\n  tandem token create --role \
-            operator\n  tandem token create --user ann@acme.example\n  tandem token create --device \
-            00:15:65:aa:bb:cc\n  tandem token create --tenant acme --provisioning"
-    )]
-    Create {
-        #[command(flatten)]
-        rights: TokenScope,
-        /// The token's public ID. If omitted, a random one is generated
-        #[arg(long)]
-        id: Option<String>,
-        #[command(flatten)]
-        remote: Remote,
-    },
-    /// List tokens, without their secrets
-    #[command(after_help = "Example:\n  tandem token list")]
-    List {
-        #[command(flatten)]
-        remote: Remote,
-    },
-    /// Revoke a token
-    #[command(after_help = "Example:\n  tandem token revoke acme-admin")]
-    Revoke {
-        /// The token's public ID, from `tandem token list`
-        id: String,
-        #[command(flatten)]
-        remote: Remote,
-    },
-}
-
-#[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  tandem demo\n  tandem demo --dir /tmp/demo --file acme.yaml\n  tandem demo --public \
-        192.0.2.10"
-)]
-pub(crate) struct DemoArgs {
-    /// The directory for configuration files, data, logs and credentials. A demo that is restarted on it keeps its
-    /// state
-    #[arg(long, value_name = "DIR", default_value = "./demo-data")]
-    pub(crate) dir: PathBuf,
-    /// The nodes and their sites. `two-plus-one` has two full nodes in east and one in west. `witness` has one full
-    /// node in each and a witness in north, and `witness-five` has two in each and a witness
-    #[arg(long, value_enum, default_value = "two-plus-one")]
-    pub(crate) layout: DemoLayout,
-    /// Apply this file instead of creating the two example tenants
-    #[arg(long, value_name = "FILE")]
-    pub(crate) file: Option<PathBuf>,
-    /// Give a new cluster sample data: customers, two simulated carriers, CDRs since the start of last month, invoices,
-    /// voicemail and some live calls
-    #[arg(long, conflicts_with = "file")]
-    pub(crate) sample_data: bool,
-    /// Start a sandbox with a fake number supplier, payment gateway, redirect service and mail relay, and set up
-    /// products, plans and a sign-up page that use it; `--sample-data` includes this
-    #[arg(long)]
-    pub(crate) sandbox: bool,
-    /// Write the sample data into the first node's new data directory, and exit; only the demo passes this flag
-    #[arg(long, hide = true)]
-    pub(crate) write_sample_history: bool,
-    /// Do not start the simulated colleague, who calls the browser that opens the console link, or the live calls of
-    /// the sample data
-    #[arg(long)]
-    pub(crate) no_people: bool,
-    /// The first three octets of the nodes' loopback addresses (A.B.C.1 and up). Change it to run a second demo
-    #[arg(long, value_name = "A.B.C", default_value = "127.0.0", value_parser = loopback_subnet)]
-    pub(crate) subnet: String,
-    /// Make the demo reachable from other machines at this local IPv4 address, with HTTPS for the console. Only a
-    /// firewall can restrict who connects
-    #[arg(long, value_name = "ADDRESS")]
-    pub(crate) public: Option<std::net::Ipv4Addr>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum DemoLayout {
-    TwoPlusOne,
-    Witness,
-    WitnessFive,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct CdrsArgs {
-    /// Show only this tenant's CDRs
-    #[arg(long)]
-    pub(crate) tenant: Option<String>,
-    /// Show calls that started at or after this time: an RFC 3339 time, a date (UTC), or a duration before now, such as
-    /// 90m, 24h or 7d
-    #[arg(long, value_name = "TIME")]
-    pub(crate) since: Option<String>,
-    /// Show calls that started before this time; same formats as --since
-    #[arg(long, value_name = "TIME")]
-    pub(crate) until: Option<String>,
-    /// Show calls from or to this extension or phone number
-    #[arg(long)]
-    pub(crate) number: Option<String>,
-    /// Show calls that this trunk carried
-    #[arg(long, value_name = "NAME")]
-    pub(crate) trunk: Option<String>,
-    /// Show calls with this status
-    #[arg(long, value_parser = ["answered", "not_answered"])]
-    pub(crate) status: Option<String>,
-    /// Show calls with this hangup cause, such as busy
-    #[arg(long)]
-    pub(crate) cause: Option<String>,
-    /// Show calls with a media fault, and describe each fault. A code such as no_rtp selects one kind
-    #[arg(long, value_name = "CODE", num_args = 0..=1, default_missing_value = "any")]
-    pub(crate) fault: Option<String>,
-    /// Write CSV with these comma-separated CDR fields, such as start,to,sip_code,pdd_ms,cost,carrier_cost
-    #[arg(long, value_name = "FIELDS", value_delimiter = ',')]
-    pub(crate) columns: Vec<String>,
-    /// The maximum number of CDRs
-    #[arg(long, value_name = "N")]
-    pub(crate) limit: Option<usize>,
-    /// Use a fixed export layout instead of --output. `classic` is tab-separated, with times in the tenant's time zone
-    #[arg(long, value_enum)]
-    pub(crate) layout: Option<Layout>,
-    #[command(flatten)]
-    pub(crate) remote: Remote,
-}
-
 /// The API address and the output format. The token comes from TANDEM_TOKEN or ~/.config/tandem/token.
 #[derive(Debug, Args)]
 pub(crate) struct Remote {
@@ -556,24 +298,9 @@ pub(crate) enum Format {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Layout {
-    Classic,
-    Json,
-    Csv,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum RoleArg {
     Full,
     Witness,
-}
-
-fn loopback_subnet(text: &str) -> Result<String, String> {
-    let first = format!("{text}.1").parse::<std::net::Ipv4Addr>();
-    match first {
-        Ok(address) if address.is_loopback() => Ok(text.to_owned()),
-        Ok(_) | Err(_) => Err("give three octets that start with 127, such as 127.0.1".to_owned()),
-    }
 }
 
 #[cfg(test)]
@@ -596,12 +323,5 @@ mod tests {
             let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
             assert!(help.contains("Example"), "{path} has no example");
         });
-    }
-
-    #[test]
-    fn the_demo_subnet_must_be_a_loopback_subnet() {
-        assert!(loopback_subnet("127.0.1").is_ok());
-        assert!(loopback_subnet("10.0.0").is_err());
-        assert!(loopback_subnet("127.0").is_err());
     }
 }
