@@ -7,6 +7,7 @@ mod calls;
 mod cdrs;
 mod cluster;
 pub(crate) mod commerce;
+mod delete;
 mod demo;
 mod devices;
 pub(crate) mod erase;
@@ -29,6 +30,7 @@ pub(crate) use billing::{
 pub(crate) use calls::{CallCommand, SipCommand, TraceArgs};
 pub(crate) use cdrs::{CdrsArgs, Layout};
 pub(crate) use cluster::{ClusterCommand, NodeCommand};
+pub(crate) use delete::DeleteArgs;
 pub(crate) use demo::{DemoArgs, DemoLayout};
 pub(crate) use devices::{DeviceImportOptions, DevicesCommand};
 pub(crate) use objects::ObjectsCommand;
@@ -89,6 +91,11 @@ pub(crate) enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Delete one configuration resource; refused while another refers to it. A tenant is deleted with all its resources
+    #[command(
+        after_help = "Examples:\n  tandem delete extension 101 --tenant acme\n  tandem delete trunk carrier-a"
+    )]
+    Delete(DeleteArgs),
     /// List active calls
     #[command(after_help = "Example:\n  tandem calls --tenant acme")]
     Calls {

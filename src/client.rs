@@ -187,6 +187,13 @@ impl Client {
         self.send(Method::DELETE, path, |request| request).await.map(drop)
     }
 
+    /// Sends a DELETE, and returns the warnings about references that it has left without a target.
+    pub(crate) async fn delete_with_warnings(&self, path: &str) -> anyhow::Result<Vec<String>> {
+        let response = self.send(Method::DELETE, path, |request| request).await?;
+        let warnings = response.headers().get_all("x-tandem-warning").iter();
+        Ok(warnings.filter_map(|text| text.to_str().ok()).map(|text| text.replace("\\'", "'")).collect())
+    }
+
     /// Whether a GET of the path succeeds.
     pub(crate) async fn is_ok(&self, path: &str) -> bool {
         self.send(Method::GET, path, |request| request).await.is_ok()

@@ -83,6 +83,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::List { list, tenant, remote } => {
             with_client(&remote, |client| resources::list(client, list, tenant, remote.format()))
         }
+        Command::Delete(args) => with_client(&args.remote, |client| resources::delete(client, &args)),
         Command::Registrations { tenant, refused: true, remote } => {
             with_client(&remote, |client| bans::failed_registrations(client, tenant, remote.format()))
         }

@@ -1,11 +1,11 @@
-//! `tandem list`: lists the configuration resources of any type.
+//! `tandem list` and `tandem delete`, for the configuration resources of any type.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tandem_api::List;
 use tandem_state::config::LISTS;
 
-use crate::cli::Format;
-use crate::client::Client;
+use crate::cli::{DeleteArgs, Format};
+use crate::client::{Client, segment};
 use crate::failure::usage;
 use crate::output::{columns, show};
 
@@ -19,17 +19,7 @@ pub(super) async fn list(
         let hint = "see `tandem tasks` for failed mails, and `tandem rates` for rate decks";
         return Err(usage(format!("{list} are internal, and the API does not list them"), hint));
     }
-    let known = LISTS.iter().find(|(name, ..)| *name == list);
-    let (key, is_beside, is_inside) =
-        known.map_or(("", false, false), |(_, key, is_beside, is_inside)| (*key, *is_beside, *is_inside));
-    match &tenant {
-        None if !is_beside => return Err(usage(format!("{list} belong to a tenant"), "give --tenant NAME")),
-        Some(_) if !is_inside => {
-            return Err(usage(format!("{list} belong to no tenant"), "leave out --tenant"));
-        }
-        None | Some(_) => {}
-    }
-    let path = super::scoped(tenant.as_deref(), &list.replace('_', "-"));
+    let (path, key) = path_and_key(&list, tenant.as_deref())?;
     let found: List<Value> = client.list(&path, &[], usize::MAX).await?;
     show(format, &found, |found| match found.items.first().and_then(Value::as_object) {
         None => format!("no {list}\n"),
@@ -46,6 +36,35 @@ pub(super) async fn list(
             let row = |one: &Value| fields.iter().map(|field| cell(one, field).into()).collect();
             columns(head.iter().map(String::as_str).collect(), found.items.iter().map(row))
         }
+    })
+}
+
+/// A list's path in the API, and the field that identifies its entries.
+fn path_and_key(list: &str, tenant: Option<&str>) -> anyhow::Result<(String, &'static str)> {
+    let known = LISTS.iter().find(|(name, ..)| *name == list);
+    let (_, key, is_beside, is_inside) = known.copied().unwrap_or_default();
+    match tenant {
+        None if !is_beside => Err(usage(format!("{list} belong to a tenant"), "give --tenant NAME")),
+        Some(_) if !is_inside => Err(usage(format!("{list} belong to no tenant"), "leave out --tenant")),
+        // The path would lead to the provider's list.
+        Some("" | "." | "..") => Err(usage("--tenant names no tenant", "give --tenant NAME")),
+        None | Some(_) => Ok((super::scoped(tenant, &list.replace('_', "-")), key)),
+    }
+}
+
+pub(super) async fn delete(client: Client, args: &DeleteArgs) -> anyhow::Result<()> {
+    let DeleteArgs { list, key, tenant, dry_run, remote } = args;
+    let path = format!("{}/{}", path_and_key(list, tenant.as_deref())?.0, segment(key));
+    let warnings = match dry_run {
+        true => client.stream(&path, &[("consistent", "true")]).await.map(|_| Vec::new())?,
+        false => client.delete_with_warnings(&path).await?,
+    };
+    let done = json!({"list": list, "tenant": tenant, "key": key, "dry_run": dry_run, "warnings": warnings});
+    show(remote.format(), &done, |_| {
+        let verb = if *dry_run { "would delete" } else { "deleted" };
+        let owner = tenant.as_ref().map(|tenant| format!(" of {tenant}")).unwrap_or_default();
+        let warnings: Vec<String> = warnings.iter().map(|text| format!("warning: {text}\n")).collect();
+        format!("{verb} {key} from the {list}{owner}\n{}", warnings.concat())
     })
 }
 
@@ -83,8 +102,6 @@ pub(super) fn format_value(value: Option<&Value>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]
