@@ -27,6 +27,8 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(8);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// The timeout for a whole file transfer or stream.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
+/// The variable that repeats a command with its earlier idempotency key.
+const KEY_VARIABLE: &str = "TANDEM_IDEMPOTENCY_KEY";
 /// The page size for lists.
 const PAGE_SIZE: usize = 1000;
 
@@ -38,6 +40,8 @@ pub(crate) struct Client {
     bases: Vec<String>,
     last_responder: Arc<AtomicUsize>,
     token: String,
+    /// The `Idempotency-Key` of this client's writes.
+    key: Option<String>,
 }
 
 impl Client {
@@ -65,7 +69,19 @@ impl Client {
         let http = http.redirect(redirect::policy(Follow::SameRequest, |_| true));
         // Plain HTTP must work on a machine that has no CA certificates.
         let http = if bases.iter().any(is_secure) { http } else { http.tls_certs_only([]) };
-        Ok(Client { http: http.no_proxy().build()?, bases, last_responder: Arc::default(), token })
+        Ok(Client { http: http.no_proxy().build()?, bases, last_responder: Arc::default(), token, key: None })
+    }
+
+    /// A client for one write that must not happen twice. If the outcome is unknown, the error shows its key.
+    pub(crate) fn once(&self) -> anyhow::Result<Client> {
+        let key = match std::env::var(KEY_VARIABLE).ok().filter(|key| !key.is_empty()) {
+            Some(key) => key,
+            None => format!(
+                "{:016x}",
+                getrandom::u64().map_err(|error| anyhow::anyhow!("no randomness: {error}"))?
+            ),
+        };
+        Ok(Client { key: Some(key), ..self.clone() })
     }
 
     /// Whether a request may go to any of several URLs.
@@ -229,26 +245,52 @@ impl Client {
         path: &str,
         shape: impl Fn(RequestBuilder) -> RequestBuilder,
     ) -> anyhow::Result<Response> {
-        let mut last = None;
+        let (mut last, mut is_unknown) = (None, false);
         let first = self.last_responder.load(Ordering::Relaxed);
         for (nth, base) in self.bases.iter().enumerate().cycle().skip(first).take(self.bases.len()) {
             let request = self.http.request(method.clone(), format!("{base}{path}")).bearer_auth(&self.token);
-            match shape(request).send().await {
+            let request =
+                self.key.iter().fold(request, |request, key| request.header("idempotency-key", key));
+            let request = shape(request).build().with_context(|| base.clone())?;
+            // Any other request may already have taken effect at the node that did not respond.
+            let is_repeatable = method == Method::GET || self.key.is_some() || is_dry_run(&request);
+            match self.http.execute(request).await {
                 Ok(response) => {
                     self.last_responder.store(nth, Ordering::Relaxed);
-                    return check_status(response).await;
+                    let status = response.status();
+                    let is_unknown = status.is_server_error() || status == StatusCode::REQUEST_TIMEOUT;
+                    return check_status(response).await.map_err(|error| self.with_key(error, is_unknown));
                 }
                 Err(error) if error.is_connect() => {
                     last = Some(certificate_error(base, &error).unwrap_or_else(|| connect_error(base)));
                 }
-                // Only a GET is retried on another node. Any other request may already have taken effect.
-                Err(error) if error.is_timeout() && method == Method::GET => last = Some(timeout_error(base)),
+                Err(error) if error.is_timeout() && is_repeatable => {
+                    (last, is_unknown) = (Some(timeout_error(base)), true);
+                }
                 Err(error) if error.is_timeout() => return Err(timeout_error(base)),
-                Err(error) => return Err(error.without_url()).with_context(|| base.clone()),
+                Err(error) => {
+                    let error = anyhow::Error::from(error.without_url()).context(base.clone());
+                    return Err(self.with_key(error, true));
+                }
             }
         }
-        Err(last.unwrap_or_else(|| usage("no API address", "give --api http://HOST:PORT")))
+        let last = last.unwrap_or_else(|| usage("no API address", "give --api http://HOST:PORT"));
+        Err(self.with_key(last, is_unknown))
     }
+
+    /// Adds how to repeat a write whose outcome is unknown.
+    fn with_key(&self, error: anyhow::Error, is_unknown: bool) -> anyhow::Error {
+        match self.key.as_ref().filter(|_| is_unknown) {
+            Some(key) => error.context(format!(
+                "this may have taken effect; to repeat it safely, run the same command with {KEY_VARIABLE}={key}"
+            )),
+            None => error,
+        }
+    }
+}
+
+fn is_dry_run(request: &reqwest::Request) -> bool {
+    request.url().query_pairs().any(|(name, value)| name == "dry_run" && value == "true")
 }
 
 /// Returns an error for the user if the connection failed because of TLS.
@@ -334,7 +376,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_get_fails_over_to_the_next_node_after_a_timeout() {
+    async fn only_a_repeatable_request_fails_over_to_the_next_node_after_a_timeout() {
         let hangs = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let works = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let bases = [&hangs, &works].map(|node| format!("http://{}", node.local_addr().unwrap())).join(",");
@@ -354,6 +396,12 @@ mod tests {
         client.last_responder = Arc::default();
         let message = client.post_action("/change").await.unwrap_err().to_string();
         assert!(message.contains("did not answer in time"), "{message}");
+        let dry_run = client.post::<bool>("/change", &[("dry_run", "true")], &());
+        assert!(tokio::join!(dry_run, answer(&works)).0.unwrap());
+        // Neither node responds.
+        let once = client.once().unwrap();
+        let message = once.post_action("/top-up").await.unwrap_err().to_string();
+        assert!(message.ends_with(&format!("TANDEM_IDEMPOTENCY_KEY={}", once.key.unwrap())), "{message}");
     }
 
     #[test]

@@ -67,7 +67,7 @@ pub(super) async fn rerate(client: Client, tenant: &str, body: &Value, format: F
 pub(super) async fn add_entry(client: Client, kind: &str, args: &EntryArgs) -> anyhow::Result<()> {
     let path = format!("/v1/tenants/{}/ledger", segment(&args.tenant));
     let body = json!({"kind": kind, "amount": args.amount, "reason": args.reason, "cdr": args.cdr});
-    let entered: NewLedgerEntryView = client.post(&path, &[], &body).await?;
+    let entered: NewLedgerEntryView = client.once()?.post(&path, &[], &body).await?;
     show(args.remote.format(), &entered, |entered| {
         format!("{} has {} now (entry {})\n", args.tenant, entered.balance, entered.id)
     })

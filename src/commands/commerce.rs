@@ -205,7 +205,7 @@ impl OfTenant {
         let mut body = body.clone();
         body.as_object_mut().into_iter().for_each(|fields| fields.retain(|_, value| !value.is_null()));
         with_client(&self.remote, async |client| {
-            layout.show(&self.remote, &client.post(&self.path(below), &[], &body).await?)
+            layout.show(&self.remote, &client.once()?.post(&self.path(below), &[], &body).await?)
         })
     }
 }

@@ -73,7 +73,7 @@ pub(super) async fn credit(
     format: Format,
 ) -> anyhow::Result<()> {
     let (number, path) = find(&client, &number).await?;
-    let note: InvoiceView = client.post(&format!("{path}/credit-notes"), &[], &body).await?;
+    let note: InvoiceView = client.once()?.post(&format!("{path}/credit-notes"), &[], &body).await?;
     show(format, &note, |note| {
         format!("issued credit note {} for invoice {number}: {} {}\n", note.number, note.currency, note.total)
     })

@@ -26,7 +26,7 @@ pub(super) fn run(command: SmsCommand) -> anyhow::Result<()> {
 }
 
 async fn send(client: Client, tenant: &str, body: &Value, remote: &Remote) -> anyhow::Result<()> {
-    let sms: SmsView = client.post(&scoped(Some(tenant), "sms"), &[], body).await?;
+    let sms: SmsView = client.once()?.post(&scoped(Some(tenant), "sms"), &[], body).await?;
     show(remote.format(), &sms, |sms| rows(std::slice::from_ref(sms)))
 }
 

@@ -10,7 +10,10 @@ const REMOTE_OPTIONS: [&str; 2] = ["api", "output"];
 
 const INTRODUCTION: &str = "\
 `tandem COMMAND --help` prints the same text. The exit code is 0 for success, 1 for a refusal or failure, and 2 for \
-wrong usage. Commands that talk to a node read their token from `TANDEM_TOKEN` or `~/.config/tandem/token`, and have \
+wrong usage. If the outcome of a ledger entry, credit note, order or SMS is unknown, the error shows a value for \
+`TANDEM_IDEMPOTENCY_KEY`. With it, the same command takes effect only once.
+
+Commands that talk to a node read their token from `TANDEM_TOKEN` or `~/.config/tandem/token`, and have \
 these *remote options*:";
 
 pub(super) fn page() -> Page {
