@@ -75,3 +75,32 @@ async fn a_mistyped_reference_is_refused_with_advice() {
     assert!(refused.status == 422 && refused.text.contains("`to: {extension: "), "{}", refused.text);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_conference_invites_only_numbers_that_exist() {
+    let node = Node::with_tenants().await;
+    node.apply(json!({"tenants": [{"name": "acme", "rooms": [{"name": "board"}]}]})).await;
+    for (number, status) in [("109", 422), ("101", 200), ("+442079460000", 200)] {
+        let path = format!("/v1/tenants/acme/appointments/invite-{}", number.trim_start_matches('+'));
+        let body = json!({"calls": number, "by": "101", "to": {"room": "board"}});
+        let reply = node.send("PUT", &path, &node.operator, body).await;
+        assert_eq!(reply.status, status, "{}", reply.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_simulated_transfer_to_a_call_flow_rings_no_phone() {
+    let node = Node::with_tenants().await;
+    let flows = json!([{"name": "night", "start": "bye", "steps": {"bye": {"hangup": {}}}}]);
+    let numbers = json!([{"number": "600", "to": {"flow": "night"}}]);
+    node.apply(json!({"tenants": [{"name": "acme", "flows": flows, "numbers": numbers}]})).await;
+    for (to, expected) in [("600", "the call continues in the call flow night"), ("101", "101 rings")] {
+        let body =
+            json!({"flow": {"start": "go", "steps": {"go": {"transfer": {"to": to}}}}, "unanswered": "busy"});
+        let reply = node.send("POST", "/v1/tenants/acme/flows/day/rehearsal", &node.operator, body).await;
+        assert_eq!(reply.body["steps"][0]["found"], expected, "{}", reply.text);
+        assert_eq!(reply.text.contains("busy"), to == "101", "{}", reply.text);
+    }
+    node.stop().await;
+}

@@ -4,8 +4,9 @@ use jiff::Timestamp;
 use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
-use tandem_state::config::{Callflow, ConfigChange, Resource};
+use tandem_state::config::{Callflow, ConfigChange, Number, NumberTarget, Resource, Tenant};
 use tandem_state::simulation::{SimulatedCaller, TranscriptLine, simulate};
+use tandem_state::{State, TenantId, e164};
 use utoipa::ToSchema;
 
 use super::Shared;
@@ -86,14 +87,38 @@ pub(crate) async fn run(
         DialFailure::Unreachable => "unreachable",
     });
     let (keys, webhook_outcome) = (body.keys.as_str(), body.server.as_deref());
+    let destination = |dialled: &[String]| destination(&session.view, id, tenant, dialled);
     let transcript = simulate(
         &flow.start,
         &flow.steps,
-        &SimulatedCaller { at, keys, unanswered: &|_| unanswered, webhook_outcome },
+        &SimulatedCaller {
+            at,
+            keys,
+            unanswered: &|to| unanswered.filter(|_| destination(to).is_none()),
+            webhook_outcome,
+        },
     );
     let steps = transcript
         .into_iter()
-        .map(|TranscriptLine { step, text, .. }| StepView { step, found: text })
+        .map(|TranscriptLine { step, text, dialled }| StepView {
+            step,
+            found: destination(&dialled).unwrap_or(text),
+        })
         .collect();
     Ok(session.respond(SimulationView { steps }))
+}
+
+/// Describes where a call goes on if it dials the number of a call flow, queue or conference. No phone rings then.
+fn destination(view: &State, id: TenantId, tenant: &Tenant, dialled: &[String]) -> Option<String> {
+    let [number] = dialled else { return None };
+    let public = || view.find::<Number>(id, &e164(tenant.dial_rules.as_ref(), number)?);
+    let own =
+        view.find::<Number>(id, number).or_else(public).filter(|_| view.extension(id, number).is_none())?;
+    let (noun, name) = match &own.to {
+        NumberTarget::Flow(name) => ("call flow", name),
+        NumberTarget::Queue(name) => ("queue", name),
+        NumberTarget::Room(name) => ("conference", name),
+        NumberTarget::Extension(_) => return None,
+    };
+    Some(format!("the call continues in the {noun} {name}"))
 }

@@ -2,7 +2,8 @@
 //! them `appointments`.
 
 use serde_json::{Map, Value};
-use tandem_state::config::{ScheduledCall, UserRole};
+use tandem_state::config::{Number, ScheduledCall, UserRole};
+use tandem_state::e164;
 
 use super::Shared;
 use super::resources::{self, MergePatch, Replacement};
@@ -80,7 +81,24 @@ async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<V
         return Err(Problem::forbidden("`by`, or `calls` if `by` is omitted, must be your own extension"));
     }
     may_change(&wanted.session, &wanted.tenant, &wanted.key)?;
+    if let (Some(calls), None) = (text_of("calls"), text_of("at"))
+        && wanted.body.get("to").is_some_and(|to| to.get("room").is_some())
+    {
+        check_invited(&wanted.session, &wanted.tenant, calls)?;
+    }
     resources::replace::<ScheduledCall>(api, wanted).await
+}
+
+/// An invitation to a conference starts at once, so a number that leads nowhere is an error, and not only a warning.
+fn check_invited(session: &Session, tenant: &str, number: &str) -> Result<(), Problem> {
+    let (id, config) = session.tenant(tenant)?;
+    let is_own =
+        session.view.extension(id, number).is_some() || session.view.find::<Number>(id, number).is_some();
+    // `apply` refuses an emergency number, with its own reason.
+    if is_own || e164(config.dial_rules.as_ref(), number).is_some() || session.view.is_emergency(id, number) {
+        return Ok(());
+    }
+    Err(Problem::invalid("calls", "is not an extension, a number of the tenant or a PSTN number"))
 }
 
 /// Cancel a scheduled call
