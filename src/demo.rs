@@ -163,6 +163,12 @@ async fn bring_up(
         sandbox::register_webhook(sandbox, layout).await?;
     }
     wait_for_replication(layout, &credentials, deadline).await?;
+    if !is_new {
+        let (export, known) = (client.get::<Value>("/v1/config", &[]).await?, credentials.clone());
+        let users = sample::LOGINS.map(|(_, email)| email);
+        credentials.outdated =
+            tokio::task::spawn_blocking(move || known.outdated_in(&export, &users)).await?;
+    }
     Ok(credentials)
 }
 

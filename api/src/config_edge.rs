@@ -10,7 +10,8 @@ use crate::login;
 use crate::token::hex;
 
 /// The [`ResourceEnv`] that uses this host's randomness, clock and time zone database.
-pub(crate) struct HostEnv;
+#[derive(Debug)]
+pub struct HostEnv;
 
 impl ResourceEnv for HostEnv {
     fn digests(&self, user: &str, domain: &str, password: &str) -> Digests {

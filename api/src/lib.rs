@@ -40,6 +40,7 @@ mod router;
 mod routes;
 mod server;
 mod session;
+mod side_port;
 mod suppliers;
 mod switch;
 mod table_upload;
@@ -50,6 +51,7 @@ pub mod views;
 mod warnings;
 
 pub use api::{Api, Limits};
+pub use config_edge::HostEnv;
 pub use console::has_console;
 pub use mailer::{LinkMail, MailFuture, Mailer};
 pub use metrics_access::MetricsAccess;
@@ -59,6 +61,7 @@ pub use problem::{ErrorCode, Problem};
 pub use routes::backup::BACKUP_FAILED;
 pub use routes::phone_failover::{PhoneFailoverView, SitePhonesView};
 pub use server::serve;
+pub use side_port::serve_side_port;
 pub use suppliers::{NoSuppliers, SupplierFuture, Suppliers};
 pub use switch::{
     BindingStatus, BindingsFuture, ControlError, ControlFuture, HangupError, HangupFuture, NoSwitch,

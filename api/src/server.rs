@@ -25,7 +25,7 @@ use crate::tls::{Certificate, DetectedStream, detect_protocol};
 /// How long open connections may take to finish at shutdown.
 const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
 /// Delay after a failed accept, such as for lack of file descriptors, to avoid a busy loop.
-const ACCEPT_RETRY: Duration = Duration::from_millis(50);
+pub(crate) const ACCEPT_RETRY: Duration = Duration::from_millis(50);
 
 /// Serves the API until [`Api::stop`]. With a certificate it requires HTTPS, except from this host.
 pub fn serve(api: Api, listener: TcpListener, certificate: Option<Certificate>) -> BoxFuture<'static, ()> {

@@ -10,19 +10,16 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
-use axum::serve::Listener;
 use axum::{Json, Router, serve};
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde::Deserialize;
 use serde_json::Value;
-use tokio::net::{TcpListener, TcpStream};
+use tandem_api::{Certificate, serve_side_port};
+use tokio::net::TcpListener;
+use tokio::sync::Mutex;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
-use tokio::sync::{Mutex, Semaphore};
-use tokio::time::timeout;
-use tokio_rustls::TlsAcceptor;
-use tokio_rustls::server::TlsStream;
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use super::content;
@@ -36,9 +33,8 @@ const COMMANDS_MAX: usize = 16;
 const HOST: u8 = 105;
 const SIP: u16 = 5060;
 
-/// The timeout of a TLS handshake, and the limit on concurrent handshakes.
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(2);
-const HANDSHAKES_MAX: usize = 256;
+/// The time that a client of the public port has for the TLS handshake, and again for its request.
+const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An operation on a node's process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -69,8 +65,8 @@ pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<NodeControl
     let urls: Vec<String> = layout.nodes.iter().map(|node| node.api_url()).collect();
     let (own, public) = layout.control_addresses()?;
     let listener = TcpListener::bind(own).await.with_context(|| own.to_string())?;
-    let tls_listener = match public {
-        Some(address) => Some(TlsListener::bind(address, layout).await.with_context(|| address.to_string())?),
+    let public = match public {
+        Some(address) => Some(bind_public(address, layout).await.with_context(|| address.to_string())?),
         None => None,
     };
     // With a public address, the console is served over HTTPS.
@@ -89,61 +85,27 @@ pub(super) async fn open(layout: &Layout) -> anyhow::Result<Receiver<NodeControl
     let router = Router::new()
         .route("/{node}/{act}", post(order))
         .route("/show/{show}", post(show))
-        .route("/school", post(async |Json(request): Json<Value>| Json(scenarios::mark(&request))))
         .layer(cors)
         .with_state(ControlState { commands, apis: urls.join(","), runner: Arc::new(Mutex::new(runner)) });
-    if let Some(tls_listener) = tls_listener {
-        tokio::spawn(serve(tls_listener, router.clone()).into_future());
+    if let Some((listener, certificate)) = public {
+        tokio::spawn(serve_side_port(router.clone(), listener, certificate, CLIENT_TIMEOUT));
     }
+    // Only the nodes call this one.
+    let router =
+        router.route("/school", post(async |Json(request): Json<Value>| Json(scenarios::mark(&request))));
     tokio::spawn(serve(listener, router).into_future());
     Ok(receiver)
 }
 
-/// A TLS listener with the nodes' certificate. Handshakes run concurrently, so an idle client does not block others.
-struct TlsListener {
-    address: SocketAddr,
-    open: Receiver<(TlsStream<TcpStream>, SocketAddr)>,
-}
-
-impl TlsListener {
-    async fn bind(address: SocketAddr, layout: &Layout) -> anyhow::Result<TlsListener> {
-        let (certificate, key) = layout.certificate();
-        let chain = CertificateDer::pem_file_iter(certificate)?.collect::<Result<Vec<_>, _>>()?;
-        let config = ServerConfig::builder().with_no_client_auth();
-        let config = config.with_single_cert(chain, PrivateKeyDer::from_pem_file(key)?)?;
-        let (listener, acceptor) = (TcpListener::bind(address).await?, TlsAcceptor::from(Arc::new(config)));
-        let (ready, open) = channel(COMMANDS_MAX);
-        tokio::spawn(async move {
-            let permits = Arc::new(Semaphore::new(HANDSHAKES_MAX));
-            while let Ok(permit) = Arc::clone(&permits).acquire_owned().await {
-                let Ok((stream, from)) = listener.accept().await else { continue };
-                let (acceptor, ready) = (acceptor.clone(), ready.clone());
-                tokio::spawn(async move {
-                    if let Ok(Ok(stream)) = timeout(HANDSHAKE_TIMEOUT, acceptor.accept(stream)).await {
-                        let _ = ready.send((stream, from)).await;
-                    }
-                    drop(permit);
-                });
-            }
-        });
-        Ok(TlsListener { address, open })
-    }
-}
-
-impl Listener for TlsListener {
-    type Io = TlsStream<TcpStream>;
-    type Addr = SocketAddr;
-
-    async fn accept(&mut self) -> (Self::Io, Self::Addr) {
-        match self.open.recv().await {
-            Some(open) => open,
-            None => std::future::pending().await,
-        }
-    }
-
-    fn local_addr(&self) -> std::io::Result<SocketAddr> {
-        Ok(self.address)
-    }
+/// Opens the public port, with the nodes' certificate.
+async fn bind_public(address: SocketAddr, layout: &Layout) -> anyhow::Result<(TcpListener, Certificate)> {
+    let (certificate, key) = layout.certificate();
+    let chain = CertificateDer::pem_file_iter(certificate)?.collect::<Result<Vec<_>, _>>()?;
+    let config = ServerConfig::builder().with_no_client_auth();
+    let config = config.with_single_cert(chain, PrivateKeyDer::from_pem_file(key)?)?;
+    let certificate = Certificate::default();
+    certificate.store(Some(Arc::new(config)));
+    Ok((TcpListener::bind(address).await?, certificate))
 }
 
 async fn order(

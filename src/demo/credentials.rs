@@ -7,6 +7,9 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use tandem_api::HostEnv;
+use tandem_state::config::ResourceEnv;
 use tandem_state::config::apply_file::ApplyFile;
 
 use super::layout::Layout;
@@ -22,6 +25,9 @@ pub(super) struct Credentials {
     /// The URL of the sandbox, if the cluster is set up to use it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) sandbox_url: Option<String>,
+    /// The addresses of the extensions and users whose password here is outdated.
+    #[serde(skip)]
+    pub(super) outdated: Vec<String>,
 }
 
 /// The SIP account of one extension.
@@ -33,7 +39,43 @@ pub(super) struct Login {
     pub(super) password: String,
 }
 
+impl Login {
+    pub(super) fn address(&self) -> String {
+        format!("{}@{}", self.number, self.domain)
+    }
+}
+
+/// The entries of a list in an export.
+fn entries<'a>(owner: &'a Value, list: &str) -> impl Iterator<Item = &'a Value> + use<'a> {
+    owner.get(list).and_then(Value::as_array).into_iter().flatten()
+}
+
+fn text<'a>(entry: &'a Value, pointer: &str) -> &'a str {
+    entry.pointer(pointer).and_then(Value::as_str).unwrap_or_default()
+}
+
 impl Credentials {
+    /// The logins that an export no longer has with these passwords. It hashes passwords, and so blocks.
+    pub(super) fn outdated_in(&self, export: &Value, sample_users: &[&str]) -> Vec<String> {
+        let is_current = |login: &Login| {
+            let digest = HostEnv.digests(&login.number, &login.domain, &login.password).md5;
+            let tenant = entries(export, "tenants").filter(|tenant| text(tenant, "/name") == login.tenant);
+            tenant
+                .flat_map(|tenant| entries(tenant, "extensions"))
+                .any(|one| text(one, "/password_digest/md5") == digest)
+        };
+        let has_password = |email: &str, password: &str| {
+            let users = entries(export, "tenants").chain([export]).flat_map(|owner| entries(owner, "users"));
+            let mut hashes =
+                users.filter(|user| text(user, "/email") == email).map(|user| text(user, "/password_hash"));
+            hashes.any(|hash| HostEnv.hash_password(password, hash) == hash)
+        };
+        let is_changed =
+            |email: &&str| self.sample_password.as_ref().is_some_and(|own| !has_password(email, own));
+        let extensions = self.extensions.iter().filter(|login| !is_current(login)).map(Login::address);
+        extensions.chain(sample_users.iter().copied().filter(is_changed).map(str::to_owned)).collect()
+    }
+
     /// Loads the credentials of an earlier run, if any.
     pub(super) fn load(layout: &Layout) -> anyhow::Result<Option<Credentials>> {
         let path = path(layout);
@@ -91,6 +133,26 @@ fn path(layout: &Layout) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_changed_password_is_outdated() {
+        let login = |number: &str| Login {
+            tenant: "acme".into(),
+            domain: "acme.example".into(),
+            number: number.into(),
+            password: "first".into(),
+        };
+        let extensions = vec![login("101"), login("102")];
+        let credentials =
+            Credentials { extensions, sample_password: Some("first".into()), ..Credentials::default() };
+        let extension = |number, password| serde_json::json!({"password_digest": HostEnv.digests(number, "acme.example", password)});
+        let user = |email: &str, password| serde_json::json!({"email": email, "password_hash": HostEnv.hash_password(password, "")});
+        let acme = serde_json::json!({"name": "acme", "users": [user("ben@acme.example", "second")],
+            "extensions": [extension("101", "second"), extension("102", "first")]});
+        let export = serde_json::json!({"tenants": [acme], "users": [user("ops@example.com", "first")]});
+        let outdated = credentials.outdated_in(&export, &["ops@example.com", "ben@acme.example"]);
+        assert_eq!(outdated, ["101@acme.example", "ben@acme.example"]);
+    }
 
     #[test]
     fn logins_take_passwords_from_the_apply_file_and_keep_known_ones() {

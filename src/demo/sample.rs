@@ -37,7 +37,7 @@ const CARRIER_HOSTS: [u8; 2] = [201, 202];
 const SIP_PORT: u16 = 5060;
 
 /// The users in [`CONFIG`] that have a password.
-const LOGINS: [(&str, &str); 5] = [
+pub(super) const LOGINS: [(&str, &str); 5] = [
     ("operator", history::OPERATOR),
     ("reseller", "rita@bright-telecom.example"),
     ("tenant admin", "alice@acme.example"),
@@ -94,7 +94,12 @@ fn config(subnet: &str, password: &str) -> anyhow::Result<Value> {
 /// The paragraph about the sample users, or nothing if the demo has no sample data.
 pub(super) fn logins(credentials: &Credentials) -> String {
     let Some(password) = &credentials.sample_password else { return String::new() };
-    let rows: Vec<String> = LOGINS.iter().map(|(role, email)| format!("  {role:<13} {email}")).collect();
+    let current =
+        LOGINS.iter().filter(|(_, email)| !credentials.outdated.iter().any(|outdated| outdated == email));
+    let rows: Vec<String> = current.map(|(role, email)| format!("  {role:<13} {email}")).collect();
+    if rows.is_empty() {
+        return String::new();
+    }
     format!(
         "{}\n{}\n  All have the password {password}\n\n",
         bold("Log in as a sample user"),

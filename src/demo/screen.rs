@@ -49,7 +49,9 @@ fn nodes(layout: &Layout) -> String {
 fn phones(layout: &Layout, credentials: &Credentials, menu: Option<&str>) -> String {
     let proxies: Vec<String> = layout.full_nodes().map(|node| node.sip()).collect();
     let all = format!("  All logins: {}\n\n", layout.dir.join("credentials.json").display());
-    let shown: Vec<_> = credentials.extensions.iter().take(2).collect();
+    let current =
+        credentials.extensions.iter().filter(|login| !credentials.outdated.contains(&login.address()));
+    let shown: Vec<_> = current.take(2).collect();
     let logins = shown.iter().zip(&proxies).map(|(login, proxy)| {
         let (number, domain, password) = (&login.number, &login.domain, &login.password);
         format!("  sip:{number}@{domain}  user {number}  password {password}  outbound proxy {proxy}\n")
