@@ -2,6 +2,7 @@
 
 use crate::node::{Node, Reply};
 use serde_json::{Value, json};
+use tandem_state::config::{ResourceEnv, Token};
 
 const EXTENSION: &str = "/v1/tenants/acme/extensions/102";
 
@@ -102,5 +103,22 @@ async fn a_simulated_transfer_to_a_call_flow_rings_no_phone() {
         assert_eq!(reply.body["steps"][0]["found"], expected, "{}", reply.text);
         assert_eq!(reply.text.contains("busy"), to == "101", "{}", reply.text);
     }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_browser_phone_follows_a_change_of_the_domain() {
+    let node = Node::with_tenants().await;
+    let user = json!({"email": "ann@acme.example", "extension": "101", "password": "a-long-one-please"});
+    node.apply(json!({"tenants": [{"name": "acme", "users": [user]}]})).await;
+    let secret = node.log_in("ann@acme.example", "a-long-one-please").await.field("token");
+    node.send("PATCH", "/v1/tenants/acme", &node.operator, json!({"domain": "new.example"}))
+        .await
+        .field("domain");
+    let phone = &node.request("GET", "/v1/session", &secret, None, &[]).await.body["phone"];
+    assert_eq!(phone["uri"], "sip:101@new.example");
+    let (view, id) = (node.cluster.view(), phone["username"].as_str().unwrap());
+    let token = view.find::<Token>(view.tenant_by_name("acme").unwrap().0, id).unwrap();
+    assert_eq!(token.phone, tandem_api::HostEnv.digests(id, "new.example", &secret));
     node.stop().await;
 }

@@ -98,6 +98,24 @@ impl ConsoleSession {
         })
     }
 
+    /// Renews the browser phone's digests after a change of the tenant's domain. That needs the session's secret, which
+    /// only its own requests have. If it fails, the next request tries again.
+    async fn renew_phone(&self, api: &Api) {
+        let tenant =
+            self.view.browser_phone_tenant(self.owner, &self.token).and_then(|id| self.view.tenant(id));
+        let phone = tenant.map(|tenant| HostEnv.digests(&self.token.id, &tenant.domain, &self.secret));
+        let Some(phone) = phone.filter(|phone| *phone != self.token.phone && api.cluster.has_quorum()) else {
+            return;
+        };
+        let owner = owner_name(&self.view, self.owner);
+        // A token is immutable, so it is replaced.
+        let changes = vec![
+            ConfigChange::remove::<Token>(owner, self.token.id.clone()),
+            ConfigChange::put(owner, Token { phone, ..self.token.clone() }),
+        ];
+        let _ = api.cluster.propose(self.principal(), None, Command::Configure { changes }).await;
+    }
+
     pub(super) async fn update_user(&self, api: &Api, user: User) -> Result<(), Problem> {
         let changes = vec![ConfigChange::put(owner_name(&self.view, self.owner), user)];
         api.cluster.propose(self.principal(), None, Command::Configure { changes }).await?.outcome?;
@@ -312,6 +330,7 @@ pub(crate) async fn show(
     tls: Option<Extension<OverTls>>,
     session: ConsoleSession,
 ) -> Result<impl IntoResponse, Problem> {
+    session.renew_phone(&api).await;
     // Set the cookie, because a console that comes from another node has only the token.
     let cookies = AppendHeaders([set_cookie(SESSION_COOKIE, &session.secret, SESSION_TTL_S, tls)]);
     Ok(([NO_STORE], cookies, Json(session_view(&api, &session)?)))

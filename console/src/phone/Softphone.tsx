@@ -1,6 +1,7 @@
 import { Button, Portal } from "@mantine/core";
 import { Phone } from "lucide-react";
-import { type ReactElement, useEffect, useRef } from "react";
+import { type ReactElement, useEffect, useRef, useState } from "react";
+import { useGet } from "../api";
 import type { SipAccount } from "./engine/phone";
 import { startPhone } from "./engine/tabs";
 import { PANEL_ID, Panel } from "./Panel";
@@ -8,9 +9,20 @@ import classes from "./phone.module.css";
 import { statusOf } from "./status";
 import { setPanelOpen, usePhoneState } from "./store";
 
+const SESSION_POLL_MS = 30_000;
+
+/** Follows a change of the tenant's domain. That restarts the phone, so it waits until a call has ended. */
+function useCurrentAccount(account: SipAccount, isInCall: boolean): SipAccount {
+  const current = useGet("/v1/session", { live: false, every: SESSION_POLL_MS }).data?.phone;
+  const [uri, setUri] = useState(account.uri);
+  if (current?.username === account.username && current.uri !== uri && !isInCall) setUri(current.uri);
+  return { ...account, uri };
+}
+
 /** Runs the phone, and renders its header button and its panel. */
-export default function Softphone({ account, nodes }: { account: SipAccount; nodes: string[] }): ReactElement {
+export default function Softphone({ account: first, nodes }: { account: SipAccount; nodes: string[] }): ReactElement {
   const state = usePhoneState();
+  const account = useCurrentAccount(first, Boolean(state.call));
   const button = useRef<HTMLButtonElement>(null);
   const { extension, uri, username, password, push_key } = account;
   // Stopping the phone ends its call, so an equal session in a new object must not restart it.
