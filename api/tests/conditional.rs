@@ -70,12 +70,12 @@ async fn a_write_with_a_stale_tag_gets_412_and_changes_nothing() {
 async fn of_simultaneous_writes_with_one_tag_only_one_succeeds_and_its_repetition_too() {
     let node = Node::with_tenants().await;
     let tag = etag(&node.get(ANN).await);
-    let rename = async |number: usize| {
+    let (at, tag) = (&node, tag.as_str());
+    let rename = |number: usize| async move {
         let name = format!("Name {number}");
-        write(&node, "PUT", ANN, json!({"name": name}), &[("if-match", &tag), ("idempotency-key", &name)])
-            .await
+        write(at, "PUT", ANN, json!({"name": name}), &[("if-match", tag), ("idempotency-key", &name)]).await
     };
-    let statuses: Vec<u16> = join_all((0..12).map(&rename)).await.iter().map(|reply| reply.status).collect();
+    let statuses: Vec<u16> = join_all((0..12).map(rename)).await.iter().map(|reply| reply.status).collect();
     assert_eq!(statuses.iter().filter(|status| **status == 412).count(), 11, "{statuses:?}");
     let winner = statuses.iter().position(|status| *status == 200).unwrap();
     assert_eq!(etag(&rename(winner).await), etag(&node.get(ANN).await));
@@ -86,13 +86,13 @@ async fn of_simultaneous_writes_with_one_tag_only_one_succeeds_and_its_repetitio
 #[tokio::test(flavor = "multi_thread")]
 async fn simultaneous_patches_all_apply() {
     let node = Node::with_tenants().await;
-    let add = async |key: usize| {
+    let at = &node;
+    let add = |key: usize| async move {
         let key = key.to_string();
-        write(&node, "PATCH", ANN, json!({"speed_dials": {&key: "101"}}), &[("idempotency-key", &key)])
-            .await
-            .status
+        let body = json!({"speed_dials": {key.as_str(): "101"}});
+        write(at, "PATCH", ANN, body, &[("idempotency-key", &key)]).await.status
     };
-    assert_eq!(join_all((0..20).map(&add)).await, [200; 20]);
+    assert_eq!(join_all((0..20).map(add)).await, [200; 20]);
     assert_eq!(stored_ann(&node).speed_dials.len(), 20);
     node.stop().await;
 }

@@ -62,7 +62,7 @@ fn blank_of<T: Resource>(stored: &T, domain: &str, name: &str) -> Result<Option<
     let is_alike =
         |blank: &&Value| current.as_ref().map(std::mem::discriminant) == Some(std::mem::discriminant(*blank));
     let resets =
-        |blank: &&Value| after_put(Some(blank)).is_some_and(|now| now.is_none_or(|now| now == **blank));
+        |blank: &&Value| after_put(Some(*blank)).is_some_and(|now| now.is_none_or(|now| now == **blank));
     match blanks.iter().filter(is_alike).find(resets) {
         Some(blank) => Ok(Some((name.to_owned(), blank.clone()))),
         None => Err(Problem::invalid(name, format!("{name} cannot be removed; give it another value"))),
