@@ -3,8 +3,9 @@
 import { createQuerySerializer, defaultPathSerializer } from "openapi-fetch";
 import { refresh } from "./cache";
 import { ApiError, isNotFound } from "./error";
-import { connection, send } from "./transport";
+import { type SendOptions, connection, send } from "./transport";
 import type { Input, ListPage, Method, PathOf, Query, Result } from "./types";
+import { noteLoaded, noteSaved, shownVersion } from "./versions";
 
 const serializeQuery = createQuerySerializer();
 
@@ -15,9 +16,24 @@ export function apiUrl(template: string, input: { path?: unknown; query?: unknow
   return query ? `${path}${path.includes("?") ? "&" : "?"}${query}` : path;
 }
 
-/** Sends a request to a URL that is only known at run time. */
-export async function request<T>(method: Uppercase<Method>, url: string, body?: unknown): Promise<T> {
-  const response = await send(url, { method, body });
+/** Reads the data of a query, and notes its version. */
+export async function load<T>(url: string, signal: AbortSignal): Promise<T> {
+  const response = await send(url);
+  const body: T = await response.json();
+  if (!signal.aborted) noteLoaded(url, response.headers.get("etag"));
+  return body;
+}
+
+/** Sends a request to a URL that is only known at run time. A PUT replaces only the version that the page shows. */
+export async function request<T>(
+  method: Uppercase<Method>,
+  url: string,
+  body?: unknown,
+  condition?: SendOptions["condition"],
+): Promise<T> {
+  const shown = method === "PUT" && shownVersion(url);
+  const response = await send(url, { method, body, condition: condition ?? (shown ? { "if-match": shown } : {}) });
+  if (method === "PUT") noteSaved(url, response.headers.get("etag"));
   const text = await response.text();
   const warning = response.headers.get("x-tandem-warning")?.replace(/\\(["'])/g, "$1");
   if (warning) connection.dispatchEvent(new CustomEvent("warning", { detail: warning }));
@@ -31,15 +47,21 @@ const operation =
     request<Result<M, P>>(method.toUpperCase() as Uppercase<Method>, apiUrl(template, input), input.body);
 
 /** A PUT that refuses to replace an existing resource, with the error at the form field `keyField`. */
-async function create<P extends PathOf<"put">>(template: P, input: Input<"put", P>, keyField = "name") {
-  const url = apiUrl(template, { path: input.path });
-  const exists = await send(url).then(
-    () => true,
-    (error: unknown) => (isNotFound(error) ? false : Promise.reject(error)),
+export const createAt = <T>(url: string, body: unknown, keyField = "name") =>
+  request<T>("PUT", url, body, { "if-none-match": "*" }).catch((error: unknown) => {
+    const exists = error instanceof ApiError && error.code === "precondition_failed";
+    throw exists ? new ApiError(409, "is already in use", keyField) : error;
+  });
+
+const create = <P extends PathOf<"put">>(template: P, input: Input<"put", P>, keyField?: string) =>
+  createAt<Result<"put", P>>(apiUrl(template, input), input.body, keyField);
+
+/** The condition that a resource is still as it is now, or still missing. */
+export const unchangedSinceNow = (url: string): Promise<SendOptions["condition"]> =>
+  send(url).then(
+    ({ headers }) => ({ "if-match": headers.get("etag") ?? "*" }),
+    (error: unknown) => (isNotFound(error) ? { "if-none-match": "*" } : Promise.reject(error)),
   );
-  if (exists) throw new ApiError(409, "is already in use", keyField);
-  return operation("put")(template, input);
-}
 
 /** Each method returns the response's body, or throws an `ApiError`. */
 export const api = {

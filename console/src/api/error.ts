@@ -7,15 +7,21 @@ export class ApiError extends Error {
     detail: string,
     readonly field?: string,
     readonly errors: string[] = [],
+    readonly code?: string,
   ) {
     super(detail);
   }
 }
 
-export async function toApiError(response: Response): Promise<ApiError> {
-  const problem: Partial<Schemas["Problem"]> = await response.json().catch(() => ({}));
+/** The resource is not as the page has loaded it. */
+export class EditConflict extends Error {}
+
+export async function toApiError(response: Response): Promise<ApiError | EditConflict> {
+  const problem: Partial<Schemas["Problem"]> & { code?: string } = await response.json().catch(() => ({}));
   const detail = problem.detail ?? `The server responded with status ${response.status}`;
-  return new ApiError(response.status, detail, problem.field ?? undefined, problem.errors);
+  if (problem.code === "precondition_failed" && problem.field === "If-Match")
+    return new EditConflict("Somebody else has changed or deleted this in the meantime, so nothing was saved");
+  return new ApiError(response.status, detail, problem.field ?? undefined, problem.errors, problem.code);
 }
 
 export const isNotFound = (error: unknown) => error instanceof ApiError && error.status === 404;

@@ -1,5 +1,5 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { apiUrl, fetchAll, request } from "./client";
+import { apiUrl, fetchAll, load } from "./client";
 import type { Input, ListPath, PathOf, Result, RowOf } from "./types";
 
 /** Some changes cause no event, and some roles receive no events, so live data is also polled. */
@@ -25,7 +25,15 @@ export const queryOptions = ({ enabled, every, live = true, keepPrevious }: Read
 
 /** Reads a URL that is only known at run time. */
 export function useUrl<T>(url: string, options: ReadOptions = {}) {
-  return useQuery<T>({ queryKey: [url], queryFn: () => request<T>("GET", url), ...queryOptions(options) });
+  return useQuery<T>({ queryKey: [url], queryFn: ({ signal }) => load<T>(url, signal), ...queryOptions(options) });
+}
+
+/** The current version of a list's row, for a dialog that edits it. A row has no ETag, and may be outdated. */
+export function useCurrent<Row>(template: string, path: Record<string, string | undefined>, row: Row): Row {
+  const url = apiUrl(template, { path });
+  const options = queryOptions({ enabled: row !== undefined && Boolean(path.key) });
+  const query = useQuery<Row>({ queryKey: [url], queryFn: ({ signal }) => load(url, signal), gcTime: 0, ...options });
+  return query.data ?? row;
 }
 
 /** Reads from the API, and keeps the result current. */

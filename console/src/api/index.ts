@@ -1,8 +1,8 @@
 export { queryClient, refresh } from "./cache";
-export { api, apiUrl, download, fetchAll, fetchBlob, request, saveFile } from "./client";
+export { api, apiUrl, createAt, download, fetchAll, fetchBlob, request, saveFile, unchangedSinceNow } from "./client";
 export { ApiError, errorText, isNotFound } from "./error";
 export { useServerEvents } from "./events";
-export { type ReadOptions, useAll, useGet, useUrl } from "./hooks";
+export { type ReadOptions, useAll, useCurrent, useGet, useUrl } from "./hooks";
 export { isProvider, reloadAtLiveNode, useMay, useSession, useTenant } from "./session";
 export { activeNode, connection, leaveNode, randomHex } from "./transport";
 export type { Input, ListPage, ListPath, Operation, Query, Result, Role, RowOf, Schemas, Session } from "./types";

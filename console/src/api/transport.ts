@@ -39,12 +39,14 @@ export const randomHex = (bytes: number) =>
 export interface SendOptions {
   method?: string;
   body?: unknown;
+  /** `If-Match` or `If-None-Match`. */
+  condition?: Record<string, string>;
   /** The response is a file, which may take longer. */
   slow?: boolean;
 }
 
-function prepare({ method = "GET", body }: SendOptions): RequestInit {
-  const headers = new Headers(authorization());
+function prepare({ method = "GET", body, condition }: SendOptions): RequestInit {
+  const headers = new Headers({ ...authorization(), ...condition });
   const file = body instanceof Blob ? body : undefined;
   if (file) headers.set("content-type", file.type || "application/octet-stream");
   else if (body !== undefined) headers.set("content-type", "application/json");
@@ -65,7 +67,7 @@ export async function send(url: string, options: SendOptions = {}): Promise<Resp
     if (response.ok) return response;
     const error = await toApiError(response);
     const isLogin = url.startsWith("/v1/session/");
-    if (error.status === 401 && token && !isLogin) connection.dispatchEvent(new Event("expired"));
+    if (response.status === 401 && token && !isLogin) connection.dispatchEvent(new Event("expired"));
     throw error;
   }
   throw new ApiError(0, "The server does not respond. Check your connection and try again");

@@ -1,6 +1,8 @@
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
 import { useLocation, useParams, useSearch } from "wouter";
+import { refresh } from "../api/cache";
+import { EditConflict } from "../api/error";
 import { toast } from "./toast";
 
 /** Runs a write from a button. A toast reports the error, or the `success` message. */
@@ -10,7 +12,10 @@ export function useAction<Argument = void, Result = unknown>(
 ) {
   const { mutate, isPending, data } = useMutation({
     mutationFn: action,
-    onError: toast.error,
+    onError: (error) => {
+      toast.error(error);
+      if (error instanceof EditConflict) void refresh();
+    },
     onSuccess: (result) => {
       if (success) toast.success(success);
       onSuccess?.(result);

@@ -3,7 +3,7 @@
 import { Alert, Button, Code, List, Text } from "@mantine/core";
 import { CircleAlert } from "lucide-react";
 import { useState } from "react";
-import { type Schemas, api, useTenant } from "../api";
+import { type Schemas, api, useCurrent, useTenant } from "../api";
 import { ConfirmButton, DescriptionList, FormDialog, SecretField, Section, TextField, useForm } from "../kit";
 import { sentence } from "../webhooks/save";
 import { NationalCloud } from "./NationalCloud";
@@ -16,7 +16,7 @@ const NEW_APP: App = { name: "outlook" };
 function AppDialog({ app, onClose }: { app?: App; onClose: () => void }) {
   const tenant = useTenant();
   const form = useForm({
-    initial: app ?? NEW_APP,
+    initial: useCurrent(PATH, { tenant, key: app?.name }, app) ?? NEW_APP,
     onSubmit: (body) => api.put(PATH, { path: { tenant, key: body.name ?? "" }, body }),
     success: "Microsoft app saved",
     onSuccess: onClose,

@@ -3,7 +3,7 @@
 import { Alert } from "@mantine/core";
 import { Users } from "lucide-react";
 import { useState } from "react";
-import { type Schemas, api, useGet, useTenant } from "../api";
+import { type Schemas, api, useCurrent, useGet, useTenant } from "../api";
 import { DataTable, FormDialog, Section, TextField, formatPhone, useForm } from "../kit";
 import { toNumber } from "../pbx/names";
 import { sentence } from "../webhooks/save";
@@ -23,7 +23,7 @@ function PersonDialog({ extension, onClose }: { extension: Extension; onClose: (
   const path = { tenant: useTenant(), key: extension.number ?? "" };
   const error = useGet(PATH, { path }).data?.calendar_error;
   const form = useForm({
-    initial: extension,
+    initial: useCurrent(PATH, path, extension),
     onSubmit: (values) => api.put(PATH, { path, body: toBody(values) }),
     success: "Extension saved",
     onSuccess: onClose,

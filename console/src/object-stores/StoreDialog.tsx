@@ -1,7 +1,7 @@
 // Adds or edits an object store.
 
 import { Divider } from "@mantine/core";
-import { api } from "../api";
+import { api, useCurrent } from "../api";
 import {
   DurationField,
   FieldRow,
@@ -64,7 +64,7 @@ type Props = { saved?: Store; /** No other store takes the files. */ isFirst: bo
 
 export function StoreDialog({ saved, isFirst, onClose }: Props) {
   const form = useForm<Values>({
-    initial: initialValues(saved, isFirst),
+    initial: initialValues(useCurrent(PATH, { key: saved?.name }, saved), isFirst),
     validate: ({ name }) => ({ name: !saved && nameError(name) }),
     onSubmit: (values) => save(values, !saved),
     success: "Object store saved",

@@ -1,5 +1,5 @@
 import { useEffect, useRef } from "react";
-import { type Schemas, api } from "../api";
+import { type Schemas, api, useCurrent } from "../api";
 import { DurationField, FieldRow, FormDialog, SecretField, SwitchField, TextField, useForm } from "../kit";
 import { nameError, toName } from "../pbx/names";
 
@@ -24,7 +24,7 @@ function save(service: Service, isNew: boolean) {
 
 export function ServiceDialog({ saved, onClose }: { saved?: Service; onClose: () => void }) {
   const form = useForm<Service>({
-    initial: saved ?? NEW,
+    initial: useCurrent(PATH, { key: saved?.name }, saved) ?? NEW,
     validate: ({ name }) => ({ name: !saved && nameError(name) }),
     onSubmit: (service) => save(service, !saved),
     success: "Speech service saved",

@@ -1,7 +1,7 @@
 import { Button } from "@mantine/core";
 import { type LucideIcon, Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import type { ListPath } from "../api";
+import { type ListPath, useCurrent } from "../api";
 import {
   type Column,
   ConfirmButton,
@@ -49,7 +49,8 @@ const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1
 function Editor<Row extends Values, Values extends object>(
   props: Props<Row, Values> & { row?: Row; onClose: () => void },
 ) {
-  const { noun, row, onClose } = props;
+  const { noun, tenant, onClose } = props;
+  const row = useCurrent(`${props.list}/{key}`, { tenant, key: props.row && props.keyOf(props.row) }, props.row);
   const form = useForm<Values>({
     initial: row ?? props.blank,
     validate: (values) => props.validate?.(values, row) ?? {},

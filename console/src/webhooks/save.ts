@@ -1,14 +1,8 @@
-import { ApiError, isNotFound, request } from "../api";
+import { createAt, request } from "../api";
 
 /** Saves a resource at a URL that is only known at run time. A new one must not replace another. */
 export async function saveResource(url: string, body: object, isNew: boolean) {
-  const exists = () =>
-    request("GET", url).then(
-      () => true,
-      (error: unknown) => (isNotFound(error) ? false : Promise.reject(error)),
-    );
-  if (isNew && (await exists())) throw new ApiError(409, "is already in use", "name");
-  return request("PUT", url, body);
+  return isNew ? createAt(url, body) : request("PUT", url, body);
 }
 
 /** The API's `last_error`, which starts in lower case, as a sentence. */

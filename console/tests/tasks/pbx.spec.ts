@@ -50,6 +50,31 @@ test("adds an extension, and edits it without losing other settings", async ({ p
   await expect(field(page, "Login link")).toHaveValue(/#link=/);
 });
 
+test("shows a conflict, and keeps the entries", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const url = `/v1/tenants/${tenant}/extensions/101`;
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions/101` });
+  await field(page, "Pickup group").fill("sales");
+  // The other administrator saves while this page's request is under way.
+  let isFirst = true;
+  await page.route(`**${url}`, async (route) => {
+    if (route.request().method() === "PUT" && isFirst) {
+      isFirst = false;
+      await api.put(url, { name: "Anna", group: "support" });
+    }
+    await route.continue();
+  });
+  await click(page, "Save");
+  await expect(page.getByText("Somebody else has changed or deleted this")).toBeVisible();
+  await click(page, "Reload and keep my entries");
+  await expect(field(page, "Display name")).toHaveValue("Anna");
+  await expect(field(page, "Pickup group")).toHaveValue("sales");
+  await click(page, "Save");
+  await expect(page.getByText('Somebody else has changed Pickup group to "support"')).toBeVisible();
+  await save(page, "Extension saved");
+  expect(await api.get(url)).toMatchObject({ name: "Anna", group: "sales" });
+});
+
 test("builds a ring group, routes a DID to it, and deletes it", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   const did = `+4420${String(Math.random()).slice(2, 10)}`;

@@ -2,7 +2,7 @@ import { Button } from "@mantine/core";
 import { Boxes, Plus } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
-import { type Schemas, api, useAll } from "../../api";
+import { type Schemas, api, useAll, useCurrent } from "../../api";
 import { ConfirmButton, DataTable, FormDialog, Page, PageTabs, SelectField, StatusBadge } from "../../kit";
 import { type Option, TextField, TextLink, formatDate, formatMac, tenantPath, useForm } from "../../kit";
 import { labelOf } from "../fields";
@@ -14,8 +14,9 @@ type Handset = Schemas["Handset"];
 const PATH = "/v1/handsets/{key}";
 
 function EditHandset({ handset, options, onClose }: { handset: Handset; options: Option[]; onClose: () => void }) {
+  const { product, serial } = useCurrent(PATH, { key: handset.mac }, handset);
   const form = useForm({
-    initial: { product: handset.product, serial: handset.serial },
+    initial: { product, serial },
     onSubmit: (body) => api.put(PATH, { path: { key: handset.mac ?? "" }, body }),
     success: "Handset saved",
     onSuccess: onClose,

@@ -1,7 +1,7 @@
 import { ActionIcon, Box, Button, Group } from "@mantine/core";
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
-import { api, randomHex } from "../../api";
+import { api, randomHex, useCurrent } from "../../api";
 import { ConfirmButton, FieldRow, FormDialog, type FormErrors, SelectField, TextField, useForm } from "../../kit";
 import { CONTACT, type Contact, LABELS, nameOf } from "./contact";
 
@@ -23,7 +23,7 @@ export function ContactDialog(props: { tenant: string; contact?: Contact; onClos
   const { tenant, contact, onClose } = props;
   const [key] = useState(() => contact?.id ?? randomHex(8));
   const form = useForm<Contact>({
-    initial: contact ?? BLANK,
+    initial: useCurrent(CONTACT, { tenant, key }, contact) ?? BLANK,
     validate: errorsOf,
     onSubmit: (body) => api.put(CONTACT, { path: { tenant, key }, body }),
     success: "Contact saved",

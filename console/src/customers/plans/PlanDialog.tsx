@@ -1,5 +1,5 @@
 import { Divider } from "@mantine/core";
-import { api } from "../../api";
+import { api, useCurrent } from "../../api";
 import { FieldRow, FormDialog, MoneyField, MultiSelectField, NumberField, PickerField, TextField } from "../../kit";
 import { SwitchField, useForm } from "../../kit";
 import { CLASS_OPTIONS, type Plan, amountErrors, nameError } from "../account";
@@ -34,7 +34,7 @@ export const NEW_PLAN: Plan = { free_classes: ["domestic"] };
 export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void }) {
   const isNew = plan.name === undefined;
   const form = useForm({
-    initial: plan,
+    initial: useCurrent("/v1/plans/{key}", { key: plan.name }, plan),
     validate: (values) => ({
       name: isNew && nameError(values.name),
       ...amountErrors(values, "monthly", "per_extension", "reseller_monthly", "reseller_per_extension"),

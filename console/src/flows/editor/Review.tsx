@@ -2,7 +2,7 @@
 
 import { Alert, Button, Group, Modal, Paper, Stack, Table, Text } from "@mantine/core";
 import { useState } from "react";
-import { api } from "../../api";
+import { type Schemas, apiUrl, request, unchangedSinceNow } from "../../api";
 import { ErrorAlert, Loaded, NO_VALUE, StatusBadge, toast } from "../../kit";
 import { kindOf } from "../model/catalogue";
 import { type Difference, type StepChange, stepChanges } from "../model/changes";
@@ -84,11 +84,13 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
     setError(undefined);
     clearRefusal();
     try {
+      const url = apiUrl(FLOW, { path: { tenant, key: flow.name } });
+      const condition = await unchangedSinceNow(url);
       if (!isSame(await fetchFlow(tenant, flow.name), saved.data)) {
         await saved.refetch();
         throw new Error("Nothing was saved. Review the changes again.");
       }
-      markSaved(fromStored(await api.put(FLOW, { path: { tenant, key: flow.name }, body: flow })));
+      markSaved(fromStored(await request<Schemas["Callflow"]>("PUT", url, flow, condition)));
       toast.success("Call flow saved");
       onClose();
     } catch (failure) {

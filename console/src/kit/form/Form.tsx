@@ -1,5 +1,6 @@
 import { Alert, Button, Group, Modal, SimpleGrid, Stack, Text } from "@mantine/core";
 import { type FormEvent, type ReactNode, createContext, useContext, useEffect, useRef } from "react";
+import { EditConflict, errorText } from "../../api/error";
 import { ErrorAlert } from "../states";
 import { getPath } from "./paths";
 import type { FieldInfo, FormState } from "./useForm";
@@ -24,12 +25,21 @@ export function useField<Value>(name: string, { label, required, secret }: Field
 }
 
 /** An error that belongs to no field. It scrolls to the centre, because the sticky buttons cover the bottom edge. */
-function FormError({ error }: { error: unknown }) {
+function FormError({ error, reload }: Pick<FormState, "error" | "reload">) {
   const ref = useRef<HTMLDivElement>(null);
   useEffect(() => void ref.current?.scrollIntoView({ block: "center" }), [error]);
   return (
     <div ref={ref}>
-      <ErrorAlert error={error} />
+      {error instanceof EditConflict ? (
+        <Alert color="yellow" data-error>
+          {errorText(error)}
+          <Button display="block" mt="xs" size="xs" variant="default" onClick={() => void reload()}>
+            Reload and keep my entries
+          </Button>
+        </Alert>
+      ) : (
+        <ErrorAlert error={error} />
+      )}
     </div>
   );
 }
@@ -73,7 +83,7 @@ export function Form({ form, submitLabel = "Save", danger, onCancel, readOnly, c
             </Alert>
           )}
           {children}
-          {Boolean(form.error) && <FormError error={form.error} />}
+          {Boolean(form.error) && <FormError error={form.error} reload={form.reload} />}
           {submitLabel !== false && !readOnly && (
             <Group className="form-actions" justify="flex-end" gap="xs" data-dirty={form.isDirty || undefined}>
               {form.isDirty && <Text className="unsaved-note">Unsaved changes</Text>}

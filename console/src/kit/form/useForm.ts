@@ -1,7 +1,8 @@
 import { useEffect, useRef, useState } from "react";
-import { refreshed } from "../../api/cache";
-import { errorText } from "../../api/error";
+import { refresh, refreshed } from "../../api/cache";
+import { EditConflict, errorText } from "../../api/error";
 import { toast } from "../toast";
+import { EditedFields } from "./conflicts";
 import { type Edit, loadDraft, saveDraft } from "./drafts";
 import { useLeaveGuard } from "./leaveGuard";
 import { getPath, isWithin, setPath } from "./paths";
@@ -41,6 +42,8 @@ export interface FormState<T = unknown> {
   set: (path: string, value: unknown) => void;
   /** Discards the edits and the draft. */
   reset: () => void;
+  /** Loads the saved values again after a conflict. The edits stay. */
+  reload: () => Promise<void>;
   /** Checks the mounted fields and shows their errors, as a wizard does before its next step. */
   check: (further?: FormErrors) => boolean;
   submit: () => Promise<void>;
@@ -72,6 +75,7 @@ function createRegistry() {
 export function useForm<T extends object, Result = unknown>(options: FormOptions<T, Result>): FormState<T> {
   const { initial, draft } = options;
   const [{ fields, secrets, register }] = useState(createRegistry);
+  const [edited] = useState(() => new EditedFields());
   const [restored] = useState(() => loadDraft(draft));
   const [edits, setEdits] = useState(restored);
   const [errors, setErrors] = useState<FormErrors>({});
@@ -87,6 +91,7 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
   }, [draft, edits, secrets]);
 
   const set = (path: string, value: unknown) => {
+    edited.note(path, initial);
     setEdits((before) => [...before.filter(([other]) => !isWithin(other, path)), [path, value]]);
     const isUnrelated = ([other]: [string, unknown]) => !isWithin(other, path) && !isWithin(path, other);
     setErrors((before) => Object.fromEntries(Object.entries(before).filter(isUnrelated)));
@@ -94,9 +99,20 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
 
   const reset = () => {
     if (draft) saveDraft(draft, [], () => false);
+    edited.clear();
     setEdits([]);
     setErrors({});
     setError(undefined);
+  };
+
+  const reload = async () => {
+    await refresh();
+    setError(undefined);
+  };
+
+  const describeChange = (path: string) => {
+    const [label, value] = [fields.get(path)?.label ?? path.replaceAll(/[._]/g, " "), getPath(initial, path)];
+    return typeof value === "string" || typeof value === "number" ? `${label} to "${value}"` : label;
   };
 
   const check = (further: FormErrors = {}) => {
@@ -120,10 +136,16 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
 
   const submit = async () => {
     if (isSubmitting || !check()) return;
+    const changes = edited.takeOverwritten(initial, values).map(describeChange).join(", ");
+    if (changes) {
+      const advice = "Nothing was saved. Save again to replace that with your entry";
+      return setError(new EditConflict(`Somebody else has changed ${changes} in the meantime. ${advice}`));
+    }
     setSubmitting(true);
     submitted.current = edits;
     try {
       const result = await options.onSubmit(values);
+      edited.clear();
       if (draft) saveDraft(draft, [], () => false);
       if (options.success) toast.success(options.success);
       options.onSuccess?.(result, values);
@@ -138,5 +160,5 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
   };
 
   const isRestored = isDirty && edits.some((edit) => restored.includes(edit));
-  return { values, errors, error, isDirty, isSubmitting, isRestored, set, reset, check, submit, register };
+  return { values, errors, error, isDirty, isSubmitting, isRestored, set, reset, reload, check, submit, register };
 }

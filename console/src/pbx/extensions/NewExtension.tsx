@@ -40,7 +40,7 @@ function Details({ onCreated, onClose }: { onCreated: (credentials: Credentials)
       const [number, password] = [toNumber(values.number), generatePassword()];
       await refuseUsedNumber(tenant, number);
       const body = { name, email: email?.trim(), location, password, forward: voicemail ? TO_VOICEMAIL : undefined };
-      await api.put(EXTENSION, { path: { tenant, key: number }, body });
+      await api.create(EXTENSION, { path: { tenant, key: number }, body }, "number");
       return { number, password };
     },
     onSuccess: onCreated,

@@ -48,7 +48,7 @@ export async function createWithNumber(
   if (!key) return;
   // The resource exists by now, so the form must not be submitted again. Its page can add the number.
   await api
-    .put(NUMBER, { path: { tenant, key }, body: { to } })
+    .create(NUMBER, { path: { tenant, key }, body: { to } }, "number")
     .catch((error: unknown) => toast.warning(`The number ${key} was not added. ${errorText(error)}`));
 }
 

@@ -1,4 +1,4 @@
-import { type Schemas, api } from "../../api";
+import { type Schemas, api, useCurrent } from "../../api";
 import { FieldRow, FormDialog, PickerField, SecretField, SelectField, TextField, useForm } from "../../kit";
 
 export type User = Schemas["User"];
@@ -18,7 +18,7 @@ interface Props {
 
 export function StaffDialog({ user, onCreated, onClose }: Props) {
   const form = useForm({
-    initial: user ?? BLANK,
+    initial: useCurrent("/v1/users/{key}", { key: user?.email }, user) ?? BLANK,
     validate: ({ email }) => ({ email: !/^\S+@\S+$/.test(email ?? "") && "Enter an e-mail address." }),
     onSubmit: (values) => {
       const body = { ...values, extension: values.tenant ? values.extension : undefined };
