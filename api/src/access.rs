@@ -12,7 +12,7 @@ pub(crate) enum Access {
     Console,
     /// A bearer token that has at least this role.
     Role(UserRole),
-    /// Like `Role`, for a write that a frozen tenant needs in order to pay.
+    /// Like `Role`, for a write that a frozen tenant needs in order to pay, or to revoke a token that has leaked.
     Paying(UserRole),
 }
 
@@ -35,7 +35,6 @@ impl Access {
 
     /// Whether a frozen tenant may make the request. It can read, pay, log in and out, and change its users' own
     /// credentials.
-    #[cfg_attr(not(test), expect(dead_code, reason = "no tenant can be frozen"))]
     pub(crate) fn admits_frozen_tenant(self, method: &Method) -> bool {
         method.is_safe() || !matches!(self, Access::Role(_))
     }

@@ -70,7 +70,7 @@ pub(crate) async fn execute(
     let reply = committed.outcome.map_err(|refusal| match refusal {
         // Only operators may learn which tenant owns the value.
         Refusal::Taken { what, .. } if session.require_operator().is_err() => {
-            Problem::conflict(format!("{what} is already in use"))
+            Problem::new(crate::ErrorCode::AlreadyInUse, format!("{what} is already in use"))
         }
         refusal => refusal.into(),
     })?;
@@ -200,7 +200,8 @@ pub(crate) fn idempotency_key(parts: &Parts, body: &[u8]) -> Result<Option<Idemp
         hash.update(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
         hash.update(part);
     }
-    Ok(Some(IdempotencyKey { key: key.to_owned(), body_hash: hash.finalize().into() }))
+    let key = IdempotencyKey { key: key.to_owned(), body_hash: hash.finalize().into() };
+    crate::idempotency::admit(parts, key).map(Some)
 }
 
 #[cfg(test)]

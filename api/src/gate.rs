@@ -44,6 +44,9 @@ async fn authorize(api: &Api, route: &Route, parts: &mut Parts) -> Result<Client
         Access::Console => ConsoleSession::from_request_parts(parts, api).await.map(|_| host),
         Access::Role(role) | Access::Paying(role) => {
             let session = Session::authorize(parts, api, role).await?;
+            if !route.access.admits_frozen_tenant(&parts.method) {
+                crate::guards::freeze::check(&session)?;
+            }
             if route.body != BodyLimit::None {
                 check_tenant(api, &session, parts).await?;
             }

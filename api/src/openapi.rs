@@ -3,7 +3,9 @@
 //! The doc comment of a field has the form "Title. Description. Default: `x`. Example: `JSON`." The
 //! published document has these parts under their own keys, and a test fails if a field lacks one.
 
+mod conditions;
 mod corrections;
+mod events;
 mod export;
 mod fields;
 mod operations;
@@ -37,8 +39,10 @@ pub fn published() -> &'static Value {
         crate::lists::routes::document(&mut document);
         fields::annotate(&mut document);
         corrections::apply(&mut document);
+        events::describe(&mut document);
         export::describe(&mut document);
         operations::annotate(&mut document);
+        conditions::describe(&mut document);
         document
     })
 }
@@ -112,6 +116,7 @@ fn complete_operations(document: &mut OpenApi) {
         let operations = [
             ("get", &mut item.get),
             ("put", &mut item.put),
+            ("patch", &mut item.patch),
             ("post", &mut item.post),
             ("delete", &mut item.delete),
         ];

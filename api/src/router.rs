@@ -14,6 +14,7 @@ use tower_http::cors::{AllowOrigin, CorsLayer};
 use crate::api::Api;
 use crate::console;
 use crate::guards::reauthentication::PASSWORD;
+use crate::idempotency::{self, Running};
 use crate::problem::Problem;
 use crate::route_table::RouteTable;
 
@@ -27,6 +28,10 @@ pub(crate) fn router(api: Api) -> Router {
         .layer(cors_layer(&api));
     RouteTable::get()
         .router(&api)
+        .layer(axum::middleware::from_fn_with_state(
+            (api.clone(), Running::default()),
+            idempotency::middleware,
+        ))
         .fallback(console::serve)
         .method_not_allowed_fallback(|method: Method| async move {
             Problem::method_not_allowed(format!("{method} is not allowed on this path; see the Allow header"))
@@ -46,15 +51,17 @@ fn cors_layer(api: &Api) -> CorsLayer {
     };
     CorsLayer::new()
         .allow_origin(AllowOrigin::predicate(is_node))
-        .allow_methods([Method::GET, Method::PUT, Method::POST, Method::DELETE])
+        .allow_methods([Method::GET, Method::PUT, Method::PATCH, Method::POST, Method::DELETE])
         .allow_headers([
             header::AUTHORIZATION,
             header::CONTENT_TYPE,
+            header::IF_MATCH,
+            header::IF_NONE_MATCH,
             IDEMPOTENCY_KEY,
             LAST_EVENT_ID,
             PASSWORD,
         ])
-        .expose_headers([crate::warnings::WARNING])
+        .expose_headers([header::ETAG, crate::warnings::WARNING])
         .max_age(Duration::from_secs(600))
 }
 

@@ -12,7 +12,8 @@ use tandem_state::{Principal, State, TenantId};
 use crate::api::Api;
 use crate::connections::ConnectionSlot;
 use crate::freshness::ReadConsistency;
-use crate::guards::{freeze, reauthentication};
+use crate::guards::reauthentication;
+use crate::precondition::Preconditions;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::shares::Client;
@@ -28,6 +29,7 @@ pub(crate) struct Session {
     /// The user's password, if the request has it. See [`crate::guards::reauthentication`].
     pub(crate) password: PlainPassword,
     pub(crate) view: Arc<State>,
+    pub(crate) preconditions: Preconditions,
 }
 
 /// The identity and permissions behind a token.
@@ -206,13 +208,13 @@ impl Session {
                 identity.role
             )));
         }
-        freeze::check(&view, &identity, &parts.method, route)?;
         let password = reauthentication::password_in(&parts.headers);
         let (token_id, token_hash) = (token.id.clone(), token.hash);
         if let Some(connection) = parts.extensions.get::<ConnectionSlot>() {
             connection.authenticate(&token_id);
         }
-        Ok(Session { token_id, token_hash, identity, password, view })
+        let preconditions = Preconditions::of(parts, api.cluster.derived_key("entity tags"));
+        Ok(Session { token_id, token_hash, identity, password, view, preconditions })
     }
 }
 

@@ -6,10 +6,12 @@
 mod backups;
 mod chat;
 mod commerce;
+mod conditional;
 mod crm;
 mod events;
 mod guards;
 mod http;
+mod idempotency;
 mod imports;
 mod isolation;
 mod limits;

@@ -2,6 +2,7 @@
 
 use crate::node::{Node, Reply};
 use serde_json::{Value, json};
+use tandem_state::config::{ResourceEnv, Token};
 
 const EXTENSION: &str = "/v1/tenants/acme/extensions/102";
 
@@ -73,5 +74,51 @@ async fn a_mistyped_reference_is_refused_with_advice() {
 
     let refused = send(&node, "PUT", "/v1/tenants/acme/numbers/600", json!({"to": "101"})).await;
     assert!(refused.status == 422 && refused.text.contains("`to: {extension: "), "{}", refused.text);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_conference_invites_only_numbers_that_exist() {
+    let node = Node::with_tenants().await;
+    node.apply(json!({"tenants": [{"name": "acme", "rooms": [{"name": "board"}]}]})).await;
+    for (number, status) in [("109", 422), ("101", 200), ("+442079460000", 200)] {
+        let path = format!("/v1/tenants/acme/appointments/invite-{}", number.trim_start_matches('+'));
+        let body = json!({"calls": number, "by": "101", "to": {"room": "board"}});
+        let reply = node.send("PUT", &path, &node.operator, body).await;
+        assert_eq!(reply.status, status, "{}", reply.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_simulated_transfer_to_a_call_flow_rings_no_phone() {
+    let node = Node::with_tenants().await;
+    let flows = json!([{"name": "night", "start": "bye", "steps": {"bye": {"hangup": {}}}}]);
+    let numbers = json!([{"number": "600", "to": {"flow": "night"}}]);
+    node.apply(json!({"tenants": [{"name": "acme", "flows": flows, "numbers": numbers}]})).await;
+    for (to, expected) in [("600", "the call continues in the call flow night"), ("101", "101 rings")] {
+        let body =
+            json!({"flow": {"start": "go", "steps": {"go": {"transfer": {"to": to}}}}, "unanswered": "busy"});
+        let reply = node.send("POST", "/v1/tenants/acme/flows/day/rehearsal", &node.operator, body).await;
+        assert_eq!(reply.body["steps"][0]["found"], expected, "{}", reply.text);
+        assert_eq!(reply.text.contains("busy"), to == "101", "{}", reply.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_browser_phone_follows_a_change_of_the_domain() {
+    let node = Node::with_tenants().await;
+    let user = json!({"email": "ann@acme.example", "extension": "101", "password": "a-long-one-please"});
+    node.apply(json!({"tenants": [{"name": "acme", "users": [user]}]})).await;
+    let secret = node.log_in("ann@acme.example", "a-long-one-please").await.field("token");
+    node.send("PATCH", "/v1/tenants/acme", &node.operator, json!({"domain": "new.example"}))
+        .await
+        .field("domain");
+    let phone = &node.request("GET", "/v1/session", &secret, None, &[]).await.body["phone"];
+    assert_eq!(phone["uri"], "sip:101@new.example");
+    let (view, id) = (node.cluster.view(), phone["username"].as_str().unwrap());
+    let token = view.find::<Token>(view.tenant_by_name("acme").unwrap().0, id).unwrap();
+    assert_eq!(token.phone, tandem_api::HostEnv.digests(id, "new.example", &secret));
     node.stop().await;
 }

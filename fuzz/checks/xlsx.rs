@@ -25,7 +25,7 @@ pub(crate) fn check(input: &[u8]) -> bool {
     let target = Target { currency: "EUR", since: ClusterTime(1_000), previous: &Rates::default() };
     let refusals = [
         rates::read(&bytes, &mapping, target).err(),
-        phones::read(&bytes, &mapping).err(),
+        phones::read(&bytes, &mapping, tandem_import::Limits::OPERATOR).err(),
         contacts::read(&bytes).err(),
     ];
     assert!(refusals.iter().flatten().all(|why| !why.0.is_empty()));

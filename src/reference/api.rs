@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
+use tandem_api::ErrorCode;
 
 use super::Page;
 use super::schema::{Schemas, in_api_types, kind, list, on_this_page, text};
@@ -15,20 +16,37 @@ Every node serves the API on its `api.listen` address, and this reference as Ope
 
 - **Authentication.** Send an [API token](../guide/tenants.md#api-tokens) as `Authorization: Bearer TOKEN`. Each \
 operation names the lowest [role](../guide/tenants.md#users-and-roles) that may use it.
-- **Errors** are RFC 9457 problem details of the type [Problem](api-types.md#problem).
+- **Errors** are RFC 9457 problem details of the type [Problem](api-types.md#problem). Each has a stable \
+[code](#error-codes).
 - **Retries.** Send an `Idempotency-Key` header with a change. For 24 hours, the same request with the same key is \
-applied only once, at any node.
+applied only once, at any node. Repeat an action on the cluster or on a call at the same node while the first request \
+may still be running there. Its repetition gets the first response, or 204 if that was over 2 KB. Routes that take no \
+token, and those under `/v1/session`, ignore the header.
+- **Concurrent changes.** A single resource has an `ETag` for `If-Match`, and `PATCH` changes only some of its fields; \
+see [Change one resource](../guide/tenants.md#change-one-resource).
 - **Consistency.** A node answers reads from its own replica, which may lag. Each response gives its Raft log \
 position in `X-Tandem-Applied`.
-- **Warnings.** A PUT or DELETE that leaves a [reference](../guide/tenants.md#references-between-resources) without a \
+- **Warnings.** A write that leaves a [reference](../guide/tenants.md#references-between-resources) without a \
 target succeeds, and its response has an `X-Tandem-Warning` header for each such reference.
 - **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page.
 
-Most reads accept `at_least` and `consistent`, and lists accept the other parameters below:";
+Most reads accept `at_least` and `consistent`, the writes of single resources accept the two headers, and \
+lists accept the other parameters below:";
 
-/// The query parameters that the page describes once.
-const COMMON: [&str; 9] =
-    ["at_least", "consistent", "limit", "cursor", "q", "filter", "sort", "format", "columns"];
+/// The parameters that the page describes once.
+const COMMON: [&str; 11] = [
+    "at_least",
+    "consistent",
+    "If-Match",
+    "If-None-Match",
+    "limit",
+    "cursor",
+    "q",
+    "filter",
+    "sort",
+    "format",
+    "columns",
+];
 
 /// The headings of tags whose name is not the usual term.
 const HEADINGS: [(&str, &str); 11] = [
@@ -74,11 +92,18 @@ pub(super) fn operations() -> Page {
     let common =
         COMMON.map(|name| parameters().find(|parameter| text(parameter, "name") == name).expect(name));
     page.table(["Parameter", "Type", "Meaning"], common.map(parameter_row));
+    page.heading(2, "Error codes");
+    page.table(["Code", "Status", "Meaning"], ErrorCode::ALL.iter().map(code_row));
     for (heading, operations) in &by_heading {
         page.heading(2, heading);
         operations.iter().for_each(|(route, operation)| describe(&mut page, route, operation));
     }
     page
+}
+
+fn code_row((code, status, meaning): &(ErrorCode, u16, &str)) -> [String; 3] {
+    let name = serde_json::to_value(code).expect("a string");
+    [format!("`{}`", name.as_str().unwrap_or_default()), status.to_string(), (*meaning).to_owned()]
 }
 
 fn describe(page: &mut Page, route: &str, operation: &Value) {
@@ -130,8 +155,9 @@ pub(super) fn types() -> Page {
     let mut configuration = vec!["Tenant"];
     schemas.used_by(schemas.get("ConfigFile"), &mut configuration);
     let mut page = Page::new("API types", ORIGIN);
-    page.text("These are the JSON bodies of the [HTTP API](api.md), in alphabetical order.");
-    for name in schemas.names().filter(|name| !name.starts_with("List_")) {
+    page.text("These are the JSON bodies of the [HTTP API](api.md), in alphabetical order. [Events](events.md) have their own page.");
+    let is_listed = |name: &&str| !name.starts_with("List_") && schemas.get(name).get("x-event").is_none();
+    for name in schemas.names().filter(is_listed) {
         page.heading(2, name);
         if let Some(original) = name.strip_prefix("Exported") {
             page.text(&format!(

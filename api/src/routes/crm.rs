@@ -15,6 +15,7 @@ use tandem_state::{State, TenantId};
 use super::Shared;
 use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
+use crate::idempotency::Repeatable;
 use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
@@ -68,6 +69,7 @@ async fn built_in(list: Listing) -> Listed {
     responses((status = 200, body = LookupResult)))]
 async fn test_lookup(
     api: Shared,
+    _: Repeatable,
     Path((tenant, key)): Path<(String, String)>,
     JsonRequest { mut session, body, .. }: JsonRequest<TestLookup>,
 ) -> Result<JsonResponse<LookupResult>, Problem> {

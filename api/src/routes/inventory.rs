@@ -32,7 +32,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list), Access::OPERATOR, BodyLimit::None, ListKind::Archive);
     table.route(handler!(report), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
     table.route(handler!(end_aging), Access::OPERATOR, BodyLimit::None, ListKind::No);
-    table.route(handler!(confirm_emergency_address), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(confirm_emergency_address), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
     table.route(handler!(available_numbers), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Indexed);
     table.route(handler!(requirements), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }

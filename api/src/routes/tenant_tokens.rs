@@ -24,7 +24,7 @@ use crate::views::{NewTokenView, TokenView};
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
     table.route(handler!(create), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
-    table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::PAYER, BodyLimit::None, ListKind::No);
 }
 
 /// List a tenant's API tokens

@@ -40,14 +40,16 @@ export const randomHex = (bytes: number) =>
 export interface SendOptions {
   method?: string;
   body?: unknown;
+  /** `If-Match` or `If-None-Match`. */
+  condition?: Record<string, string>;
   /** The response is a file, which may take longer. */
   slow?: boolean;
   /** The user's password, for a change that grants access. */
   password?: string;
 }
 
-function prepare({ method = "GET", body, password }: SendOptions): RequestInit {
-  const headers = new Headers(authorization());
+function prepare({ method = "GET", body, condition, password }: SendOptions): RequestInit {
+  const headers = new Headers({ ...authorization(), ...condition });
   if (password) headers.set("x-tandem-password", encodePassword(password));
   const file = body instanceof Blob ? body : undefined;
   if (file) headers.set("content-type", file.type || "application/octet-stream");
@@ -72,7 +74,7 @@ export async function send(url: string, options: SendOptions = {}): Promise<Resp
       return withPassword((password) => send(url, { ...options, password }), error);
     }
     const isLogin = url.startsWith("/v1/session/");
-    if (error.status === 401 && token && !isLogin) connection.dispatchEvent(new Event("expired"));
+    if (response.status === 401 && token && !isLogin) connection.dispatchEvent(new Event("expired"));
     throw error;
   }
   throw new ApiError(0, "The server does not respond. Check your connection and try again");

@@ -9,7 +9,7 @@ use serde_json::Value;
 use tandem_state::config::*;
 use utoipa::__dev::{SchemaReferences, Tags};
 
-use super::{Fields, PROVIDER, Served};
+use super::{Fields, MergePatch, PROVIDER, Served};
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
@@ -92,6 +92,7 @@ impl Operations {
 enum Verb {
     List,
     Show,
+    /// `PUT` or `PATCH`.
     Put,
     Remove,
 }
@@ -153,6 +154,7 @@ macro_rules! routes_of {
                 add::<$type, $list::__path_list>(table, $scope, Verb::List);
                 add::<$type, $list::__path_show>(table, $scope, Verb::Show);
                 add::<$type, $list::__path_put>(table, $scope, Verb::Put);
+                add::<$type, $list::__path_patch>(table, $scope, Verb::Put);
                 add::<$type, $list::__path_remove>(table, $scope, Verb::Remove);
             )*
         }
@@ -185,6 +187,13 @@ macro_rules! describe {
                 params($($params)* ("key" = String, Path)), request_body = $type,
                 responses((status = 200, body = $type)))]
             pub(super) fn put() {}
+
+            #[utoipa::path(patch, path = concat!($root, stringify!($list), "/{key}"), tag = stringify!($list),
+                summary = concat!("Change fields of one of the ", stringify!($list), $owner),
+                params($($params)* ("key" = String, Path)),
+                request_body(content = MergePatch, content_type = "application/merge-patch+json"),
+                responses((status = 200, body = $type)))]
+            pub(super) fn patch() {}
 
             #[utoipa::path(delete, path = concat!($root, stringify!($list), "/{key}"), tag = stringify!($list),
                 summary = concat!("Delete one of the ", stringify!($list), $owner),
