@@ -1,7 +1,7 @@
 //! Tests quality reports against counts that are taken from the CDRs themselves, and the phones' own reports.
 
 use serde_json::{Value, json};
-use tandem_state::integrations::IntegrationAction;
+use tandem_state::IntegrationAction;
 use tandem_state::phones::{DialogKey, Endpoint, EndpointRole, PhoneMetrics, PhoneReport};
 use tandem_state::{Cdr, FaultFinding, MediaFault, Principal, Quality, StreamQuality, TenantId};
 

@@ -2,9 +2,9 @@
 
 use crate::node::{Node, Reply};
 use serde_json::{Value, json};
+use tandem_state::IntegrationAction;
 use tandem_state::config::{ConfigChange, Recording, VoicemailMessage};
-use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::speech::{AudioKey, AudioKind, SpeechAction, Transcript};
+use tandem_state::speech::{AudioKey, AudioKind, SpeechAction, Transcript};
 use tandem_state::{Command, Party, Principal};
 
 const SPEECH: &str = "/v1/tenants/acme/speech";

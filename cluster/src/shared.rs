@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
-use tandem_state::integrations::IntegrationAction;
+use tandem_state::IntegrationAction;
 use tandem_state::nodes::lease::LeaseTiming;
 use tandem_state::{Batch, ClusterTime, Command, Event, Incarnation, NodeId, Outcome, Proposal, State};
 use tokio::sync::{broadcast, watch};

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
 use tandem_state::config::SmsGateway;
-use tandem_state::integrations::sms::{ReceiptIds, SmsAction};
+use tandem_state::sms::{ReceiptIds, SmsAction};
 
 use super::deliver;
 use super::pdu::Pdu;

@@ -1,7 +1,7 @@
 //! Reads the input as a phone book. Its contacts must be usable, and none may be lost when they are exported again.
 
 use tandem_import::contacts;
-use tandem_state::integrations::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX};
+use tandem_state::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX};
 
 /// Returns whether the file is accepted.
 pub(crate) fn check(input: &[u8]) -> bool {

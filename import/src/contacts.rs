@@ -10,7 +10,7 @@ mod write;
 
 use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
 use tandem_state::config::{Contact, check_email};
-use tandem_state::integrations::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX, PhoneLabel};
+use tandem_state::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX, PhoneLabel};
 
 use crate::errors::{Examples, ImportError, excerpt};
 use crate::table::decode_text;

@@ -16,7 +16,7 @@ use ring::digest::{Context, SHA256};
 use tandem_state::FileHash;
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::ObjectStore;
-use tandem_state::integrations::object_store::ObjectId;
+use tandem_state::object_store::ObjectId;
 use tandem_transport::http;
 
 pub use error::BucketError;

@@ -16,8 +16,8 @@ mod session;
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
+use tandem_state::Counterpart;
 use tandem_state::config::{Crm, CrmTemplate};
-use tandem_state::integrations::Counterpart;
 use tandem_state::{State, TenantId};
 
 pub use call::CallFacts;
@@ -101,7 +101,7 @@ fn display_line(text: &str, bytes_max: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use tandem_state::integrations::crm::BUILT_IN_TEMPLATES;
+    use tandem_state::crm::BUILT_IN_TEMPLATES;
 
     use super::*;
 

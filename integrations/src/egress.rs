@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use reqwest::{Method, RequestBuilder};
 use tandem_cluster::Cluster;
-use tandem_state::integrations::{Counterpart, CounterpartError, IntegrationAction};
+use tandem_state::{Counterpart, CounterpartError, IntegrationAction};
 use tandem_state::{Principal, TenantId};
 use tandem_transport::http::{HttpClient, Policy};
 use tokio::net::TcpStream;

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 
 use reqwest::{Method, Url};
 use serde_json::Value;
+use tandem_state::Counterpart;
 use tandem_state::config::MicrosoftApp;
-use tandem_state::integrations::Counterpart;
 use tandem_state::{ClusterTime, TenantId};
 
 use crate::access_token::{AccessToken, TokenCache, error_code};

@@ -15,9 +15,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use reqwest::{Method, RequestBuilder, Url};
 use ring::digest;
 use serde_json::Value;
+use tandem_state::Counterpart;
 use tandem_state::TenantId;
 use tandem_state::config::IdentityProvider;
-use tandem_state::integrations::Counterpart;
 
 use crate::percent::percent_encode;
 use crate::{Egress, Response};

@@ -11,10 +11,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde::Serialize;
+use tandem_state::Counterpart;
 use tandem_state::TenantId;
 use tandem_state::config::{PushKind, PushService};
-use tandem_state::integrations::Counterpart;
-use tandem_state::integrations::push::PushAddress;
+use tandem_state::push::PushAddress;
 
 use crate::access_token::TokenCache;
 use crate::{Egress, RemoteError};

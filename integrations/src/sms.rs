@@ -13,9 +13,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ring::rand::{Random, SystemRandom};
+use tandem_state::Counterpart;
 use tandem_state::config::{SmsGateway, SmsGatewayKind};
-use tandem_state::integrations::Counterpart;
-use tandem_state::integrations::sms::SmsAction;
+use tandem_state::sms::SmsAction;
 use tandem_state::{Outcome, Principal, TenantId};
 
 use self::sender::{Sender, Wire};

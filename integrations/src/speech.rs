@@ -7,7 +7,7 @@ mod turns;
 
 use serde::{Deserialize, Serialize};
 use tandem_cluster::Cluster;
-use tandem_state::integrations::speech::Transcript;
+use tandem_state::speech::Transcript;
 
 pub use client::SpeechClient;
 pub use turns::{Channels, Turn};

@@ -9,9 +9,9 @@ use jiff::Timestamp;
 use reqwest::Method;
 use ring::hmac;
 use serde_json::{Value, json};
+use tandem_state::Counterpart;
 use tandem_state::config::Webhook;
-use tandem_state::integrations::Counterpart;
-use tandem_state::integrations::webhook::{Delivery, DeliveryState};
+use tandem_state::webhook::{Delivery, DeliveryState};
 use tandem_state::{ClusterTime, EventId, TenantId};
 
 use crate::{Egress, RemoteError, Response};

@@ -15,8 +15,8 @@ use ring::hmac;
 use tandem_billing::cdr::{CdrView, classic, csv};
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, Method, RemoteError, Response};
+use tandem_state::Counterpart;
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
-use tandem_state::integrations::Counterpart;
 use tandem_state::{Command, State, TenantId};
 use tandem_transport::redirect;
 

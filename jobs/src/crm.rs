@@ -11,7 +11,7 @@ use tandem_integrations::crm::{CallFacts, Connection, Session, template};
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::bounds::DAY_MS;
 use tandem_state::config::Crm;
-use tandem_state::integrations::crm::{CallStage, CrmAction};
+use tandem_state::crm::{CallStage, CrmAction};
 use tandem_state::{Call, CallId, Cdr, ClusterTime, State, TenantId};
 
 use crate::cursors::{self, Cursor};

@@ -16,9 +16,9 @@ use tandem_cluster::Cluster;
 use tandem_integrations::Egress;
 use tandem_integrations::buckets::Bucket;
 use tandem_state::config::{ObjectStore, Recording, Rows, VoicemailMessage};
-use tandem_state::integrations::object_store::{MovedFiles, ObjectStoreAction};
-use tandem_state::integrations::{Counterpart, IntegrationAction};
+use tandem_state::object_store::{MovedFiles, ObjectStoreAction};
 use tandem_state::{ClusterTime, State, TenantId};
+use tandem_state::{Counterpart, IntegrationAction};
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tandem_integrations::{Egress, sms};
 use tandem_state::TenantId;
 use tandem_state::config::SmsGateway;
-use tandem_state::integrations::sms::{SmsAction, SmsTables};
+use tandem_state::sms::{SmsAction, SmsTables};
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};

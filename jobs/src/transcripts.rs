@@ -7,9 +7,9 @@ use std::time::Duration;
 use tandem_cluster::Cluster;
 use tandem_integrations::speech::{Channels, Segment, SpeechClient, Turn, plain_text};
 use tandem_integrations::{Egress, ErrorKind, RemoteError};
+use tandem_state::IntegrationAction;
 use tandem_state::config::SpeechService;
-use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::speech::{AudioKey, AudioKind, SpeechAction, Transcript};
+use tandem_state::speech::{AudioKey, AudioKind, SpeechAction, Transcript};
 use tandem_state::{ClusterTime, FileHash, TenantId};
 
 use crate::runner::{Failure, Job};

@@ -32,7 +32,7 @@ const INTRODUCTION: &str = "\
 fn check_webhook_names() {
     let documented = GROUPS.iter().flat_map(|(_, events)| events.iter().map(|(name, ..)| *name));
     let documented: std::collections::BTreeSet<&str> = documented.filter(|name| *name != "reset").collect();
-    let known = tandem_state::integrations::webhook::EVENT_NAMES.iter().copied().collect();
+    let known = tandem_state::webhook::EVENT_NAMES.iter().copied().collect();
     let differing: Vec<_> = documented.symmetric_difference(&known).collect();
     assert!(differing.is_empty(), "EVENT_NAMES and this page differ in {differing:?}");
 }

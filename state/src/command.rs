@@ -1,6 +1,8 @@
 //! The commands of the replicated state machine, and the Raft log entries that carry them. A released variant or field
 //! number is never reused.
 
+mod integration;
+
 use std::net::IpAddr;
 
 use tandem_encoding::Record;
@@ -12,10 +14,11 @@ use crate::commerce::Action;
 use crate::conferences::ConferenceChange;
 use crate::config::ConfigChange;
 use crate::ids::*;
-use crate::integrations::IntegrationAction;
 use crate::nodes::{DiskProgress, NodeRecord};
 use crate::queues::Absence;
 use crate::registrations::{AuthFailureReport, BindingKey, NewBinding, UnbindReason};
+
+pub use integration::IntegrationAction;
 
 /// One Raft log entry: proposals that the leader batched and stamped with cluster time.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

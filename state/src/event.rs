@@ -136,7 +136,7 @@ pub enum EventKind {
     BanAdded(#[n(1)] IpAddr),
     /// `transcript.ready`: a voicemail message or a recording has its transcript
     #[n(43, since = 4)]
-    TranscriptReady(#[n(1)] Box<crate::integrations::speech::AudioKey>),
+    TranscriptReady(#[n(1)] Box<crate::speech::AudioKey>),
     /// `ban.lifted`: the ban expired, or an operator lifted it
     #[n(25, since = 2)]
     BanLifted(#[n(1)] IpAddr),
@@ -193,7 +193,7 @@ pub enum EventKind {
     Commerce(#[n(1)] CommerceEvent),
     /// `stream.started` and the other events of audio streams
     #[n(41, since = 4)]
-    Stream(#[n(1)] Box<crate::integrations::streams::StreamEvent>),
+    Stream(#[n(1)] Box<crate::streams::StreamEvent>),
     /// `call.muted`, `call.handed_over` and the other events of call control
     #[n(42, since = 4)]
     Control(#[n(1)] Box<crate::calls::ControlEvent>),
@@ -202,7 +202,7 @@ pub enum EventKind {
     Chat(#[n(1)] Box<crate::messaging::chat::ChatEvent>),
     /// `sms.received` and the other events of SMS
     #[n(46, since = 4)]
-    Sms(#[n(1)] Box<crate::integrations::sms::SmsEvent>),
+    Sms(#[n(1)] Box<crate::sms::SmsEvent>),
     /// `quality.reported`: a phone has published its measurements of a call
     #[n(57, since = 4)]
     QualityReported(#[n(1)] Box<crate::phones::PhoneReport>),

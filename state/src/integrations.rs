@@ -1,31 +1,17 @@
 //! Connections to customers' and the provider's other systems: webhooks, CRMs, speech, push and single sign-on.
 //!
 //! Nothing here talks to those systems. The `integrations` crate has the clients, and reports results with an
-//! [`IntegrationAction`].
-
-mod action;
-pub mod crm;
-mod health;
-pub mod hep;
-pub mod identity;
-pub mod line_test;
-pub mod microsoft;
-pub mod object_store;
-pub mod push;
-pub mod sms;
-pub mod speech;
-pub mod stir;
-pub mod streams;
-pub mod webhook;
+//! [`crate::IntegrationAction`].
 
 use imbl::OrdMap;
 
 use crate::config::Kind;
 use crate::ids::TenantId;
 use crate::tables::State;
-
-pub use action::IntegrationAction;
-pub use health::{Counterpart, CounterpartError};
+use crate::{
+    Counterpart, CounterpartError, crm, identity, line_test, object_store, push, sms, speech, streams,
+    webhook,
+};
 
 /// The replicated tables of the integrations.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

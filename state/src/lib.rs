@@ -25,7 +25,10 @@
 //! - [`messaging`]: voicemail, e-mail and instant messages
 //! - [`billing`]: rate decks, accounts, the ledger, invoices, fraud detection and CDR feeds
 //! - [`commerce`]: the catalogue, orders, porting, payments, dunning and sign-up
-//! - [`integrations`]: webhooks, CRMs, speech, push and single sign-on
+//! - [`sms`]: SMS gateways, and the messages on their way
+//! - [`webhook`], [`crm`], [`speech`], [`push`], [`identity`] (single sign-on), [`streams`] (audio streams),
+//!   [`object_store`], [`line_test`], [`stir`], [`hep`], [`microsoft`]: one for each kind of connection to another system
+//! - [`counterparts`]: the last error of each such connection
 //! - [`privacy`]: retention, and the erasure of one person's data
 //! - [`alerts`]: the table of alerts, and those that the state shows
 
@@ -40,27 +43,40 @@ pub mod command;
 pub mod commerce;
 pub mod conferences;
 pub mod config;
+pub mod counterparts;
+pub mod crm;
 pub mod emergency;
 pub mod escape;
 pub mod event;
 #[cfg(test)]
 mod fixture;
+pub mod hep;
+pub mod identity;
 pub mod ids;
 pub mod integrations;
 pub mod invariants;
+pub mod line_test;
 pub mod messaging;
+pub mod microsoft;
 pub mod nodes;
 pub mod numbers;
+pub mod object_store;
 pub mod outcome;
 pub mod phones;
 pub mod privacy;
+pub mod push;
 pub mod queues;
 pub mod recordings;
 pub mod registrations;
+pub mod sms;
 pub mod snapshot;
+pub mod speech;
+pub mod stir;
+pub mod streams;
 pub mod tables;
 pub mod tenants;
 pub mod trunks;
+pub mod webhook;
 
 pub use billing::reservation::RESERVATION_S;
 pub use billing::{
@@ -75,8 +91,9 @@ pub use calls::{
     MonitorSession, NewCall, ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, Program, ProgramStep, Quality,
     RefusedCall, StepKind, StreamQuality, response_for, response_for_direction,
 };
-pub use command::{Batch, Command, Origin, Principal, Proposal};
+pub use command::{Batch, Command, IntegrationAction, Origin, Principal, Proposal};
 pub use conferences::{ConferenceChange, ParticipantRecord};
+pub use counterparts::{Counterpart, CounterpartError};
 pub use event::{Event, EventId, EventKind};
 pub use ids::*;
 pub use invariants::InvariantViolation;

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_integrations::push::{Delivery, Notification, PushSender};
-use tandem_state::integrations::push::PushAction;
+use tandem_state::push::PushAction;
 use tandem_state::{CallId, LegId, TenantId};
 use tandem_switching::Call;
 use tandem_switching::call::{Input, PushRequest};

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tandem_integrations::crm::Lookup;
-use tandem_state::integrations::crm::CrmAction;
-use tandem_state::integrations::stir::{Verification, VerificationResult};
+use tandem_state::crm::CrmAction;
+use tandem_state::stir::{Verification, VerificationResult};
 use tandem_state::{CallDirection, CallId, State};
 use tandem_switching::call;
 use tandem_switching::endpoint::dialog::DialogId;

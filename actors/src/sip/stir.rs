@@ -7,7 +7,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::config::StirShaken;
-use tandem_state::integrations::stir::Verification;
+use tandem_state::stir::Verification;
 use tandem_state::{CallId, State, TenantId, Transport};
 use tandem_switching::Call;
 use tandem_switching::call::{Output, SigningOrder};

@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use tandem_callflow::Span;
 use tandem_integrations::Egress;
+use tandem_state::Counterpart;
 use tandem_state::TenantId;
 use tandem_state::config::Trunk;
-use tandem_state::integrations::Counterpart;
 use tandem_switching::endpoint::Input;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::routing::trunks;

@@ -3,7 +3,7 @@
 mod prospect;
 
 use serde::Deserialize;
-use tandem_state::integrations::line_test::{LineTest, LineTestAction};
+use tandem_state::line_test::{LineTest, LineTestAction};
 use tandem_state::{ClusterTime, Principal, TenantId};
 use utoipa::ToSchema;
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use serde::Serialize;
 use tandem_integrations::buckets::Bucket;
-use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::object_store::ObjectStoreAction;
+use tandem_state::IntegrationAction;
+use tandem_state::object_store::ObjectStoreAction;
 use utoipa::ToSchema;
 
 use super::Shared;

@@ -7,7 +7,7 @@ use axum::response::{IntoResponse, Response};
 use tandem_integrations::speech::prompt_sets::{self, PromptAudio};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, SystemPrompt};
-use tandem_state::integrations::speech::Language;
+use tandem_state::speech::Language;
 use tandem_state::{Command, TenantId};
 
 use super::{Shared, blocking, objects};

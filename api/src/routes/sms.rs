@@ -5,8 +5,8 @@ use axum::http::{HeaderMap, StatusCode, Uri};
 use serde::Deserialize;
 use tandem_integrations::sms::webhook::{self, parse_id};
 use tandem_state::config::SmsGateway;
-use tandem_state::integrations::sms::{NewSms, SmsAction};
 use tandem_state::messaging::chat::MessageId;
+use tandem_state::sms::{NewSms, SmsAction};
 use tandem_state::{Principal, Refusal, Reply, TenantId, e164};
 use utoipa::ToSchema;
 

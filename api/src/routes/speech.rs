@@ -6,7 +6,7 @@ use serde::Deserialize;
 use tandem_integrations::speech::{Channels, SpeechClient, prompt_sets};
 use tandem_media::audio::decode_wav;
 use tandem_state::config::{ConfigChange, Object, Resource, SpeechService, SpeechSettings, Tenant};
-use tandem_state::integrations::speech::Language;
+use tandem_state::speech::Language;
 use tandem_state::{Command, TenantId};
 use utoipa::ToSchema;
 

@@ -2,7 +2,7 @@
 
 mod twilio;
 
-use tandem_state::integrations::streams::{StreamAction, StreamCause, StreamKey};
+use tandem_state::streams::{StreamAction, StreamCause, StreamKey};
 use tandem_state::{CallId, Reply};
 
 use super::{Shared, calls};

@@ -2,10 +2,10 @@
 
 use axum::http::StatusCode;
 use tandem_integrations::speech::{plain_text, read_segments};
+use tandem_state::IntegrationAction;
 use tandem_state::Party;
 use tandem_state::config::{Recording, VoicemailMessage};
-use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::speech::{AudioKey, AudioKind, SpeechAction};
+use tandem_state::speech::{AudioKey, AudioKind, SpeechAction};
 
 use super::{Shared, resources};
 use crate::api::Api;

@@ -5,7 +5,7 @@ mod replay;
 mod secret;
 
 use axum::response::{IntoResponse, Response};
-use tandem_state::integrations::webhook::{EVENT_NAMES, WebhookChange};
+use tandem_state::webhook::{EVENT_NAMES, WebhookChange};
 
 use super::Shared;
 use super::owned::OwnedPath;

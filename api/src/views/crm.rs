@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tandem_integrations::crm::Record;
 use tandem_state::config::{Contact, CrmTemplate};
-use tandem_state::integrations::crm::CrmParameter;
+use tandem_state::crm::CrmParameter;
 use utoipa::ToSchema;
 
 /// A CRM that a tenant can connect.

@@ -307,17 +307,13 @@ impl EventView {
             EventKind::Stream(news) => {
                 self.call = Some(EventCallView::of(state, &news.call));
                 self.stream = Some(news.key().sid());
-                if let tandem_state::integrations::streams::StreamEventKind::Stopped(cause) = &news.kind {
+                if let tandem_state::streams::StreamEventKind::Stopped(cause) = &news.kind {
                     self.cause = Some(variant_name(cause));
                 }
             }
             EventKind::TranscriptReady(audio) => match audio.kind {
-                tandem_state::integrations::speech::AudioKind::Voicemail => {
-                    self.voicemail = Some(audio.id.clone())
-                }
-                tandem_state::integrations::speech::AudioKind::Recording => {
-                    self.recording = Some(audio.id.clone())
-                }
+                tandem_state::speech::AudioKind::Voicemail => self.voicemail = Some(audio.id.clone()),
+                tandem_state::speech::AudioKind::Recording => self.recording = Some(audio.id.clone()),
             },
             EventKind::VoicemailReceived { id, extension } => {
                 (self.voicemail, self.extension) = (Some(id.clone()), Some(extension.clone()));

@@ -6,7 +6,7 @@ use tandem_media::quality::{Impairment, quality};
 use tandem_media::stream::Received;
 use tandem_state::State;
 use tandem_state::config::Brand;
-use tandem_state::integrations::line_test::{Direction, LineTest, Run, Sample};
+use tandem_state::line_test::{Direction, LineTest, Run, Sample};
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;

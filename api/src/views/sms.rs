@@ -1,11 +1,11 @@
 //! JSON types for SMS.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::Counterpart;
 use tandem_state::config::SmsGateway;
-use tandem_state::integrations::Counterpart;
-use tandem_state::integrations::sms::segments::Segments;
-use tandem_state::integrations::sms::{NewSms, SmsEvent};
 use tandem_state::messaging::chat::{ChatMessage, ConversationKey, DeliveryState, MessageId, SmsDetails};
+use tandem_state::sms::segments::Segments;
+use tandem_state::sms::{NewSms, SmsEvent};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use tandem_integrations::speech::prompt_sets::{PromptAudio, own_audio};
+use tandem_state::Counterpart;
 use tandem_state::config::{SpeechService, SpeechSettings, SystemPrompt, Tenant};
-use tandem_state::integrations::Counterpart;
-use tandem_state::integrations::speech::Language;
+use tandem_state::speech::Language;
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 

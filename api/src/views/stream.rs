@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::{Stream, StreamFormat, StreamTracks};
-use tandem_state::integrations::streams::{CallStream, StreamCause, StreamKey};
+use tandem_state::streams::{CallStream, StreamCause, StreamKey};
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;

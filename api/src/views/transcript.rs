@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_integrations::speech::Segment;
-use tandem_state::integrations::speech::{AudioKey, AudioKind};
+use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{Party, State};
 use utoipa::ToSchema;
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::VoicemailMessage;
-use tandem_state::integrations::speech::{AudioKey, AudioKind};
+use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 

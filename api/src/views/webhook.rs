@@ -1,7 +1,7 @@
 //! JSON types for webhooks.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::integrations::webhook::{Delivery, DeliveryState};
+use tandem_state::webhook::{Delivery, DeliveryState};
 use tandem_state::{Event, State};
 use utoipa::ToSchema;
 

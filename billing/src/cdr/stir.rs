@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::Cdr;
-use tandem_state::integrations::stir::{Signature, Verification};
+use tandem_state::stir::{Signature, Verification};
 use utoipa::ToSchema;
 
 /// How an outbound call was signed, or what the verification of an inbound call found.

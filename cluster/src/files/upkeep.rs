@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tandem_state::config::{Invoice, Object, RateTable, Recording, Rows, SystemPrompt, VoicemailMessage};
-use tandem_state::integrations::object_store::MovedFiles;
-use tandem_state::integrations::speech::Transcripts;
+use tandem_state::object_store::MovedFiles;
+use tandem_state::speech::Transcripts;
 use tandem_state::{FileHash, State};
 use tokio::time::Instant;
 

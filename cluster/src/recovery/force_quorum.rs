@@ -13,8 +13,8 @@ use std::time::Duration;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 use openraft::vote::RaftLeaderId;
 use openraft::{BasicNode, EntryPayload, Membership};
+use tandem_state::IntegrationAction;
 use tandem_state::archive::Archived;
-use tandem_state::integrations::IntegrationAction;
 use tandem_state::{Batch, ClusterId, ClusterTime, Incarnation, NodeId, Origin, Principal, Proposal, State};
 use tokio::net::TcpStream;
 

@@ -1,7 +1,7 @@
 //! The findings of `tandem doctor` about object stores and their backups.
 
 use tandem_state::config::ObjectStore;
-use tandem_state::integrations::object_store::StoreContents;
+use tandem_state::object_store::StoreContents;
 use tandem_state::{ClusterTime, State};
 
 use super::doctor::{Finding, Level};

@@ -1,6 +1,6 @@
 //! Reads contacts from a table. The headers tell the columns' meaning, in English, German, French or Spanish.
 
-use tandem_state::integrations::crm::PhoneLabel;
+use tandem_state::crm::PhoneLabel;
 
 use super::{Entry, label_of};
 use crate::mapping::Mapping;

@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tandem_state::config::{Contact, DialRules};
+use tandem_state::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX};
 use tandem_state::e164;
-use tandem_state::integrations::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX};
 
 const ID_BYTES_MAX: usize = 48;
 

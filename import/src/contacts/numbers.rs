@@ -1,6 +1,6 @@
 //! Tells several numbers in one cell from the punctuation of a single number, such as the German `030/1234567`.
 
-use tandem_state::integrations::crm::ContactNumber;
+use tandem_state::crm::ContactNumber;
 
 /// The longest number of E.164.
 const DIGITS_MAX: usize = 15;

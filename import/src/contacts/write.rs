@@ -2,8 +2,8 @@
 
 use csv::{Terminator, WriterBuilder};
 use tandem_state::config::Contact;
+use tandem_state::crm::PhoneLabel;
 use tandem_state::escape::escape_formula;
-use tandem_state::integrations::crm::PhoneLabel;
 
 /// Each label with its CSV header and its vCard types.
 const LABELS: [(PhoneLabel, &str, &str); 5] = [

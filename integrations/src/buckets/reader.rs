@@ -4,9 +4,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_util::future::BoxFuture;
 use tandem_cluster::RemoteFiles;
+use tandem_state::Counterpart;
 use tandem_state::config::ObjectStore;
-use tandem_state::integrations::Counterpart;
-use tandem_state::integrations::object_store::ObjectId;
+use tandem_state::object_store::ObjectId;
 use tandem_state::{FileHash, TenantId};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use reqwest::{RequestBuilder, StatusCode};
-use tandem_state::integrations::crm::{CrmAuthKind, CrmRequest};
+use tandem_state::crm::{CrmAuthKind, CrmRequest};
 use tokio::time::Instant;
 
 use super::placeholders::fill;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use tandem_state::config::{Crm, CrmTemplate, ValidationError};
-use tandem_state::integrations::crm::{CrmAuth, CrmAuthKind, CrmParameter, CrmRequest};
+use tandem_state::crm::{CrmAuth, CrmAuthKind, CrmParameter, CrmRequest};
 
 use super::call::CALL_VARIABLES;
 use super::number::NUMBER_VARIABLES;

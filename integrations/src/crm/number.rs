@@ -1,8 +1,8 @@
 //! A phone number in the formats that CRMs store.
 
 use tandem_state::config::DialRules;
+use tandem_state::crm::ContactNumber;
 use tandem_state::e164;
-use tandem_state::integrations::crm::ContactNumber;
 
 use super::Variables;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use reqwest::{Method, RequestBuilder};
 use serde_json::Value;
 use tandem_state::bounds::truncate;
-use tandem_state::integrations::crm::{CrmMethod, CrmRequest};
+use tandem_state::crm::{CrmMethod, CrmRequest};
 
 use super::placeholders::{fill, fill_json, fill_path, percent_encode};
 use super::{Connection, Variables, json_path, number, value};

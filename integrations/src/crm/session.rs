@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_state::TenantId;
-use tandem_state::integrations::crm::CallStage;
+use tandem_state::crm::CallStage;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 

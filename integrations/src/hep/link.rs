@@ -8,9 +8,9 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use tandem_state::Counterpart;
 use tandem_state::TenantId;
 use tandem_state::config::{HepCollector, HepTransport};
-use tandem_state::integrations::Counterpart;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpStream, UdpSocket, lookup_host};
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use reqwest::Url;
 use serde_json::Value;
 use tandem_state::TenantId;
-use tandem_state::integrations::identity::is_secure_url;
+use tandem_state::identity::is_secure_url;
 
 use super::{Client, is_same_issuer, quoted, text};
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use tandem_state::TenantId;
 use tandem_state::config::SmsGateway;
-use tandem_state::integrations::sms::{OutboundSms, Progress, SmsAction, SmsTables, Stage};
 use tandem_state::messaging::chat::MessageId;
+use tandem_state::sms::{OutboundSms, Progress, SmsAction, SmsTables, Stage};
 use tokio::task::{Id, JoinSet};
 
 use super::Carrier;

@@ -6,8 +6,8 @@ use reqwest::{Method, RequestBuilder};
 use serde_json::json;
 use tandem_state::TenantId;
 use tandem_state::config::SmsGatewayKind;
-use tandem_state::integrations::sms::OutboundSms;
 use tandem_state::messaging::chat::MessageId;
+use tandem_state::sms::OutboundSms;
 
 use super::{Carrier, Submitted, text};
 use crate::{ErrorKind, RemoteError, Response};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use tandem_state::integrations::sms::segments::Segments;
-use tandem_state::integrations::sms::{OutboundSms, Progress, SmsAction};
 use tandem_state::messaging::chat::MessageId;
+use tandem_state::sms::segments::Segments;
+use tandem_state::sms::{OutboundSms, Progress, SmsAction};
 use tokio::sync::watch;
 
 use super::pace::Pace;

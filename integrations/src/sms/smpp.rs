@@ -11,9 +11,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tandem_state::Refusal;
-use tandem_state::integrations::sms::OutboundSms;
-use tandem_state::integrations::sms::segments::Segments;
 use tandem_state::messaging::chat::MessageId;
+use tandem_state::sms::OutboundSms;
+use tandem_state::sms::segments::Segments;
 use tokio::sync::mpsc;
 
 pub(super) use self::link::Link;

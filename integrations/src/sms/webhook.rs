@@ -7,8 +7,8 @@ use reqwest::header::HeaderMap;
 use ring::{hmac, signature};
 use serde_json::Value;
 use tandem_state::config::{SmsGateway, SmsGatewayKind};
-use tandem_state::integrations::sms::{InboundSms, Receipt, ReceiptResult, SmsAction};
 use tandem_state::messaging::chat::MessageId;
+use tandem_state::sms::{InboundSms, Receipt, ReceiptResult, SmsAction};
 
 use super::text;
 

@@ -6,9 +6,9 @@ use reqwest::{Method, RequestBuilder};
 use serde_json::json;
 use tandem_media::audio::{self, Audio};
 use tandem_media::g711::Law;
+use tandem_state::Counterpart;
 use tandem_state::config::SpeechService;
-use tandem_state::integrations::Counterpart;
-use tandem_state::integrations::speech::Language;
+use tandem_state::speech::Language;
 use tandem_state::{State, TenantId};
 
 use crate::{Egress, RemoteError, Response, send};

@@ -4,9 +4,9 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use reqwest::{Method, Url};
+use tandem_state::Counterpart;
 use tandem_state::TenantId;
 use tandem_state::config::StirShaken;
-use tandem_state::integrations::Counterpart;
 use tandem_transport::http::Policy;
 
 use super::cache::Fetch;

@@ -8,7 +8,7 @@ use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as 
 use serde_json::{Value, json};
 use tandem_state::CallId;
 use tandem_state::config::StirShaken;
-use tandem_state::integrations::stir::Attestation;
+use tandem_state::stir::Attestation;
 
 use super::certificate::{self, parse};
 use crate::der::{content, elements, pem_blocks};

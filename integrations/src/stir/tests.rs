@@ -9,8 +9,8 @@ use std::sync::Arc;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use tandem_state::config::StirShaken;
-use tandem_state::integrations::stir::VerificationResult::*;
-use tandem_state::integrations::stir::{Attestation, Chain, Verification, VerificationResult};
+use tandem_state::stir::VerificationResult::*;
+use tandem_state::stir::{Attestation, Chain, Verification, VerificationResult};
 use tandem_state::{CallId, ClusterTime};
 
 use self::pki::{CRL_URL, Ca, Repository, der, provider_code, signer_params};

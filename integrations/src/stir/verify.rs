@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ring::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
 use tandem_state::config::StirShaken;
-use tandem_state::integrations::stir::{Chain, Passport, Verification, VerificationResult};
+use tandem_state::stir::{Chain, Passport, Verification, VerificationResult};
 
 use super::cache::Cache;
 use super::certificate::{self, Certificates, parse};

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use tandem_integrations::Egress;
+use tandem_state::Counterpart;
 use tandem_state::TenantId;
 use tandem_state::config::{MailRelay, MailTls};
-use tandem_state::integrations::Counterpart;
 use tandem_transport::smtp::{self, Attachment, Email, Login, MailError, Relay};
 
 /// A relay that rejects one mail for its recipient or size is working.

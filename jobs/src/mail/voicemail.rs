@@ -5,7 +5,7 @@ use jiff::tz::TimeZone;
 use tandem_cluster::Cluster;
 use tandem_integrations::speech::{plain_text, read_segments};
 use tandem_state::config::VoicemailMessage;
-use tandem_state::integrations::speech::{AudioKey, AudioKind};
+use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{State, TenantId};
 
 /// The content of a voicemail or fax notification.

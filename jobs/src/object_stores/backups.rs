@@ -6,9 +6,9 @@ use std::time::Duration;
 use tandem_cluster::Cluster;
 use tandem_integrations::Egress;
 use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, BucketError, Hasher, Upload};
+use tandem_state::CounterpartError;
 use tandem_state::config::ObjectStore;
-use tandem_state::integrations::CounterpartError;
-use tandem_state::integrations::object_store::{ObjectStoreAction, StoredBackup};
+use tandem_state::object_store::{ObjectStoreAction, StoredBackup};
 use tandem_state::{ClusterTime, FileHash, TenantId};
 use tokio::sync::mpsc;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use tandem_state::config::ObjectStore;
-use tandem_state::integrations::object_store::{FilePolicy, MovedFile, ObjectId};
+use tandem_state::object_store::{FilePolicy, MovedFile, ObjectId};
 use tandem_state::{ClusterTime, FileHash, State};
 
 /// An unverified object is deleted only this long after its upload started, when the request can no longer arrive.

@@ -8,7 +8,7 @@ use tandem_cluster::Cluster;
 use tandem_integrations::buckets::{Bucket, BucketError, file_key};
 use tandem_state::FileHash;
 use tandem_state::config::ObjectStore;
-use tandem_state::integrations::object_store::{ObjectId, ObjectStoreAction};
+use tandem_state::object_store::{ObjectId, ObjectStoreAction};
 use tokio::time::Instant;
 
 use super::commit;

@@ -80,7 +80,7 @@ mod tests {
 
     use tandem_state::ClusterTime;
     use tandem_state::config::{ObjectStore, Recording, VoicemailMessage};
-    use tandem_state::integrations::object_store::MovedFile;
+    use tandem_state::object_store::MovedFile;
     use tandem_state::privacy::{Erasure, Person};
 
     use super::*;

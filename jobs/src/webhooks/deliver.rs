@@ -6,11 +6,9 @@ use std::time::{Duration, Instant};
 use tandem_cluster::archive::{Archive, ArchiveError, EventsRead};
 use tandem_integrations::RemoteError;
 use tandem_integrations::webhook::{self, Attempt, Message};
+use tandem_state::IntegrationAction;
 use tandem_state::config::Webhook;
-use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::webhook::{
-    Backlog, Delivery, DeliveryState, Progress, WebhookAction, WebhookChange,
-};
+use tandem_state::webhook::{Backlog, Delivery, DeliveryState, Progress, WebhookAction, WebhookChange};
 use tandem_state::{Event, EventId, State, TenantId};
 use tokio::sync::Semaphore;
 

@@ -95,7 +95,7 @@ fn stalled_erasure(state: &State) -> Option<Alert> {
 mod tests {
     use super::*;
     use crate::ClusterTime;
-    use crate::integrations::{Counterpart, CounterpartError};
+    use crate::{Counterpart, CounterpartError};
 
     #[test]
     fn a_tenants_integration_and_the_providers_of_the_same_name_have_their_own_alerts() {

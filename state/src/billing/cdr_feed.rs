@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use crate::CounterpartError;
 use crate::bounds::{CDR_FEEDS_MAX, URI_MAX};
 use crate::config::credentials::keep_secret;
 use crate::config::{LiveField, Resource, ResourceEnv, ValidationError, check_name};
-use crate::integrations::CounterpartError;
 use crate::tenants::device::Secret;
 pub use database::{DatabaseUrl, SslMode};
 

@@ -202,7 +202,7 @@ impl Resource for RateDeck {
         if self.stream_per_minute.is_some_and(|price| price < Money(0)) {
             return Err(ValidationError::new("stream_per_minute", "is below zero"));
         }
-        crate::integrations::sms::check_sms_rates(self.sms.as_deref().unwrap_or_default())?;
+        crate::sms::check_sms_rates(self.sms.as_deref().unwrap_or_default())?;
         let twice = self.rates.windows(2).find_map(|two| match two {
             [one, other] if one.prefix >= other.prefix => Some(&other.prefix),
             _ => None,

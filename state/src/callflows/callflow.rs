@@ -7,8 +7,8 @@ use tandem_callflow::{Prompt, ResourceRef, Step, graph};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use crate::CounterpartError;
 use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name};
-use crate::integrations::CounterpartError;
 
 /// A call flow (IVR, dialplan): a graph of named steps. Each step performs one action and ends with an outcome. The
 /// step's `then` maps outcomes to next steps, and an outcome without a next step ends the call.

@@ -7,7 +7,7 @@ use super::{CallDirection, Party};
 use crate::billing::money::Money;
 use crate::billing::{CarrierCost, Charge};
 use crate::ids::*;
-use crate::integrations::stir::Verification;
+use crate::stir::Verification;
 use crate::trunks::CarrierResponse;
 
 /// One try of one destination within a call. It becomes one CDR.

@@ -10,9 +10,9 @@ use super::{Attempt, Invite, LegRecord, MonitorSession};
 use crate::conferences::ParticipantRecord;
 use crate::config::ScheduledCall;
 use crate::ids::*;
-use crate::integrations::stir::Verification;
 use crate::queues::Queued;
 use crate::recordings::RecordingStatus;
+use crate::stir::Verification;
 
 /// A call as its owner proposes it.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

@@ -42,8 +42,7 @@ impl State {
         self.remove_streams(step, id);
         let mut endpoints = self.endpoints(id);
         let Some(mut call) = self.take_call(id) else { return 0 };
-        let mut stream_attempts =
-            call.attempts.split_off(crate::integrations::streams::STREAM_ATTEMPTS.start());
+        let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());
         self.leave_queue(step, &mut call);
         let room = call.participant.as_ref().map(|participant| participant.room.clone());
         self.leave_conference(step, &mut call);

@@ -42,31 +42,30 @@ pub use crate::commerce::payment::gateway::{GatewayKind, PaymentGateway};
 pub use crate::commerce::signup::{ProbationTerms, SignupPage};
 pub use crate::conferences::room::Conference;
 pub use crate::config::credentials::Login;
+pub use crate::crm::{Contact, Crm, CrmTemplate};
 pub use crate::emergency::location::Location;
-pub use crate::integrations::crm::{Contact, Crm, CrmTemplate};
-pub use crate::integrations::hep::{HepCollector, HepTransport};
-pub use crate::integrations::identity::IdentityProvider;
-pub use crate::integrations::microsoft::MicrosoftApp;
-pub use crate::integrations::object_store::ObjectStore;
-pub use crate::integrations::push::{PushKeys, PushKind, PushService};
-pub use crate::integrations::sms::{SmsGateway, SmsGatewayKind, SmsRate};
-pub use crate::integrations::speech::{SpeechService, SpeechSettings, SystemPrompt};
-pub use crate::integrations::stir::StirShaken;
-pub use crate::integrations::streams::token::StreamToken;
-pub use crate::integrations::webhook::Webhook;
+pub use crate::hep::{HepCollector, HepTransport};
+pub use crate::identity::IdentityProvider;
 pub use crate::messaging::chat::ChatGroup;
 pub use crate::messaging::instant_message::InstantMessage;
 pub use crate::messaging::mail::Mail;
 pub use crate::messaging::mail_relay::{MailOauth, MailRelay, MailTls};
 pub use crate::messaging::voicemail::VoicemailMessage;
+pub use crate::microsoft::MicrosoftApp;
 pub use crate::numbers::did::{Number, NumberSms, NumberTarget};
 pub use crate::numbers::range::NumberRange;
 pub use crate::numbers::supplier::{NumberSupplier, SupplierKind};
+pub use crate::object_store::ObjectStore;
 pub use crate::phones::DeniedPhone;
 pub use crate::privacy::retention::Retention;
+pub use crate::push::{PushKeys, PushKind, PushService};
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
 pub use crate::recordings::recording::{Recording, RecordingMode, RecordingQuota, StoredAudio};
 pub use crate::registrations::subscription::{EventPackage, Subscription};
+pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsRate};
+pub use crate::speech::{SpeechService, SpeechSettings, SystemPrompt};
+pub use crate::stir::StirShaken;
+pub use crate::streams::token::StreamToken;
 pub use crate::tenants::brand::Brand;
 pub use crate::tenants::calendar::Calendar;
 pub use crate::tenants::device::{Device, Secret};
@@ -81,6 +80,7 @@ pub use crate::trunks::trunk::{
     Dialect, DialledIn, DirectRouting, EmergencyLocation, ForwardedCallerId, FromUser, IdentityHeader,
     Network, NumberFormat, Proxy, QualityThresholds, Trunk, TrunkPreset,
 };
+pub use crate::webhook::Webhook;
 
 /// Calls a macro with one row for each resource type of a tenant. A row has the type's number, which is never reused;
 /// the name of its list in the apply file and in API paths; and the Rust type. A type comes before the types that refer

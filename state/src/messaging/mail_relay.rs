@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use crate::CounterpartError;
 use crate::billing::address::check_line;
 use crate::bounds::MAIL_RELAYS_MAX;
 use crate::config::credentials::{self, Login, check_secret, check_url, keep_secret};
 use crate::config::{LiveField, Resource, ResourceEnv, Secret, ValidationError, check_email, check_name};
-use crate::integrations::CounterpartError;
-use crate::integrations::identity::is_secure_url;
+use crate::identity::is_secure_url;
 
 /// An SMTP relay (RFC 5321) that sends voicemail, faxes, invoices, invitations and password resets for all tenants.
 /// Tandem tries the relays in name order.

@@ -8,9 +8,9 @@ use crate::config::{
     ScheduledTarget, StoredAudio, User, VoicemailMessage,
 };
 use crate::ids::{FileHash, TenantId};
-use crate::integrations::speech::{AudioKey, AudioKind};
 use crate::messaging::chat::{Conversation, ConversationKey};
 use crate::outcome::Refusal;
+use crate::speech::{AudioKey, AudioKind};
 use crate::tables::State;
 
 /// The resources that an erasure removes or blanks.

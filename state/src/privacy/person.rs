@@ -4,8 +4,8 @@ use tandem_encoding::Record;
 
 use crate::bounds::invalid;
 use crate::config::{DialRules, is_number};
+use crate::crm::ContactNumber;
 use crate::ids::TenantId;
-use crate::integrations::crm::ContactNumber;
 use crate::numbers::dialled::e164;
 use crate::outcome::Refusal;
 use crate::tables::State;

@@ -26,7 +26,7 @@ pub struct CarrierResponse {
     pub rejected: Option<u16>,
     /// The STIR/SHAKEN signature with which the call was sent.
     #[n(66, since = 4)]
-    pub signature: Option<crate::integrations::stir::Signature>,
+    pub signature: Option<crate::stir::Signature>,
 }
 
 impl CarrierResponse {

@@ -8,7 +8,7 @@ use crate::ids::TenantId;
 use crate::tables::State;
 
 pub(super) const FIELDS: &[LiveField] = &[
-    crate::integrations::CounterpartError::field::<Trunk>(),
+    crate::CounterpartError::field::<Trunk>(),
     LiveField {
         name: "registration",
         description: "Registration. `pending`, `registered` or `failed`, or null if the trunk does not register. \

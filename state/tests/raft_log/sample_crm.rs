@@ -1,6 +1,6 @@
 //! The CRM commands of the sample log.
 
-use tandem_state::integrations::crm::{CallStage, CrmAction};
+use tandem_state::crm::{CallStage, CrmAction};
 use tandem_state::*;
 
 const ACME: TenantId = TenantId(1);

@@ -2,10 +2,10 @@
 
 use serde_json::{Value, json};
 use tandem_state::config::*;
-use tandem_state::integrations::speech;
-use tandem_state::integrations::{Counterpart, IntegrationAction};
 use tandem_state::messaging::chat::{ChatAction, ConversationKey, SendChat};
+use tandem_state::speech;
 use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal, TenantId};
+use tandem_state::{Counterpart, IntegrationAction};
 
 use crate::sample_log::{genesis, node, node_proposal, renew};
 
@@ -43,7 +43,7 @@ fn controlled_call() -> Command {
 }
 
 fn push_registration() -> Command {
-    use tandem_state::integrations::push::{PushAction, PushAddress};
+    use tandem_state::push::{PushAction, PushAddress};
     use tandem_state::{BindingKey, Flow, NewBinding, NodeId, Transport};
     let (local, remote) = ("192.0.2.1:443".parse().unwrap(), "192.0.2.9:50000".parse().unwrap());
     let binding = NewBinding {
@@ -81,7 +81,7 @@ fn sms_did() -> Command {
 
 /// An outbound message, the first part of an inbound one, and a receipt without a message.
 fn sms_traffic(which: usize) -> Command {
-    use tandem_state::integrations::sms::*;
+    use tandem_state::sms::*;
     let [gateway, did, remote, word] = ["smsc", "+447700900001", "+447700900002", "hello"].map(str::to_owned);
     let concatenation = Some(Concatenation { reference: 7, total: 2, number: 1 });
     match which {
@@ -126,10 +126,10 @@ fn commands() -> Vec<Command> {
             json!({"name": "crm", "url": "https://crm.example/in", "secret": "0123456789abcdef"}),
         ),
         put::<Callflow>("acme", json!({"name": "hooked", "start": "bye", "steps": {"bye": {"hangup": {}}}})),
-        IntegrationAction::Webhook(tandem_state::integrations::webhook::WebhookAction {
+        IntegrationAction::Webhook(tandem_state::webhook::WebhookAction {
             owner: ACME,
             name: "crm".into(),
-            change: tandem_state::integrations::webhook::WebhookChange::Tested(Default::default()),
+            change: tandem_state::webhook::WebhookChange::Tested(Default::default()),
         })
         .into(),
         put::<IdentityProvider>(
@@ -137,7 +137,7 @@ fn commands() -> Vec<Command> {
             json!({"name": "sso", "issuer": "https://id.example", "client_id": "tandem", "domains": ["acme.example"],
                 "default_role": "user"}),
         ),
-        IntegrationAction::Identity(tandem_state::integrations::identity::IdentityAction {
+        IntegrationAction::Identity(tandem_state::identity::IdentityAction {
             owner: ACME,
             provider: "sso".into(),
             email: "sso@acme.example".into(),
@@ -146,7 +146,7 @@ fn commands() -> Vec<Command> {
         })
         .into(),
         controlled_call(),
-        tandem_state::integrations::streams::StreamAction::Fork(
+        tandem_state::streams::StreamAction::Fork(
             tandem_state::CallId(42),
             serde_json::from_value(json!({"url": "wss://listener.example", "format": "pcm16"})).unwrap(),
         )
@@ -212,7 +212,7 @@ fn commands() -> Vec<Command> {
         ),
         IntegrationAction::ObjectStore(
             "s3".into(),
-            tandem_state::integrations::object_store::ObjectStoreAction::Upload(vec![Default::default()]),
+            tandem_state::object_store::ObjectStoreAction::Upload(vec![Default::default()]),
         )
         .into(),
         line_test(0),
@@ -227,7 +227,7 @@ fn commands() -> Vec<Command> {
             "",
             json!({"name": "old", "model": "Yealink T46S", "firmware_max": "66.85", "reason": "Echo"}),
         ),
-        tandem_state::integrations::IntegrationAction::QualityReport(
+        tandem_state::IntegrationAction::QualityReport(
             ACME,
             Box::new(tandem_state::phones::PhoneReport {
                 extension: "101".into(),
@@ -256,7 +256,7 @@ fn commands() -> Vec<Command> {
 
 /// The commands that create a line test, start a run and store its first sample.
 fn line_test(nth: usize) -> Command {
-    use tandem_state::integrations::line_test::{Direction, LineTest, LineTestAction, Run, Sample};
+    use tandem_state::line_test::{Direction, LineTest, LineTestAction, Run, Sample};
     let (id, run) = ("link".to_owned(), "run".to_owned());
     let link =
         LineTest { name: "Bakery".into(), calls: 5, expires: ClusterTime(u64::MAX), ..LineTest::default() };

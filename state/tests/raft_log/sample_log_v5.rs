@@ -1,13 +1,13 @@
 //! A sample log for state machine version 5.
 
 use serde_json::json;
+use tandem_state::IntegrationAction;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
     Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, Tenant, Trunk,
 };
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
-use tandem_state::integrations::IntegrationAction;
 use tandem_state::nodes::clock::TimeStep;
 use tandem_state::outcome::StoredResponse;
 use tandem_state::{Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Proposal, State, TenantId};

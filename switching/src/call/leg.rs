@@ -43,7 +43,7 @@ pub struct Leg {
     pub(super) trunk_line: Option<Arc<TrunkLine>>,
     pub(super) challenge: Option<Challenge>,
     /// The caller's STIR/SHAKEN result, as our INVITE shows it to a phone.
-    pub(super) shown_verification: Option<tandem_state::integrations::stir::Verification>,
+    pub(super) shown_verification: Option<tandem_state::stir::Verification>,
     /// Set if the peer is an extension's user in Microsoft Teams.
     pub(super) teams: Option<Arc<crate::routing::teams::TeamsLine>>,
     /// Set if a push notification can wake the phone.

@@ -2,7 +2,7 @@
 
 use tandem_callflow::{Event, Stream, StreamUpdate};
 use tandem_state::config::{Number, NumberTarget, Queue};
-use tandem_state::integrations::streams::{StreamCause, StreamEvent, StreamEventKind};
+use tandem_state::streams::{StreamCause, StreamEvent, StreamEventKind};
 use tandem_state::{Party, State, TenantId};
 
 use crate::call::{FlowPosition, Input, ResolvedTarget};

@@ -5,9 +5,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
 use tandem_sip::uri::{Uri, unescape};
 use tandem_state::config::{PushKind, PushService};
-use tandem_state::integrations::push::{
-    PUSH_BINDING_MS, PUSH_TOKEN_MAX, PushAction, PushAddress, PushBinding,
-};
+use tandem_state::push::{PUSH_BINDING_MS, PUSH_TOKEN_MAX, PushAction, PushAddress, PushBinding};
 use tandem_state::{BindingKey, NewBinding, State, TenantId};
 
 use super::Change;

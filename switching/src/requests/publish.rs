@@ -4,8 +4,8 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::quality_report::{EVENT, MEDIA_TYPE, QualityReport};
+use tandem_state::IntegrationAction;
 use tandem_state::bounds::{NAME_MAX, truncate};
-use tandem_state::integrations::IntegrationAction;
 use tandem_state::phones::{PhoneMetrics, PhoneReport};
 use tandem_state::{Outcome, Refusal, TenantId};
 

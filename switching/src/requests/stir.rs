@@ -1,7 +1,7 @@
 //! Applies a STIR/SHAKEN profile's policy to an inbound call whose verification has ended.
 
 use tandem_sip::header::Header;
-use tandem_state::integrations::stir::Verification;
+use tandem_state::stir::Verification;
 use tandem_state::{CallDirection, Cause, RefusedCall};
 
 use super::response::Answer;

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use tandem_state::config::PushService;
-use tandem_state::integrations::push::{PushAddress, PushBinding};
+use tandem_state::push::{PushAddress, PushBinding};
 use tandem_state::{Binding, Flow, Revision, State, TenantId};
 
 use super::{Target, ThisNode, phones, sent_by};

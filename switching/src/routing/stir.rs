@@ -9,7 +9,7 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_sip::params::Params;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{FromUser, IdentityHeader, StirShaken, Trunk};
-use tandem_state::integrations::stir::{Attestation, Chain, Verification, VerificationResult};
+use tandem_state::stir::{Attestation, Chain, Verification, VerificationResult};
 use tandem_state::{LegDirection, LegRecord, State, TenantId};
 
 use super::caller_id::{self, Caller};

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use tandem_callflow::{Event, StreamUpdate};
 use tandem_integrations::streams::{Conversation, Ending, Farewell, Opening, Wire};
+use tandem_state::Counterpart;
 use tandem_state::config::{Callflow, StreamToken};
-use tandem_state::integrations::Counterpart;
-use tandem_state::integrations::streams::{CallStream, StreamAction, StreamCause, StreamKey};
+use tandem_state::streams::{CallStream, StreamAction, StreamCause, StreamKey};
 use tandem_state::{CallEpoch, State, TenantId};
 use tandem_switching::Call;
 use tandem_switching::call::Input;

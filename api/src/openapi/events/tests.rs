@@ -6,8 +6,8 @@ use tandem_encoding::{ApplyVersion, decode};
 use tandem_state::calls::{ControlEventKind, MoveKind, MoveOutcome, PartyMove};
 use tandem_state::commerce::{CommerceEvent, OrderState, PaymentState};
 use tandem_state::event::{ConferenceEventKind, QueueEventKind, RecordingEventKind};
-use tandem_state::integrations::streams::{StreamCause, StreamEventKind};
 use tandem_state::messaging::chat::{ChatEventKind, DeliveryState};
+use tandem_state::streams::{StreamCause, StreamEventKind};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Absence, Batch, Cause, ClusterTime, EventKind, State};
 

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use tandem_import::ImportError;
 use tandem_import::contacts::{self, Merged};
 use tandem_state::config::{ConfigChange, Contact};
-use tandem_state::integrations::crm::CONTACTS_PER_TENANT_MAX;
+use tandem_state::crm::CONTACTS_PER_TENANT_MAX;
 use tandem_state::{Command, State, TenantId};
 use utoipa::{IntoParams, ToSchema};
 

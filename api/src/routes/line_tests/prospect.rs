@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Deserialize;
 use tandem_media::line_test::{Busy, Load, Reading, Responder, Session};
-use tandem_state::integrations::line_test::{Direction, LineTest, LineTestAction, Run, STARTS_MAX, Sample};
+use tandem_state::line_test::{Direction, LineTest, LineTestAction, Run, STARTS_MAX, Sample};
 use tandem_state::{Principal, Role, State};
 use utoipa::ToSchema;
 

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use tandem_state::config::{Contact, Device, Extension, Kind, Resource as _};
-use tandem_state::integrations::crm::{ContactNumber, PhoneLabel};
+use tandem_state::crm::{ContactNumber, PhoneLabel};
 use tandem_state::{State, TenantId};
 use utoipa::IntoParams;
 

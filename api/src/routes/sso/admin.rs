@@ -1,9 +1,9 @@
 //! The administrator's routes for an identity provider: its test, and its linked users.
 
 use tandem_integrations::oidc::Client;
+use tandem_state::IntegrationAction;
 use tandem_state::config::IdentityProvider;
-use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::identity::IdentityAction;
+use tandem_state::identity::IdentityAction;
 
 use crate::api::Api;
 use crate::change::{WriteRequest, execute};

@@ -3,10 +3,10 @@
 use axum::Extension;
 use axum::response::Response;
 use tandem_integrations::oidc::{Client, Person};
+use tandem_state::IntegrationAction;
 use tandem_state::bounds::NAME_MAX;
 use tandem_state::config::Token;
-use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::identity::IdentityAction;
+use tandem_state::identity::IdentityAction;
 use tandem_state::{Command, Principal, Refusal};
 
 use crate::api::Api;

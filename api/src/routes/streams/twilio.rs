@@ -7,7 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 use subtle::ConstantTimeEq;
 use tandem_state::config::StreamToken;
-use tandem_state::integrations::streams::{StreamCause, StreamKey};
+use tandem_state::streams::{StreamCause, StreamKey};
 use tandem_state::{CallId, Principal, State, TenantId};
 use utoipa::ToSchema;
 

@@ -4,9 +4,9 @@ use serde::Deserialize;
 use serde_json::json;
 use tandem_integrations::webhook::{self, Message};
 use tandem_state::EventId;
+use tandem_state::IntegrationAction;
 use tandem_state::config::Webhook;
-use tandem_state::integrations::IntegrationAction;
-use tandem_state::integrations::webhook::{Backlog, WebhookAction, WebhookChange};
+use tandem_state::webhook::{Backlog, WebhookAction, WebhookChange};
 use utoipa::ToSchema;
 
 use crate::api::Api;

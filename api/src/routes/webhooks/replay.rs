@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use tandem_cluster::archive::{Archive, ArchiveError, EventsRead};
 use tandem_state::config::Webhook;
-use tandem_state::integrations::webhook::WebhookChange;
+use tandem_state::webhook::WebhookChange;
 use tandem_state::{ClusterTime, Event, EventId, TenantId};
 use utoipa::ToSchema;
 

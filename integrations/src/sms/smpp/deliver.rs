@@ -4,10 +4,8 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use ring::digest::{SHA256, digest};
 use tandem_state::config::SmsGateway;
-use tandem_state::integrations::sms::segments::decode_gsm;
-use tandem_state::integrations::sms::{
-    Concatenation, InboundSms, Receipt, ReceiptIds, ReceiptResult, SmsAction,
-};
+use tandem_state::sms::segments::decode_gsm;
+use tandem_state::sms::{Concatenation, InboundSms, Receipt, ReceiptIds, ReceiptResult, SmsAction};
 
 use super::pdu::{CODING_UCS2, Fields, HAS_UDH};
 

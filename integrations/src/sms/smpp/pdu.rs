@@ -1,7 +1,7 @@
 //! The wire format of the SMPP 3.4 PDUs that a transceiver needs.
 
 use tandem_state::config::SmsGateway;
-use tandem_state::integrations::sms::segments::{Alphabet, Segments};
+use tandem_state::sms::segments::{Alphabet, Segments};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 const HEADER_BYTES: u32 = 16;

@@ -5,13 +5,13 @@ use tandem_encoding::Record;
 use super::{
     ConversationKey, MESSAGES_PER_MINUTE_MAX, NewMessage, PhoneBody, RATE_LIMIT, RateWindow, TEXT_BYTES_MAX,
 };
+use crate::IntegrationAction;
 use crate::apply::ApplyStep;
 use crate::bounds::{check_len, check_non_blank_len, excerpt};
 use crate::command::Command;
 use crate::config::InstantMessage;
 use crate::event::EventKind;
 use crate::ids::TenantId;
-use crate::integrations::IntegrationAction;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 

@@ -9,7 +9,7 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::status::reason_phrase;
 use tandem_state::LegId;
-use tandem_state::integrations::stir::{Attestation, Chain, Signature, Verification, VerificationResult};
+use tandem_state::stir::{Attestation, Chain, Signature, Verification, VerificationResult};
 
 use crate::call::{Call, Leg};
 use crate::routing::stir::{Claims, Received};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tandem_state::integrations::push::PushAddress;
+use tandem_state::push::PushAddress;
 use tandem_state::{Flow, Revision};
 
 use super::harness::Harness;

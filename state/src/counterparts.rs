@@ -1,0 +1,114 @@
+//! The last error of each counterpart, which its tenant sees until an exchange succeeds or the resource changes.
+
+use serde_json::Value;
+use tandem_encoding::Record;
+
+use crate::bounds::truncate;
+use crate::config::{Kind, LiveField, Reference, ResourceTable};
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::State;
+
+const ERROR_BYTES_MAX: usize = 400;
+
+/// Another system, as one tenant or the provider uses it. The resource that configures it names it: a webhook, a CRM,
+/// or the call flow that streams to a bot.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
+pub struct Counterpart {
+    /// The tenant that sees the error. It also sees those that a provider's service caused for it.
+    #[n(1)]
+    pub tenant: TenantId,
+    #[n(2)]
+    pub kind: Kind,
+    #[n(3)]
+    pub key: String,
+}
+
+impl Counterpart {
+    pub fn of<T: ResourceTable>(tenant: TenantId, key: &str) -> Counterpart {
+        Counterpart { tenant, kind: T::KIND, key: key.to_owned() }
+    }
+}
+
+/// A counterpart's failure.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct CounterpartError {
+    /// The first failure since the last success.
+    #[n(1)]
+    pub since: ClusterTime,
+    /// The time of `text`.
+    #[n(2)]
+    pub at: ClusterTime,
+    /// The last error, without URLs or secrets.
+    #[n(3)]
+    pub text: String,
+}
+
+impl CounterpartError {
+    /// The part of an error that is stored.
+    pub fn stored(text: &str) -> &str {
+        truncate(text, ERROR_BYTES_MAX)
+    }
+
+    /// The field `last_error` of a resource that configures a counterpart.
+    pub const fn field<T: ResourceTable>() -> LiveField {
+        LiveField {
+            name: "last_error",
+            description: "Last error. Why the last exchange with the other system failed, or null if it succeeded. \
+                          Example: `\"the server answered 503\"`.",
+            value: last_error::<T>,
+        }
+    }
+}
+
+/// The provider sees the newest error that its service caused for anybody.
+fn last_error<T: ResourceTable>(state: &State, tenant: TenantId, key: &str) -> Value {
+    let error = if tenant == TenantId::PROVIDER && T::SERVES_TENANTS {
+        let all = state.integrations.errors.iter().filter(|(of, _)| of.kind == T::KIND && of.key == key);
+        all.map(|(_, error)| error).max_by_key(|error| error.at)
+    } else {
+        state.integrations.errors.get(&Counterpart::of::<T>(tenant, key))
+    };
+    error.map_or(Value::Null, |error| error.text.as_str().into())
+}
+
+impl State {
+    /// The failing counterparts of a tenant or of the provider.
+    pub fn counterpart_errors(
+        &self,
+        tenant: TenantId,
+    ) -> impl Iterator<Item = (&Counterpart, &CounterpartError)> {
+        let first = Counterpart { tenant, kind: Kind::FIRST, key: String::new() };
+        self.integrations.errors.range(first..).take_while(move |(of, _)| of.tenant == tenant)
+    }
+
+    pub(crate) fn note_error(&mut self, counterpart: &Counterpart, error: &str, now: ClusterTime) {
+        let Counterpart { tenant, kind, key } = counterpart;
+        let has_owner = *tenant == TenantId::PROVIDER || self.tenant(*tenant).is_some();
+        if error.is_empty() || !has_owner || !self.has(*tenant, &Reference { kind: *kind, key: key.clone() })
+        {
+            self.integrations.errors.remove(counterpart);
+            return;
+        }
+        let since = self.integrations.errors.get(counterpart).map_or(now, |known| known.since);
+        let text = CounterpartError::stored(error).to_owned();
+        self.integrations.errors.insert(counterpart.clone(), CounterpartError { since, at: now, text });
+    }
+
+    pub(crate) fn forget_errors(&mut self, owner: TenantId, kind: Kind, key: &str) {
+        if self.integrations.errors.is_empty() {
+            return;
+        }
+        let mut rows = vec![Counterpart { tenant: owner, kind, key: key.to_owned() }];
+        if owner == TenantId::PROVIDER {
+            let is_served =
+                |of: &&Counterpart| of.kind == kind && of.key == key && kind.owner(of.tenant) == owner;
+            rows.extend(self.integrations.errors.keys().filter(is_served).cloned());
+        }
+        rows.iter().for_each(|row| drop(self.integrations.errors.remove(row)));
+    }
+
+    pub(crate) fn forget_tenant_errors(&mut self, tenant: TenantId) {
+        let rows: Vec<Counterpart> = self.counterpart_errors(tenant).map(|(of, _)| of.clone()).collect();
+        rows.iter().for_each(|row| drop(self.integrations.errors.remove(row)));
+    }
+}

@@ -1,0 +1,181 @@
+//! Object stores: S3 buckets that take recordings, voicemail and faxes off the nodes' disks, and receive backups.
+
+mod action;
+mod store;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use tandem_encoding::Record;
+
+use crate::Counterpart;
+use crate::ids::{ClusterTime, FileHash, TenantId};
+use crate::tables::State;
+
+pub use action::{ObjectId, ObjectStoreAction};
+pub use store::{FilePolicy, ObjectStore};
+
+/// The files that have, or may have, an object in a bucket.
+pub type MovedFiles = OrdMap<FileHash, MovedFile>;
+
+/// The object of a file. The row is committed before the upload and removed after the deletion, so no leader leaves an
+/// unknown object behind.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct MovedFile {
+    #[n(1)]
+    pub store: String,
+    /// The log position that created the row. It is part of the object's name, so that a late deletion cannot hit a
+    /// later upload of the same content.
+    #[n(2)]
+    pub serial: u64,
+    /// The start of the last upload.
+    #[n(3)]
+    pub since: ClusterTime,
+    /// The size, once the object has been read back and verified.
+    #[n(4)]
+    pub bytes: Option<u64>,
+    /// The object is about to be deleted. If the file is still in use, it first returns to the nodes.
+    #[n(5)]
+    pub is_released: bool,
+}
+
+impl MovedFile {
+    /// Whether the nodes may delete their copies.
+    pub fn replaces_copies(&self) -> bool {
+        self.bytes.is_some() && !self.is_released
+    }
+}
+
+/// The contents of a store. The row outlives a removed store for as long as files are in it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct StoreContents {
+    /// The number of verified objects.
+    #[n(1)]
+    pub files: u64,
+    /// Their total size.
+    #[n(2)]
+    pub bytes: u64,
+    /// The [`ObjectStore::location`] of the backups.
+    #[n(3)]
+    pub location: String,
+    /// The kept backups, newest first.
+    #[n(4)]
+    pub backups: Vec<StoredBackup>,
+    /// The time at which backups were turned on.
+    #[n(5)]
+    pub scheduled_since: Option<ClusterTime>,
+    /// The time at which an operator asked for a backup that is still to be made.
+    #[n(6)]
+    pub backup_requested: Option<ClusterTime>,
+    /// Why the last backup failed. Empty after a success.
+    #[n(7)]
+    pub backup_error: String,
+}
+
+/// A backup in a bucket.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct StoredBackup {
+    /// The object's name in the folder `backups`.
+    #[n(1)]
+    pub name: String,
+    /// The start of the backup. It holds every change up to this time.
+    #[n(2)]
+    pub time: ClusterTime,
+    #[n(3)]
+    pub bytes: u64,
+}
+
+impl State {
+    pub fn object_store(&self, name: &str) -> Option<&ObjectStore> {
+        self.find(TenantId::PROVIDER, name)
+    }
+
+    pub fn store_contents(&self, name: &str) -> Option<&StoreContents> {
+        self.integrations.store_contents.get(name).map(|contents| &**contents)
+    }
+
+    /// The files that can move to a bucket, each with the start of its recording.
+    pub fn movable_files(&self) -> impl Iterator<Item = (FileHash, ClusterTime)> {
+        let messages = self.config.messages.values().map(|message| (message.sound, message.time));
+        messages.chain(self.config.recordings.values().map(|recording| (recording.sound, recording.start)))
+    }
+
+    /// The file's object, if it has been verified.
+    pub fn moved_file(&self, hash: FileHash) -> Option<&MovedFile> {
+        self.integrations.moved_files.get(&hash).filter(|moved| moved.bytes.is_some())
+    }
+
+    /// Whether only a bucket has the file, and the last exchange with that bucket failed.
+    pub fn is_in_failing_store(&self, hash: FileHash) -> bool {
+        let store = self
+            .moved_file(hash)
+            .map(|moved| Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &moved.store));
+        store.is_some_and(|store| self.integrations.errors.contains_key(&store))
+    }
+
+    /// The files that each full node must have, and that a backup contains.
+    pub fn local_files(&self) -> impl Iterator<Item = FileHash> {
+        let movable = self.movable_files().map(|(hash, _)| hash);
+        movable.filter(|hash| self.moved_file(*hash).is_none()).chain(self.unmovable_files())
+    }
+
+    /// The age of a store's last backup or, without one, of its schedule. `None` if it has no schedule.
+    pub fn backup_age_ms(&self, name: &str, now: ClusterTime) -> Option<u64> {
+        let contents = self.store_contents(name)?;
+        let since = contents.scheduled_since?;
+        Some(now.since_ms(contents.backups.first().map_or(since, |last| last.time)))
+    }
+
+    pub fn is_backup_due(&self, store: &ObjectStore, now: ClusterTime) -> bool {
+        let Some((interval, contents)) = store.backup_interval.zip(self.store_contents(&store.name)) else {
+            return false;
+        };
+        let is_old = contents.backups.first().is_none_or(|last| now.since_ms(last.time) >= interval.0);
+        !store.read_only && (is_old || contents.backup_requested.is_some())
+    }
+
+    pub fn is_backup_overdue(&self, store: &ObjectStore, now: ClusterTime) -> bool {
+        let ages = self.backup_age_ms(&store.name, now).zip(store.backup_max_age_ms());
+        ages.is_some_and(|(age, max)| age > max)
+    }
+
+    /// Makes every store read-only in a restored state. The cluster of the backup may still be using the buckets.
+    /// Returns their names.
+    pub fn detach_object_stores(&mut self) -> Vec<String> {
+        let stores: Vec<ObjectStore> = self.all_of(TenantId::PROVIDER).cloned().collect();
+        for store in &stores {
+            self.put_resource(TenantId::PROVIDER, ObjectStore { read_only: true, ..store.clone() });
+            self.change_contents(&store.name, |contents| contents.location.clear());
+            self.follow_object_store(&store.name);
+        }
+        stores.into_iter().map(|store| store.name).collect()
+    }
+
+    /// Follows the creation, change or removal of a store.
+    pub(crate) fn follow_object_store(&mut self, name: &str) {
+        let store = self.object_store(name);
+        let location = store.map(ObjectStore::location).unwrap_or_default();
+        let schedule = store.and_then(|store| store.backup_interval).map(|_| self.time);
+        self.change_contents(name, |contents| {
+            if contents.location != location {
+                let (files, bytes) = (contents.files, contents.bytes);
+                *contents = StoreContents { files, bytes, location, ..StoreContents::default() };
+            }
+            contents.scheduled_since = schedule.map(|now| contents.scheduled_since.unwrap_or(now));
+            contents.backup_requested = schedule.and(contents.backup_requested);
+            contents.backup_error.clear();
+        });
+    }
+
+    fn change_contents(&mut self, name: &str, change: impl FnOnce(&mut StoreContents)) {
+        let mut contents = self.store_contents(name).cloned().unwrap_or_default();
+        change(&mut contents);
+        if contents.files == 0 && self.object_store(name).is_none() {
+            self.integrations.store_contents.remove(name);
+        } else {
+            self.integrations.store_contents.insert(name.to_owned(), Arc::new(contents));
+        }
+    }
+}

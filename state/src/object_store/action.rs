@@ -1,0 +1,159 @@
+//! The commands that move files and record backups. A command that a change has overtaken is ignored.
+
+use std::collections::BTreeMap;
+
+use tandem_encoding::Record;
+
+use super::{FilePolicy, MovedFile, StoredBackup};
+use crate::CounterpartError;
+use crate::apply::ApplyStep;
+use crate::bounds::{MESSAGES_MAX, RECORDINGS_MAX, excerpt, invalid};
+use crate::ids::{ClusterTime, FileHash};
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+/// Every file, and as many objects again that wait for their deletion. Beyond it, new files stay on the nodes.
+const MOVED_MAX: usize = 2 * (MESSAGES_MAX + RECORDINGS_MAX);
+
+/// Names the object of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
+pub struct ObjectId {
+    #[n(1)]
+    pub hash: FileHash,
+    /// See [`MovedFile::serial`].
+    #[n(2)]
+    pub serial: u64,
+}
+
+/// A command about one object store.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum ObjectStoreAction {
+    /// Announces the upload of these files.
+    #[n(1)]
+    Upload(#[n(1)] Vec<FileHash>),
+    /// Records that these objects, with these sizes, were verified at this location.
+    #[n(2)]
+    Verified(#[n(1)] String, #[n(2)] BTreeMap<ObjectId, u64>),
+    /// Announces the deletion of these objects.
+    #[n(3)]
+    Release(#[n(1)] Vec<ObjectId>),
+    /// Records that these released objects are gone.
+    #[n(4)]
+    Deleted(#[n(1)] Vec<ObjectId>),
+    /// Asks for a backup before the next scheduled one.
+    #[n(5)]
+    RequestBackup,
+    /// Records a complete backup at this location.
+    #[n(6)]
+    BackedUp(#[n(1)] String, #[n(2)] StoredBackup),
+    #[n(7)]
+    BackupFailed(#[n(1)] String),
+}
+
+impl State {
+    pub(crate) fn object_store_action(
+        &mut self,
+        step: &ApplyStep<'_>,
+        store: &str,
+        action: &ObjectStoreAction,
+    ) -> Outcome {
+        match action {
+            ObjectStoreAction::Upload(files) => self.announce_uploads(step, store, files),
+            ObjectStoreAction::Verified(location, objects) if self.is_store_at(store, location) => {
+                objects.iter().for_each(|(id, bytes)| self.note_verified(store, *id, *bytes));
+            }
+            ObjectStoreAction::Release(ids) => ids.iter().for_each(|id| self.release_object(store, *id)),
+            ObjectStoreAction::Deleted(ids) => ids.iter().for_each(|id| self.forget_object(store, *id)),
+            ObjectStoreAction::RequestBackup => self.request_backup(store, step.now)?,
+            ObjectStoreAction::BackedUp(location, backup) if self.is_store_at(store, location) => {
+                self.note_backup(store, backup);
+            }
+            ObjectStoreAction::BackupFailed(error) => {
+                let error = CounterpartError::stored(error).to_owned();
+                self.change_contents(store, |contents| contents.backup_error = error);
+            }
+            ObjectStoreAction::Verified(..) | ObjectStoreAction::BackedUp(..) => {}
+        }
+        Ok(Reply::Done)
+    }
+
+    fn is_store_at(&self, store: &str, location: &str) -> bool {
+        self.object_store(store).is_some_and(|store| store.location() == location)
+    }
+
+    fn object_row(&self, store: &str, id: ObjectId) -> Option<MovedFile> {
+        let row = self.integrations.moved_files.get(&id.hash);
+        row.filter(|row| row.store == store && row.serial == id.serial).cloned()
+    }
+
+    fn announce_uploads(&mut self, step: &ApplyStep<'_>, store: &str, files: &[FileHash]) {
+        if !self.object_store(store).is_some_and(|store| store.files == FilePolicy::Move && !store.read_only)
+        {
+            return;
+        }
+        let rows = &mut self.integrations.moved_files;
+        for hash in files {
+            let serial = match rows.get(hash) {
+                None if rows.len() < MOVED_MAX => step.position,
+                Some(row) if row.store == store && row.bytes.is_none() && !row.is_released => row.serial,
+                _ => continue,
+            };
+            let (store, since) = (store.to_owned(), step.now);
+            rows.insert(*hash, MovedFile { store, serial, since, bytes: None, is_released: false });
+        }
+    }
+
+    fn note_verified(&mut self, store: &str, id: ObjectId, bytes: u64) {
+        let Some(row) = self.object_row(store, id).filter(|row| row.bytes.is_none() && !row.is_released)
+        else {
+            return;
+        };
+        self.integrations.moved_files.insert(id.hash, MovedFile { bytes: Some(bytes), ..row });
+        self.change_contents(store, |contents| {
+            contents.files = contents.files.saturating_add(1);
+            contents.bytes = contents.bytes.saturating_add(bytes);
+        });
+    }
+
+    fn release_object(&mut self, store: &str, id: ObjectId) {
+        if let Some(row) = self.object_row(store, id) {
+            self.integrations.moved_files.insert(id.hash, MovedFile { is_released: true, ..row });
+        }
+    }
+
+    fn forget_object(&mut self, store: &str, id: ObjectId) {
+        let Some(row) = self.object_row(store, id).filter(|row| row.is_released) else { return };
+        self.integrations.moved_files.remove(&id.hash);
+        if let Some(bytes) = row.bytes {
+            self.change_contents(store, |contents| {
+                contents.files = contents.files.saturating_sub(1);
+                contents.bytes = contents.bytes.saturating_sub(bytes);
+            });
+        }
+    }
+
+    fn request_backup(&mut self, name: &str, now: ClusterTime) -> Result<(), Refusal> {
+        let unknown = || Refusal::NoSuch(format!("object store {}", excerpt(name)));
+        let store = self.object_store(name).ok_or_else(unknown)?;
+        if store.backup_interval.is_none() {
+            return Err(invalid("backup_interval", "is not set: turn on scheduled backups first"));
+        }
+        if store.read_only {
+            return Err(invalid("read_only", "is set, so Tandem writes no backup to this store"));
+        }
+        self.change_contents(name, |contents| contents.backup_requested = Some(now));
+        Ok(())
+    }
+
+    fn note_backup(&mut self, name: &str, backup: &StoredBackup) {
+        let keep = self.object_store(name).map_or(0, |store| usize::from(store.backup_keep));
+        self.change_contents(name, |contents| {
+            contents.backups.retain(|other| other.name != backup.name);
+            contents.backups.push(backup.clone());
+            contents.backups.sort_by_key(|backup| std::cmp::Reverse(backup.time));
+            contents.backups.truncate(keep);
+            contents.backup_requested = contents.backup_requested.filter(|at| *at > backup.time);
+            contents.backup_error.clear();
+        });
+    }
+}

@@ -1,0 +1,213 @@
+//! Push notifications (RFC 8599): the provider's push services, and the push bindings of phones that may sleep.
+//!
+//! A push binding has the same key as the phone's ordinary binding, and stays when that one ends with its connection,
+//! its expiry or its node.
+
+mod service;
+
+use tandem_encoding::Record;
+
+use crate::IntegrationAction;
+use crate::apply::ApplyStep;
+use crate::bounds::{URI_MAX, USER_AGENT_MAX, check_len, check_non_blank_len, excerpt, truncate};
+use crate::command::Command;
+use crate::config::{Kind, User};
+use crate::ids::{ClusterTime, Revision, TenantId};
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::registrations::bind::check_binding;
+use crate::registrations::{Binding, BindingKey, BindingRow, NewBinding, UnbindReason};
+use crate::tables::State;
+
+pub use service::{PushKeys, PushKind, PushService};
+
+/// A push binding lasts this long after its last committed REGISTER, because a sleeping phone cannot refresh it.
+pub const PUSH_BINDING_MS: u64 = 30 * 24 * 3_600_000;
+/// A further push binding of an extension replaces the one that registered least recently.
+pub const PUSH_BINDINGS_PER_EXTENSION_MAX: usize = 10;
+/// The longest `pn-prid`, in bytes.
+pub const PUSH_TOKEN_MAX: usize = 1_536;
+
+/// The address of one phone at a push service.
+#[derive(Clone, PartialEq, Eq, Record)]
+pub struct PushAddress {
+    /// The name of the [`PushService`].
+    #[n(1)]
+    pub service: String,
+    /// The device token, or the URL of a Web Push subscription.
+    #[n(2)]
+    pub token: String,
+    /// Web Push: the subscription's `p256dh` and `auth` in base64url, joined by a dot. Empty if the phone gave none.
+    #[n(3)]
+    pub keys: String,
+}
+
+/// The token stays out of logs.
+impl std::fmt::Debug for PushAddress {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("PushAddress").field("service", &self.service).finish_non_exhaustive()
+    }
+}
+
+/// A phone that a push notification can wake.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct PushBinding {
+    /// The phone's last committed REGISTER, with the expiry of the push binding. Its flow may be gone.
+    #[n(1)]
+    pub last: Binding,
+    #[n(2)]
+    pub address: PushAddress,
+}
+
+/// A command about a push binding.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum PushAction {
+    /// Adds or renews a push binding. The `Bind` of the same REGISTER follows.
+    #[n(1)]
+    Register(#[n(1)] Box<NewBinding>, #[n(2)] PushAddress),
+    /// Removes the push binding with this key, after the phone has unregistered or has switched notifications off.
+    #[n(2)]
+    Unregister(#[n(1)] TenantId, #[n(2)] String, #[n(3)] BindingKey),
+    /// Removes an extension's push bindings with an address that the push service no longer knows.
+    #[n(3)]
+    Forget(#[n(1)] TenantId, #[n(2)] String, #[n(3)] PushAddress),
+}
+
+impl From<PushAction> for Command {
+    fn from(action: PushAction) -> Command {
+        IntegrationAction::Push(Box::new(action)).into()
+    }
+}
+
+impl PushBinding {
+    fn row(&self) -> BindingRow {
+        let spec = &self.last.spec;
+        (spec.tenant, spec.number.clone(), spec.key.clone())
+    }
+}
+
+impl State {
+    /// An extension's push bindings that have not expired, in key order.
+    pub fn push_bindings_of(&self, tenant: TenantId, number: &str) -> impl Iterator<Item = &PushBinding> {
+        self.stored_push_bindings(tenant, Some(number)).filter(|one| one.last.spec.expires > self.time)
+    }
+
+    /// Since when calls can reach an extension: by a binding, a push binding or Teams. `None` if they cannot.
+    pub(crate) fn reachable_since(&self, tenant: TenantId, number: &str) -> Option<ClusterTime> {
+        let asleep = self.push_bindings_of(tenant, number).map(|one| &one.last);
+        let since = self.bindings_of(tenant, number).chain(asleep).map(|binding| binding.since).min();
+        let is_teams_user = || {
+            self.extension(tenant, number).is_some_and(|one| !one.teams_number.is_empty())
+                && self.teams_trunks(tenant).next().is_some()
+        };
+        since.or_else(|| is_teams_user().then(ClusterTime::default))
+    }
+
+    fn stored_push_bindings(
+        &self,
+        tenant: TenantId,
+        number: Option<&str>,
+    ) -> impl Iterator<Item = &PushBinding> {
+        let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
+        let rows = self.integrations.push_bindings.range(first..);
+        let rows =
+            rows.take_while(move |(row, _)| row.0 == tenant && number.is_none_or(|number| row.1 == number));
+        rows.map(|(_, one)| one)
+    }
+
+    pub(crate) fn push_action(&mut self, step: &mut ApplyStep<'_>, action: &PushAction) -> Outcome {
+        match action {
+            PushAction::Register(spec, address) => self.register_for_push(step, spec, address)?,
+            PushAction::Unregister(tenant, number, key) => {
+                self.remove_push_bindings(*tenant, Some(number), |one| one.last.spec.key == *key);
+            }
+            PushAction::Forget(tenant, number, address) => {
+                self.remove_push_bindings(*tenant, Some(number), |one| one.address == *address);
+            }
+        }
+        Ok(Reply::Done)
+    }
+
+    fn register_for_push(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        spec: &NewBinding,
+        address: &PushAddress,
+    ) -> Result<(), Refusal> {
+        self.check_push_binding(spec, address)?;
+        self.drop_former_contacts(step, spec, address);
+        let row = (spec.tenant, spec.number.clone(), spec.key.clone());
+        let since = self.integrations.push_bindings.remove(&row).map_or(step.now, |former| former.last.since);
+        self.make_room_for_push_binding(spec);
+        let user_agent = truncate(&spec.user_agent, USER_AGENT_MAX).to_owned();
+        let spec = NewBinding { user_agent, expires: step.now.plus_ms(PUSH_BINDING_MS), ..spec.clone() };
+        let last = Binding { spec, revision: Revision(step.position), since };
+        self.integrations.push_bindings.insert(row, PushBinding { last, address: address.clone() });
+        Ok(())
+    }
+
+    fn check_push_binding(&self, spec: &NewBinding, address: &PushAddress) -> Result<(), Refusal> {
+        check_binding(spec)?;
+        check_non_blank_len("push.token", &address.token, PUSH_TOKEN_MAX)?;
+        check_len("push.keys", &address.keys, URI_MAX)?;
+        self.check_extension_exists(spec.tenant, &spec.number)?;
+        let service = self.find::<PushService>(TenantId::PROVIDER, &address.service);
+        service
+            .map(drop)
+            .ok_or_else(|| Refusal::NoSuch(format!("push service {}", excerpt(&address.service))))
+    }
+
+    /// A phone without an instance ID wakes up with a new Contact. Its token shows that the earlier one is obsolete.
+    fn drop_former_contacts(&mut self, step: &mut ApplyStep<'_>, spec: &NewBinding, address: &PushAddress) {
+        let is_former =
+            |one: &PushBinding| one.address == *address && !one.last.spec.key.is_same_phone(&spec.key);
+        for row in self.remove_push_bindings(spec.tenant, Some(&spec.number), is_former) {
+            self.drop_binding(step, &row, UnbindReason::Unregistered);
+        }
+    }
+
+    fn make_room_for_push_binding(&mut self, spec: &NewBinding) {
+        let own = || self.stored_push_bindings(spec.tenant, Some(&spec.number));
+        let oldest = own().min_by_key(|one| one.last.revision).map(PushBinding::row);
+        if let Some(row) = oldest.filter(|_| own().count() >= PUSH_BINDINGS_PER_EXTENSION_MAX) {
+            self.integrations.push_bindings.remove(&row);
+        }
+    }
+
+    /// Removes the matching push bindings of a tenant, or of one of its extensions, and returns their rows.
+    pub(crate) fn remove_push_bindings(
+        &mut self,
+        tenant: TenantId,
+        number: Option<&str>,
+        matches: impl Fn(&PushBinding) -> bool,
+    ) -> Vec<BindingRow> {
+        let found = self.stored_push_bindings(tenant, number).filter(|one| matches(one));
+        let rows: Vec<BindingRow> = found.map(PushBinding::row).collect();
+        rows.iter().for_each(|row| drop(self.integrations.push_bindings.remove(row)));
+        rows
+    }
+
+    /// Removes the Web Push bindings of a user's extension before the user's sessions end, so that the user's browsers
+    /// learn of no more callers. Another user's browser gets its push binding back with its next REGISTER.
+    pub(crate) fn forget_browsers(&mut self, owner: TenantId, kind: Kind, key: &str) {
+        let Some(user) = self.find::<User>(owner, key).filter(|_| kind == Kind::User) else { return };
+        let home = user.tenant.as_deref().and_then(|name| self.tenant_by_name(name));
+        let tenant = home.map_or(owner, |(id, _)| id);
+        let Some(number) = user.extension.clone() else { return };
+        let web = self.all_of::<PushService>(TenantId::PROVIDER).filter(|one| one.kind == PushKind::Webpush);
+        let names: Vec<String> = web.map(|service| service.name.clone()).collect();
+        self.remove_push_bindings(tenant, Some(&number), |one| names.contains(&one.address.service));
+    }
+
+    /// Removes the push bindings of a push service that was removed.
+    pub(crate) fn follow_push_service(&mut self, kind: Kind, name: &str) {
+        if kind != Kind::PushService || self.find::<PushService>(TenantId::PROVIDER, name).is_some() {
+            return;
+        }
+        let found = self.integrations.push_bindings.values().filter(|one| one.address.service == name);
+        let rows: Vec<BindingRow> = found.map(PushBinding::row).collect();
+        rows.iter().for_each(|row| drop(self.integrations.push_bindings.remove(row)));
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,106 @@
+//! The commands and events of SMS.
+
+use tandem_encoding::Record;
+
+use super::{InboundSms, Progress, Receipt};
+use crate::IntegrationAction;
+use crate::apply::ApplyStep;
+use crate::command::Command;
+use crate::ids::TenantId;
+use crate::messaging::chat::{DeliveryState, MessageId, SmsDetails};
+use crate::outcome::{Outcome, Reply};
+use crate::tables::State;
+
+/// A command about SMS.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum SmsAction {
+    /// Charges and queues a program's message. The reply is [`Reply::SmsQueued`].
+    #[n(1)]
+    Send(#[n(1)] NewSms),
+    /// Records the progress of a message under the claim with this token.
+    #[n(2)]
+    Report {
+        #[n(1)]
+        id: MessageId,
+        #[n(2)]
+        claim: u64,
+        #[n(3)]
+        progress: Progress,
+    },
+    #[n(3)]
+    Receipt(#[n(1)] Receipt),
+    /// Stores an inbound message or part. `NoSuch` and `Invalid` refuse it for good.
+    #[n(4)]
+    Receive(#[n(1)] InboundSms),
+    /// Ends the waits that are over.
+    #[n(5)]
+    Expire,
+}
+
+/// A message that a program sends.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct NewSms {
+    #[n(1)]
+    pub tenant: TenantId,
+    #[n(2)]
+    pub did: String,
+    /// In E.164 form.
+    #[n(3)]
+    pub remote: String,
+    #[n(4)]
+    pub text: String,
+    /// The author, who must be listed on the DID. It is empty for a program.
+    #[n(5)]
+    pub extension: String,
+}
+
+impl From<SmsAction> for Command {
+    fn from(action: SmsAction) -> Command {
+        IntegrationAction::Sms(action).into()
+    }
+}
+
+/// An SMS has arrived, or has a new state.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct SmsEvent {
+    #[n(1)]
+    pub id: MessageId,
+    #[n(2)]
+    pub did: String,
+    #[n(3)]
+    pub remote: String,
+    /// Only an inbound message has its text here.
+    #[n(4)]
+    pub text: String,
+    #[n(5)]
+    pub details: SmsDetails,
+}
+
+impl SmsEvent {
+    /// The name that subscribers see.
+    pub fn name(&self) -> &'static str {
+        match self.details.state {
+            DeliveryState::Queued => "sms.queued",
+            DeliveryState::Sent => "sms.sent",
+            DeliveryState::Delivered => "sms.delivered",
+            DeliveryState::Failed => "sms.failed",
+            DeliveryState::Unknown => "sms.unknown",
+            DeliveryState::Received => "sms.received",
+        }
+    }
+}
+
+impl State {
+    pub(crate) fn sms_action(&mut self, step: &mut ApplyStep<'_>, action: &SmsAction) -> Outcome {
+        match action {
+            SmsAction::Send(NewSms { tenant, did, remote, text, extension }) => {
+                return self.send_sms(step, *tenant, extension, did, remote, text).map(Reply::SmsQueued);
+            }
+            SmsAction::Report { id, claim, progress } => self.report_sms(step, *id, *claim, progress)?,
+            SmsAction::Receipt(receipt) => self.take_receipt(step, receipt),
+            SmsAction::Receive(inbound) => self.receive_sms(step, inbound)?,
+            SmsAction::Expire => self.expire_sms(step),
+        }
+        Ok(Reply::Done)
+    }
+}

@@ -1,0 +1,229 @@
+//! Opens, starts and ends streams, for the API and for `stream` steps.
+
+use std::sync::Arc;
+
+use tandem_callflow::{StepState, Stream};
+
+use super::{
+    CallStream, LISTENERS_MAX, STREAMS_MAX, StreamAction, StreamCause, StreamEnd, StreamEvent,
+    StreamEventKind, StreamKey,
+};
+use crate::apply::{ApplyStep, Publication};
+use crate::bounds::{excerpt, invalid};
+use crate::calls::lifecycle::call_info;
+use crate::calls::{Call, StepKind};
+use crate::config::{Callflow, StreamToken, ValidationError};
+use crate::event::EventKind;
+use crate::ids::CallId;
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+use crate::{Counterpart, CounterpartError};
+
+/// The names of a call flow and of one of its steps.
+pub(crate) type Position = (String, String);
+
+impl Call {
+    /// The call's position, if its current step needs a stream.
+    pub(crate) fn streaming_step(&self) -> Option<Position> {
+        let step = self.program.path.last()?;
+        let StepKind::Named(StepState::Stream(state)) = &step.kind else { return None };
+        state.is_streaming.then(|| (self.program.flow.clone(), step.id.clone()))
+    }
+}
+
+impl State {
+    pub(crate) fn stream_action(&mut self, step: &mut ApplyStep<'_>, action: &StreamAction) -> Outcome {
+        match action {
+            StreamAction::Fork(call, settings) => self.fork(step, *call, settings),
+            StreamAction::Stop { key, epoch, cause, error } => {
+                match epoch {
+                    Some(epoch) => self.owned_call(step, key.call, *epoch).map(|_| ())?,
+                    None => {
+                        step.effects.push(Publication::Audit(format!("stop a stream of call {}", key.call)))
+                    }
+                }
+                self.end_stream(step, *key, *cause, error);
+                Ok(Reply::Done)
+            }
+            StreamAction::Resumed(key, epoch) => {
+                self.owned_call(step, key.call, *epoch)?;
+                if let Some(stream) = self.open_stream_mut(*key) {
+                    (stream.epoch, stream.resumed) = (*epoch, Some(step.now));
+                    self.emit_stream_event(step, *key, StreamEventKind::Resumed);
+                }
+                Ok(Reply::Done)
+            }
+        }
+    }
+
+    fn fork(&mut self, step: &mut ApplyStep<'_>, id: CallId, settings: &Stream) -> Outcome {
+        let tenant = self.calls.active.get(&id).ok_or(Refusal::NoCall)?.tenant;
+        let settings = Stream { listen_only: true, ..settings.clone() };
+        settings.validate().map_err(|(field, why)| invalid(field, why))?;
+        if !settings.token.is_empty() && self.find::<StreamToken>(tenant, &settings.token).is_none() {
+            return Err(invalid("token", format!("{:?} is no stream token", excerpt(&settings.token))));
+        }
+        let steps = [(String::new(), settings.clone().into())].into();
+        if self.missing_paid_feature(tenant, &Callflow { steps, ..Callflow::default() }).is_some() {
+            return Err(Refusal::PaymentRequired("the tenant's plans do not include `stream`".into()));
+        }
+        let action = format!("stream call {id} to {}", settings.host());
+        let key = self.open_stream(id, settings, Position::default())?;
+        step.effects.push(Publication::Audit(action));
+        if let Err(refusal) = self.start_stream(step, key) {
+            // A refusal is not rolled back, and the call's next checkpoint would start the stream.
+            self.integrations.streams.remove(&key);
+            step.effects.pop();
+            return Err(Refusal::PaymentRequired(credit_error(&refusal).into()));
+        }
+        Ok(Reply::Placed(key.number.into()))
+    }
+
+    /// Makes a call's streams match its step and its answer. `former` is its position before the change.
+    pub(crate) fn sync_streams(&mut self, step: &mut ApplyStep<'_>, id: CallId, former: Option<Position>) {
+        let Some(call) = self.calls.active.get(&id) else { return };
+        let (position, is_answered) = (call.streaming_step(), call.answer.is_some());
+        let has_moved = position != former;
+        let open = self.streams_of(id).filter(|(_, stream)| stream.end.is_none());
+        let open: Vec<_> =
+            open.map(|(key, one)| (key, one.settings.listen_only, one.start.is_none())).collect();
+        for (key, is_fork, is_queued) in open {
+            if has_moved && !is_fork {
+                self.end_stream(step, key, StreamCause::Completed, "");
+            } else if is_queued && is_answered {
+                self.start_or_refuse(step, key);
+            }
+        }
+        if let Some(position) = position.filter(|_| has_moved) {
+            self.open_for_step(step, id, position);
+        }
+    }
+
+    /// A step that gets no stream fails by its own timer.
+    fn open_for_step(&mut self, step: &mut ApplyStep<'_>, id: CallId, position: Position) {
+        let Some(tenant) = self.calls.active.get(&id).map(|call| call.tenant) else { return };
+        let flow = self.find::<Callflow>(tenant, &position.0);
+        let Some(settings) = flow.and_then(|flow| flow.steps.get(&position.1)?.as_stream()).cloned() else {
+            return;
+        };
+        let counterpart = Counterpart::of::<Callflow>(tenant, &position.0);
+        match self.open_stream(id, settings, position) {
+            Ok(key) => self.start_or_refuse(step, key),
+            Err(refusal) => self.note_error(&counterpart, &refusal.to_string(), step.now),
+        }
+    }
+
+    fn open_stream(
+        &mut self,
+        id: CallId,
+        settings: Stream,
+        (flow, step): Position,
+    ) -> Result<StreamKey, Refusal> {
+        let epoch = self.calls.active.get(&id).ok_or(Refusal::NoCall)?.epoch;
+        let number = self.streams_of(id).last().map_or(1, |(key, _)| key.number + 1);
+        let forks =
+            self.streams_of(id).filter(|(_, one)| one.end.is_none() && one.settings.listen_only).count();
+        if number > STREAMS_MAX {
+            return Err(Refusal::LimitReached { name: "streams of one call".to_owned(), limit: STREAMS_MAX });
+        }
+        if settings.listen_only && u32::try_from(forks).unwrap_or(u32::MAX) >= LISTENERS_MAX {
+            return Err(Refusal::LimitReached {
+                name: "listeners of one call".to_owned(),
+                limit: LISTENERS_MAX,
+            });
+        }
+        let (key, stream) = (
+            StreamKey { call: id, number },
+            CallStream { settings, flow, step, start: None, epoch, resumed: None, end: None },
+        );
+        self.integrations.streams.insert(key, Arc::new(stream));
+        Ok(key)
+    }
+
+    fn start_or_refuse(&mut self, step: &mut ApplyStep<'_>, key: StreamKey) {
+        if let Err(refusal) = self.start_stream(step, key) {
+            self.refuse_stream(step, key, &refusal);
+        }
+    }
+
+    /// Starts the stream if its call is answered, and otherwise announces that it waits.
+    fn start_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey) -> Result<(), Refusal> {
+        let call = self.calls.active.get(&key.call).ok_or(Refusal::NoCall)?;
+        let epoch = call.epoch;
+        if call.answer.is_none() {
+            self.emit_stream_event(step, key, StreamEventKind::Queued);
+            return Ok(());
+        }
+        self.begin_stream_charge(key, step.now)?;
+        if let Some(stream) = self.open_stream_mut(key) {
+            (stream.start, stream.epoch) = (Some(step.now), epoch);
+        }
+        self.emit_stream_event(step, key, StreamEventKind::Started);
+        Ok(())
+    }
+
+    /// Ends a stream that the account cannot pay for, and tells its call flow why.
+    pub(super) fn refuse_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, refusal: &Refusal) {
+        let error = credit_error(refusal);
+        let tenant = self.calls.active.get(&key.call).map(|call| call.tenant);
+        if let Some((tenant, stream)) = tenant.zip(self.integrations.streams.get(&key).cloned()) {
+            self.note_error(&Counterpart::of::<Callflow>(tenant, &stream.flow), error, step.now);
+        }
+        self.end_stream(step, key, StreamCause::Refused, error);
+    }
+
+    fn end_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, cause: StreamCause, error: &str) {
+        let Some(stream) = self.open_stream_mut(key) else { return };
+        stream.end =
+            Some(StreamEnd { at: step.now, cause, error: CounterpartError::stored(error).to_owned() });
+        let was_connected = cause != StreamCause::Unreachable || stream.resumed.is_some();
+        let epoch = stream.epoch;
+        let has_moved = self.calls.active.get(&key.call).is_some_and(|call| call.epoch != epoch);
+        self.end_stream_charge(key, was_connected || has_moved, step.now);
+        self.emit_stream_event(step, key, StreamEventKind::Stopped(cause));
+    }
+
+    /// Removes the streams of a call that is about to end. Their attempts end with the call's.
+    pub(crate) fn remove_streams(&mut self, step: &mut ApplyStep<'_>, id: CallId) {
+        let all: Vec<_> = self.streams_of(id).map(|(key, stream)| (key, stream.end.is_none())).collect();
+        for (key, is_open) in all {
+            if is_open {
+                self.emit_stream_event(step, key, StreamEventKind::Stopped(StreamCause::Completed));
+            }
+            self.integrations.streams.remove(&key);
+        }
+    }
+
+    fn open_stream_mut(&mut self, key: StreamKey) -> Option<&mut CallStream> {
+        self.integrations.streams.get_mut(&key).filter(|stream| stream.end.is_none()).map(Arc::make_mut)
+    }
+
+    fn emit_stream_event(&self, step: &mut ApplyStep<'_>, key: StreamKey, kind: StreamEventKind) {
+        let both = self.calls.active.get(&key.call).zip(self.integrations.streams.get(&key));
+        let Some((call, stream)) = both else { return };
+        let is_of_step =
+            call.streaming_step().is_some_and(|(flow, id)| flow == stream.flow && id == stream.step);
+        let event = StreamEvent { call: call_info(call), number: key.number, kind, is_of_step };
+        step.event(Some(call.tenant), EventKind::Stream(Box::new(event)));
+    }
+
+    /// Refuses a paid feature whose kind of step the active state machine version lacks.
+    pub(crate) fn check_features_in_force(&self, features: &[String]) -> Result<(), ValidationError> {
+        match features.iter().find(|kind| tandem_callflow::Step::kind_since(kind) > self.apply_version) {
+            Some(kind) => Err(ValidationError::new(
+                "features",
+                format!("can have {kind:?} once all nodes are upgraded"),
+            )),
+            None => Ok(()),
+        }
+    }
+}
+
+fn credit_error(refusal: &Refusal) -> &'static str {
+    match refusal {
+        // The limit may be a reseller's or the provider's, which the tenant does not see.
+        Refusal::SpendLimit(_) => "a spend limit does not allow the stream",
+        Refusal::Suspended => "the account is restricted or suspended",
+        _ => "the account has no credit for the stream",
+    }
+}
