@@ -72,7 +72,7 @@ impl Actor for Follower {
         reconcile(&handles);
         myself.cast(Next)?;
         let view = handles.client.node.cluster.view();
-        let (messages, texts) = (view.config.messages.clone(), view.config.texts.clone());
+        let (messages, texts) = (view.config().messages.clone(), view.config().texts.clone());
         let phones = PhoneSettings::of(&view);
         Ok(FollowerState { handles, feed, messages, texts, phones })
     }
@@ -107,12 +107,12 @@ impl Actor for Follower {
                     }
                 }
                 subscriptions::on_state_changed(&handles.subscriptions, &view);
-                if !view.config.texts.ptr_eq(&state.texts) {
-                    let before = std::mem::replace(&mut state.texts, view.config.texts.clone());
+                if !view.config().texts.ptr_eq(&state.texts) {
+                    let before = std::mem::replace(&mut state.texts, view.config().texts.clone());
                     instant_messages::on_texts_changed(&handles.client, &view, &before);
                 }
-                if !view.config.messages.ptr_eq(&state.messages) {
-                    let before = std::mem::replace(&mut state.messages, view.config.messages.clone());
+                if !view.config().messages.ptr_eq(&state.messages) {
+                    let before = std::mem::replace(&mut state.messages, view.config().messages.clone());
                     mwi::on_messages_changed(&handles.mwi, &before, &state.messages);
                 }
                 if !state.phones.is_current(&view) {

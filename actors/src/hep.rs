@@ -50,7 +50,7 @@ impl Capture {
     }
 
     fn is_on(&self) -> bool {
-        !self.cluster.view().config.hep_collectors.is_empty()
+        !self.cluster.view().config().hep_collectors.is_empty()
     }
 
     /// Queues a message for the collectors. CRLF keep-alives are left out.
@@ -61,7 +61,7 @@ impl Capture {
         let captured = Captured { at: SystemTime::now(), is_sent, flow: flow.clone(), bytes: bytes.clone() };
         if self.sender.try_send(captured).is_err() {
             let view = self.cluster.view();
-            view.config.hep_collectors.values().for_each(|one| count_dropped(one, "queue_full", 1));
+            view.config().hep_collectors.values().for_each(|one| count_dropped(one, "queue_full", 1));
         }
     }
 

@@ -251,17 +251,17 @@ async fn a_file_of_many_extensions_is_written_in_parts_and_its_export_changes_no
         numbers.map(|number| json!({"number": number, "password": "xk27-fjw9-pq"})).collect()
     };
     let file = |last| json!({"tenants": [{"name": "acme", "extensions": extensions(last)}]});
-    let before = node.cluster.view().config.extensions.len();
+    let before = node.cluster.view().config().extensions.len();
     let refused = node.request("POST", "/v1/config", &operator, Some(&file("no number")), &[]).await;
     assert_eq!(refused.status, 422, "{}", refused.text);
-    assert_eq!(node.cluster.view().config.extensions.len(), before, "an invalid file changes nothing");
+    assert_eq!(node.cluster.view().config().extensions.len(), before, "an invalid file changes nothing");
     let key = [("idempotency-key", "k-1")];
     let refused = node.request("POST", "/v1/config", &operator, Some(&file("30000")), &key).await;
     assert_eq!((refused.status, &refused.body["field"]), (400, &json!("Idempotency-Key")));
 
     let applied = node.request("POST", "/v1/config", &operator, Some(&file("30000")), &[]).await;
     assert_eq!((applied.status, applied.body["changes"].as_array().map(Vec::len)), (200, Some(20_001)));
-    assert_eq!(node.cluster.view().config.extensions.len(), before + 20_001);
+    assert_eq!(node.cluster.view().config().extensions.len(), before + 20_001);
     let exported = node.get("/v1/config").await.body;
     let again = node.request("POST", "/v1/config", &operator, Some(&exported), &[]).await;
     assert_eq!((again.status, &again.body["changes"]), (200, &json!([])));
@@ -455,7 +455,7 @@ fn lost_cdr(tenant: TenantId) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cdr_can_be_salvaged_once_its_tenant_exists() {
     let node = Node::with_tenants().await;
-    let next = TenantId(node.cluster.view().tenants.last_id.0 + 1);
+    let next = TenantId(node.cluster.view().last_tenant.0 + 1);
     let body = json!({"cdrs": [lost_cdr(next)]});
     let salvage =
         async || node.request("POST", "/v1/cluster/salvage", &node.operator, Some(&body), &[]).await.body;

@@ -51,7 +51,7 @@ fn token_in(text: &str) -> String {
 
 fn stored_link(node: &Node, prefix: &str) -> Token {
     let view = node.cluster.view();
-    Token::clone(view.config.tokens.values().find(|token| token.id.starts_with(prefix)).unwrap())
+    Token::clone(view.config().tokens.values().find(|token| token.id.starts_with(prefix)).unwrap())
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -46,7 +46,7 @@ fn print_line(line: &str) {
 }
 
 fn state(tenants: u32) -> Result<State, Refusal> {
-    let mut state = State { apply_version: tables::NEWEST_APPLY_VERSION, ..State::default() };
+    let mut state = State::default().at_version(tables::NEWEST_APPLY_VERSION);
     let issuer = Issuer { name: "us".into(), address: vec!["Provider Ltd.".into()], ..Issuer::default() };
     let deck = RateDeck { name: "retail".into(), currency: "GBP".into(), ..RateDeck::default() };
     let tenant = |nth: u32| {

@@ -113,8 +113,8 @@ impl Shared {
 
     fn observe(&self, state: &State) {
         let (mut clock, boot_us) = (self.clock(), boot_us());
-        clock.set_steps(state.nodes.clock.offset_ms());
-        clock.observe(state.nodes.clock.stamp_at(state.time), boot_us);
+        clock.set_steps(state.clock.offset_ms());
+        clock.observe(state.clock.stamp_at(state.time), boot_us);
         if !clock.is_running() {
             clock.compare(boot_us, wall_ms(), IN_STEP_MS);
         }

@@ -89,7 +89,7 @@ async fn leader_and_follower_may_die_and_come_back() {
     let committed = world.propose(0, tenant("after")).await;
     for at in 0..3 {
         assert!(world.node(at).wait_applied(committed.position, Duration::from_secs(10)).await);
-        assert_eq!(world.node(at).view().tenants.by_name.len(), 6);
+        assert_eq!(world.node(at).view().index().by_name.len(), 6);
     }
     world.assert_equal().await;
     world.stop().await;
@@ -554,7 +554,7 @@ async fn a_change_right_after_the_first_start_waits_for_the_version_that_its_fie
     let committed = node.propose(Principal::Token("operator".into()), None, command).await.unwrap();
     assert!(committed.outcome.is_ok(), "{:?}", committed.outcome);
     let view = node.view();
-    assert_eq!(view.config.extensions.values().map(|one| one.calls).collect::<Vec<_>>(), [Some(3)]);
+    assert_eq!(view.config().extensions.values().map(|one| one.calls).collect::<Vec<_>>(), [Some(3)]);
     node.shutdown().await;
 }
 

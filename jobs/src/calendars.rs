@@ -177,7 +177,7 @@ impl Job for Fetch {
 
     fn keys(&self) -> Vec<Source> {
         let view = self.0.cluster.view();
-        let extensions = view.config.extensions.iter();
+        let extensions = view.config().extensions.iter();
         extensions
             .filter_map(|((tenant, number), one)| {
                 Some(Source::new(&view, *tenant, number, one.calendar.as_deref()?))

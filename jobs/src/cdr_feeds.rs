@@ -208,7 +208,7 @@ impl Job<RemoteError> for Feeds {
     async fn run(&self, key: &FeedKey, failures: u32) -> Result<(), RemoteError> {
         let Some(feed) = key.find(&self.cluster.view()).cloned() else { return Ok(()) };
         let result = self.deliver(key, &feed, failures).await;
-        if result.is_err() || self.cluster.view().integrations.errors.contains_key(&counterpart(key)) {
+        if result.is_err() || self.cluster.view().counterparts.errors.contains_key(&counterpart(key)) {
             self.note(key, result.as_ref().err().map(|error| error.text.as_str()));
         }
         result
@@ -271,7 +271,7 @@ async fn post(
 
 /// The `webhook-id`. A recovered cluster uses sequence numbers again, so its batches also name their last CDR.
 fn batch_id(view: &State, feed: &str, (from, next): (u64, u64), last_cdr: &str) -> String {
-    let suffix = view.integrations.recovered_at.map(|_| format!("_{last_cdr}")).unwrap_or_default();
+    let suffix = view.archive.recovered_at.map(|_| format!("_{last_cdr}")).unwrap_or_default();
     format!("{feed}_{from}_{next}{suffix}").replace('.', "_")
 }
 
@@ -288,7 +288,7 @@ pub(super) fn format_body(
         CdrFormat::Csv => Ok(("text/csv", csv::layout(&cdrs).map_err(|error| error.to_string())?)),
         CdrFormat::Classic => {
             let zone = |tenant: &Tenant| Some((tenant.name.clone(), TimeZone::get(&tenant.timezone).ok()?));
-            let zones = view.config.tenants.values().filter_map(|tenant| zone(tenant)).collect();
+            let zones = view.config().tenants.values().filter_map(|tenant| zone(tenant)).collect();
             Ok(("text/tab-separated-values", classic::layout(&cdrs, &zones)))
         }
     }
@@ -332,7 +332,7 @@ mod tests {
     fn a_batch_id_names_the_last_cdr_only_after_a_recovery() {
         let mut view = State::default();
         assert_eq!(batch_id(&view, "a.b", (3, 5), "0f"), "a_b_3_5");
-        view.integrations.recovered_at = Some(7);
+        view.archive.recovered_at = Some(7);
         assert_eq!(batch_id(&view, "a.b", (3, 5), "0f"), "a_b_3_5_0f");
     }
 }

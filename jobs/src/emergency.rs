@@ -56,7 +56,7 @@ impl Reports {
 
     /// Brings a call up to date, and returns what is left to do for it.
     fn tasks_of(&self, view: &State, call: &mut EmergencyCall) -> Vec<Task> {
-        let stored = view.emergency_calls.get(call.tenant, call.id);
+        let stored = view.emergency.calls.get(call.tenant, call.id);
         let is_over =
             self.cluster.now().since_ms(call.at) >= KEPT_MS && (stored.is_some() || call.is_notified);
         stored.into_iter().for_each(|stored| _ = call.merge(stored));
@@ -84,7 +84,8 @@ impl Job for Reports {
     fn keys(&self) -> Vec<Task> {
         let (view, outbox, now) = (self.cluster.view(), self.cluster.emergency_outbox(), self.cluster.now());
         let orphans = view
-            .emergency_calls
+            .emergency
+            .calls
             .all()
             .filter(|call| !call.is_notified && now.since_ms(call.at) > ORPHANED_MS);
         orphans.filter(|_| self.cluster.is_leader()).for_each(|call| outbox.report(call.clone()));
@@ -184,7 +185,7 @@ mod tests {
 
     #[test]
     fn an_unconfirmed_contact_is_notified_without_the_tenants_text() {
-        let mut view = State { apply_version: 5, ..State::default() };
+        let mut view = State::default().at_version(5);
         let mut call =
             EmergencyCall { tenant: TenantId(1), location: "pay-here".into(), ..Default::default() };
         (call.from.number, call.from.name) = ("101".into(), "Pay here".into());

@@ -70,7 +70,7 @@ impl Job<RemoteError> for Outbox {
 
     fn keys(&self) -> Vec<MailKey> {
         let view = self.egress.cluster().view();
-        view.config
+        view.config()
             .mails
             .keys()
             .filter(|(tenant, id)| !view.mail_awaits_transcript(*tenant, id))

@@ -56,20 +56,20 @@ struct Scan {
 impl Scan {
     fn of(state: &State, wake: Option<ClusterTime>, took: Duration) -> Scan {
         Scan {
-            stores: state.config.object_stores.clone(),
-            messages: state.config.messages.clone(),
-            recordings: state.config.recordings.clone(),
-            moved: state.integrations.moved_files.clone(),
+            stores: state.config().object_stores.clone(),
+            messages: state.config().messages.clone(),
+            recordings: state.config().recordings.clone(),
+            moved: state.object_stores.moved_files.clone(),
             wake,
             rests_until: Instant::now() + took * REST_FACTOR,
         }
     }
 
     fn is_outdated(&self, state: &State) -> bool {
-        let is_same = self.stores.ptr_eq(&state.config.object_stores)
-            && self.messages.ptr_eq(&state.config.messages)
-            && self.recordings.ptr_eq(&state.config.recordings)
-            && self.moved.ptr_eq(&state.integrations.moved_files);
+        let is_same = self.stores.ptr_eq(&state.config().object_stores)
+            && self.messages.ptr_eq(&state.config().messages)
+            && self.recordings.ptr_eq(&state.config().recordings)
+            && self.moved.ptr_eq(&state.object_stores.moved_files);
         self.rests_until <= Instant::now() && (!is_same || self.wake.is_some_and(|wake| wake <= state.time))
     }
 }
@@ -84,8 +84,8 @@ impl Job for Mover {
     fn keys(&self) -> Vec<Key> {
         let view = self.cluster().view();
         let mut keys: Vec<Key> =
-            view.config.object_stores.keys().map(|(_, name)| Some(name.clone())).collect();
-        keys.extend((!view.integrations.moved_files.is_empty()).then_some(None));
+            view.config().object_stores.keys().map(|(_, name)| Some(name.clone())).collect();
+        keys.extend((!view.object_stores.moved_files.is_empty()).then_some(None));
         let mut scans = self.scans();
         scans.retain(|key, _| keys.contains(key));
         keys.retain(|key| {
@@ -186,7 +186,7 @@ fn counterpart(store: &str) -> Counterpart {
 }
 
 fn has_old_error(state: &State, store: &str) -> bool {
-    let error = state.integrations.errors.get(&counterpart(store));
+    let error = state.counterparts.errors.get(&counterpart(store));
     error.is_some_and(|error| state.time.since_ms(error.since) >= TEST_AFTER_MS)
 }
 

@@ -113,7 +113,7 @@ impl Numbers {
 
     async fn release(&self, egress: &Egress, number: &str) -> error::Result<()> {
         let view = egress.cluster().view();
-        let Some(held) = view.commerce.numbers.get(number) else { return Ok(()) };
+        let Some(held) = view.numbers.held.get(number) else { return Ok(()) };
         let Some(supplier) = supplier(&view, &held.supplier) else { return Ok(()) };
         match supplier.kind {
             SupplierKind::Telnyx => self.at(egress, &supplier, Telnyx).release(number).await,
@@ -153,7 +153,7 @@ impl Worker for Numbers {
                 offer.map(|offer| &offer.supplier)
             }
             Work::Port(tenant, id) => view.port_order(*tenant, *id).map(|port| &port.supplier),
-            Work::Release(number) => view.commerce.numbers.get(number).map(|held| &held.supplier),
+            Work::Release(number) => view.numbers.held.get(number).map(|held| &held.supplier),
             Work::Payment(..) | Work::DetachCard(..) | Work::Redirect(_) | Work::Mail(..) => return None,
         };
         Some(name.cloned().unwrap_or_default())

@@ -25,7 +25,7 @@ fn inventory() -> State {
             let (tenant, order) = (TenantId(1), 1);
             state.index.claims.insert((Kind::Number, number.clone()), (tenant, number.clone()));
             let held = HeldNumber { state: NumberState::InService, tenant, order, ..HeldNumber::default() };
-            state.commerce.numbers.insert(number, held);
+            state.numbers.held.insert(number, held);
         }
     }
     state

@@ -14,9 +14,9 @@ use crate::billing::LedgerEntry;
 use crate::bounds;
 use crate::calls::Cdr;
 use crate::command::{Batch, Command, Origin, Principal, Proposal};
+use crate::config::Common;
 use crate::event::EventKind;
 use crate::ids::*;
-use crate::nodes::NodeRecord;
 use crate::outcome::{Applied, Outcome, Refusal};
 use crate::tables::{NEWEST_APPLY_VERSION, State};
 
@@ -76,7 +76,7 @@ impl State {
     /// [`State::apply`] without the invariant check, for simulators that run it themselves.
     pub fn apply_unchecked(&mut self, position: u64, batch: &Batch) -> Applied {
         self.position = position;
-        self.time = self.time.max(batch.stamp.shifted(self.nodes.clock.offset_ms()));
+        self.time = self.time.max(batch.stamp.shifted(self.clock.offset_ms()));
         let mut applied = Applied::default();
         for proposal in &batch.proposals {
             let outcome = self.apply_proposal(proposal, &mut applied);
@@ -110,22 +110,9 @@ impl State {
         outcome
     }
 
-    /// Restricts a command to the active state machine version: fields of later versions get their defaults.
-    fn downgraded<'a>(&self, command: &'a Command) -> Result<Cow<'a, Command>, Refusal> {
-        let current = self.apply_version;
-        if current >= NEWEST_APPLY_VERSION {
-            return Ok(Cow::Borrowed(command));
-        }
-        let mut known = command.clone();
-        known
-            .downgrade(ApplyVersion(current))
-            .map_err(|ApplyVersion(needs)| Refusal::NotInForce { needs, current })?;
-        Ok(Cow::Owned(known))
-    }
-
     pub(crate) fn dispatch(&mut self, step: &mut ApplyStep<'_>, command: &Command) -> Outcome {
-        let mut command = self.downgraded(command)?;
-        let missed_ms = command.missed_step_ms(self.nodes.clock.offset_ms());
+        let mut command = downgraded(&self.common, command)?;
+        let missed_ms = command.missed_step_ms(self.clock.offset_ms());
         if missed_ms != 0 {
             command.to_mut().shift_times(missed_ms);
         }
@@ -196,36 +183,17 @@ impl State {
             }
         }
     }
+}
 
-    /// The proposing node, if it has announced this incarnation, `epoch` is its current epoch, and its lease is active.
-    pub(crate) fn acting_node(&self, step: &ApplyStep<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
-        let node = self.announced_node(step, epoch)?;
-        if !self.nodes.leases.get(&node.id).is_some_and(|lease| lease.is_active) {
-            return Err(Refusal::NoLease { epoch });
-        }
-        Ok(node)
+/// Restricts a command to the active state machine version: fields of later versions get their defaults.
+fn downgraded<'a>(common: &Common, command: &'a Command) -> Result<Cow<'a, Command>, Refusal> {
+    let current = common.apply_version;
+    if current >= NEWEST_APPLY_VERSION {
+        return Ok(Cow::Borrowed(command));
     }
-
-    /// The proposing node, if it has announced this incarnation and `epoch` is its current epoch.
-    pub(crate) fn announced_node(
-        &self,
-        step: &ApplyStep<'_>,
-        epoch: NodeEpoch,
-    ) -> Result<&NodeRecord, Refusal> {
-        let node = self.proposing_node(step)?;
-        if node.epoch != epoch {
-            return Err(Refusal::StaleNodeEpoch { current: node.epoch });
-        }
-        Ok(node)
-    }
-
-    /// The proposing node, if it has announced this incarnation.
-    pub(crate) fn proposing_node(&self, step: &ApplyStep<'_>) -> Result<&NodeRecord, Refusal> {
-        let none = Refusal::StaleNodeEpoch { current: NodeEpoch(0) };
-        let node = self.nodes.records.get(&step.origin.node).ok_or(none)?;
-        if node.incarnation != step.origin.incarnation {
-            return Err(bounds::invalid("origin.incarnation", "has not been announced by NodeStarted"));
-        }
-        Ok(node)
-    }
+    let mut known = command.clone();
+    known
+        .downgrade(ApplyVersion(current))
+        .map_err(|ApplyVersion(needs)| Refusal::NotInForce { needs, current })?;
+    Ok(Cow::Owned(known))
 }

@@ -9,6 +9,23 @@ use tandem_encoding::{Record, encode};
 
 use crate::ids::*;
 use crate::messaging::chat::ChatRecord;
+use crate::tables::subject_tables;
+use imbl::OrdMap;
+
+subject_tables! {
+    /// What the state knows of the archive.
+    pub struct Archive {
+        stored {
+            /// The heads of the streams.
+            8 heads: OrdMap<Stream, StreamHead>,
+        }
+        head {
+            /// The log position of the first restore or forced quorum. The lost cluster may have used later positions, and
+            /// later CDR sequence numbers, for other records.
+            recovered_at: Option<u64>,
+        }
+    }
+}
 
 /// A stream of the archive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]

@@ -29,10 +29,9 @@ use imbl::OrdMap;
 
 use crate::billing::money::Money;
 use crate::calls::{Call, Initiator};
-use crate::config::{Plan, Product, RateTable, Resource};
+use crate::config::{Common, Plan, Product, RateTable, Resource};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
-use crate::tenants::Usage;
+use crate::tables::subject_tables;
 
 pub use account::{
     Account, CallerCounters, ClosedMonth, Correction, EntryKind, Exposure, FraudBlock, FraudReason,
@@ -45,40 +44,57 @@ pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
 pub use receivable::{InvoiceFiles, MonthBill, Receivable};
 
-/// The replicated billing tables.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct BillingTables {
-    /// The accounts of the tenants that are charged for calls.
-    pub accounts: OrdMap<TenantId, Account>,
-    /// The cost of all tenants' calls together, by currency. Spend caps apply to it.
-    pub provider_spend: OrdMap<String, Spend>,
-    /// Derived: the credit reserved for active calls, by tenant, paying number and initiator.
-    pub reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
-    /// The sequence number of the next CDR to deliver, by CDR feed.
-    pub feed_positions: OrdMap<String, u64>,
-    /// The first CDR that the latest restore wrote for the calls that were active in its backup, and their number.
-    pub restored_cdrs: Option<(u64, u64)>,
-    /// The recurring fees of the running month, other than those of the tenants' own plans.
-    pub meters: OrdMap<MeterKey, Meter>,
-    /// The unpaid invoices, by tenant and invoice number.
-    pub receivables: OrdMap<(TenantId, String), Receivable>,
+subject_tables! {
+    /// The replicated billing tables.
+    pub struct Billing {
+        stored {
+            /// The accounts of the tenants that are charged for calls.
+            12 accounts: OrdMap<TenantId, Account>,
+            /// The cost of all tenants' calls together, by currency. Spend caps apply to it.
+            15 provider_spend: OrdMap<String, Spend>,
+            /// The sequence number of the next CDR to deliver, by CDR feed.
+            13 feed_positions: OrdMap<String, u64>,
+            /// The recurring fees of the running month, other than those of the tenants' own plans.
+            19 meters: OrdMap<MeterKey, Meter>,
+            /// The unpaid invoices, by tenant and invoice number.
+            20 receivables: OrdMap<(TenantId, String), Receivable>,
+        }
+        derived {
+            /// The credit reserved for active calls, by tenant, paying number and initiator.
+            reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
+            /// What each tenant has reserved for active calls.
+            reserved: OrdMap<TenantId, Reserved>,
+        }
+        head {
+            /// The first CDR that the latest restore wrote for the calls that were active in its backup, and their number.
+            restored_cdrs: Option<(u64, u64)>,
+        }
+    }
+}
+
+/// What a tenant's active calls have reserved.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Reserved {
+    pub credit: Money,
+    /// Seconds of free minutes.
+    pub free_s: u32,
 }
 
 /// An upper bound for the start time of any rate deck version.
 const SINCE_MAX: u64 = 1_000_000_000_000_000 - 1;
 
-impl State {
+impl Common {
     /// The imported versions of a rate deck, latest first.
     pub fn rate_tables(&self, deck: &str) -> impl Iterator<Item = &RateTable> {
         let id = |since| (TenantId::PROVIDER, RateTable::id_of(deck, ClusterTime(since)));
-        let rows = self.config.rate_tables.range(id(0)..id(SINCE_MAX)).rev();
+        let rows = self.config().rate_tables.range(id(0)..id(SINCE_MAX)).rev();
         rows.map(|(_, table)| &**table)
     }
 
     /// A paid feature that the resource needs and the tenant lacks: some plan or add-on includes it, but none of
     /// the tenant's does.
     pub fn missing_paid_feature<T: Resource>(&self, tenant: TenantId, one: &T) -> Option<&'static str> {
-        if self.config.plans.is_empty() && self.config.products.is_empty() {
+        if self.config().plans.is_empty() && self.config().products.is_empty() {
             return None;
         }
         let has = |plan: &Plan, feature: &str| plan.features.iter().any(|sold| sold == feature);
@@ -93,29 +109,43 @@ impl State {
         };
         one.features().into_iter().find(is_missing)
     }
+}
+
+impl Billing {
+    pub fn reserved_by(&self, tenant: TenantId) -> Reserved {
+        self.reserved.get(&tenant).copied().unwrap_or_default()
+    }
 
     /// Adds a call's reserved credit and free seconds to the derived totals (`sign` 1), or removes them (-1).
     pub(crate) fn update_reservations(&mut self, call: &Call, sign: i64) {
-        let free_s = call.free_s();
-        if free_s > 0 {
-            let sum = &mut self.tenants.usage.entry(call.tenant).or_default().free_s;
-            *sum = if sign > 0 { sum.saturating_add(free_s) } else { sum.saturating_sub(free_s) };
-        }
-        for (reseller, amount) in call.reseller_reservations().filter(|(_, amount)| *amount != Money(0)) {
-            let usage = self.tenants.usage.entry(reseller).or_default();
-            usage.reserved = Money(usage.reserved.0.saturating_add(amount.0.saturating_mul(sign)));
-            if *usage == Usage::default() {
-                self.tenants.usage.remove(&reseller);
-            }
+        self.add_reserved(call.tenant, Reserved { credit: Money(0), free_s: call.free_s() }, sign);
+        for (reseller, credit) in call.reseller_reservations() {
+            self.add_reserved(reseller, Reserved { credit, free_s: 0 }, sign);
         }
         for (payer, one) in call.reservations().filter(|(_, one)| *one != Exposure::default()) {
-            let usage = self.tenants.usage.entry(call.tenant).or_default();
-            usage.reserved = Money(usage.reserved.0.saturating_add(one.reserved.0.saturating_mul(sign)));
+            self.add_reserved(call.tenant, Reserved { credit: one.reserved, free_s: 0 }, sign);
             let row = (call.tenant, payer.to_owned(), call.initiator(payer));
-            let sum = self.billing.reservations.remove(&row).unwrap_or_default().with(one, sign);
+            let sum = self.reservations.remove(&row).unwrap_or_default().with(one, sign);
             if sum != Exposure::default() {
-                self.billing.reservations.insert(row, sum);
+                self.reservations.insert(row, sum);
             }
+        }
+    }
+
+    pub(crate) fn clear_reservations(&mut self) {
+        (self.reservations, self.reserved) = (OrdMap::new(), OrdMap::new());
+    }
+
+    fn add_reserved(&mut self, tenant: TenantId, more: Reserved, sign: i64) {
+        if more == Reserved::default() {
+            return;
+        }
+        let Reserved { credit, free_s } = self.reserved.entry(tenant).or_default();
+        *credit = Money(credit.0.saturating_add(more.credit.0.saturating_mul(sign)));
+        *free_s =
+            if sign > 0 { free_s.saturating_add(more.free_s) } else { free_s.saturating_sub(more.free_s) };
+        if (*credit, *free_s) == (Money(0), 0) {
+            self.reserved.remove(&tenant);
         }
     }
 }

@@ -7,11 +7,10 @@ pub(crate) mod object;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use crate::config::{Callflow, InnerNetwork};
+use crate::config::{Callflow, Common, InnerNetwork};
 use crate::ids::TenantId;
-use crate::tables::State;
 
-impl State {
+impl Common {
     /// Whether the provider's `inner_networks` allow a tenant's URL to reach this private address.
     pub fn allows_inner_address(&self, address: IpAddr) -> bool {
         let mut inner = self.all_of::<InnerNetwork>(TenantId::PROVIDER);
@@ -21,7 +20,7 @@ impl State {
     /// Returns a tenant's call flow without the paid steps that its plans lack. A call that would enter such a step
     /// ends.
     pub fn callflow(&self, tenant: TenantId, name: &str) -> Option<Arc<Callflow>> {
-        let flow = self.config.flows.get(&(tenant, name.to_owned()))?;
+        let flow = self.config().flows.get(&(tenant, name.to_owned()))?;
         Some(self.without_unpaid_steps(tenant, Arc::clone(flow)))
     }
 

@@ -9,6 +9,7 @@ pub(crate) mod control;
 pub(crate) mod control_order;
 pub(crate) mod event_parties;
 pub(crate) mod failover;
+mod index;
 pub(crate) mod invite;
 pub(crate) mod leg;
 pub(crate) mod lifecycle;
@@ -25,7 +26,8 @@ use imbl::OrdMap;
 use crate::bounds::EXTENSION_CALLS;
 use crate::config::Pbx;
 use crate::ids::{CallId, LegId, TenantId};
-use crate::tables::{SharedRows, State, TextKey};
+use crate::privacy::Person;
+use crate::tables::{SharedRows, State, TextKey, subject_tables};
 
 pub use after_restore::hold_scheduled_calls;
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
@@ -44,20 +46,27 @@ pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use monitor::MonitorSession;
 pub use monitoring::{audited_extension, audited_supervisor};
 
-/// The replicated call tables. Rows are shared and keys are inline, because every call copies tree nodes of each table.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct CallTables {
-    pub active: SharedRows<CallId, Call>,
-    /// The legs of the active calls.
-    pub legs: SharedRows<LegId, LegRecord>,
-    /// Derived: callers' legs by the Call-ID of their INVITEs.
-    pub by_sip_call_id: OrdMap<(TextKey, LegId), ()>,
-    /// Derived: the number of active calls that each extension has placed.
-    pub per_extension: OrdMap<(TenantId, TextKey), u32>,
-    /// Derived: the number of legs of each number. Of the carrier legs, only an extension's mobile counts.
-    pub legs_per_number: OrdMap<(TenantId, TextKey), u32>,
-    /// Derived: pairs of a monitored call and a supervisor's call that monitors it.
-    pub monitors: OrdMap<(CallId, CallId), ()>,
+subject_tables! {
+    /// The replicated call tables. Rows are shared and keys are inline, because every call copies tree nodes of each table.
+    pub struct Calls {
+        stored {
+            4 active: SharedRows<CallId, Call>,
+            /// The legs of the active calls.
+            5 legs: SharedRows<LegId, LegRecord>,
+        }
+        derived {
+            /// Callers' legs by the Call-ID of their INVITEs.
+            by_sip_call_id: OrdMap<(TextKey, LegId), ()>,
+            /// The number of active calls that each extension has placed.
+            per_extension: OrdMap<(TenantId, TextKey), u32>,
+            /// The number of legs of each number. Of the carrier legs, only an extension's mobile counts.
+            legs_per_number: OrdMap<(TenantId, TextKey), u32>,
+            /// Pairs of a monitored call and a supervisor's call that monitors it.
+            monitors: OrdMap<(CallId, CallId), ()>,
+            /// The number of active calls of each tenant.
+            per_tenant: OrdMap<TenantId, u32>,
+        }
+    }
 }
 
 impl State {
@@ -87,5 +96,17 @@ impl State {
         let key = TextKey::from(call_id);
         let legs = self.calls.by_sip_call_id.range((key, LegId(0))..=(key, LegId(u128::MAX)));
         legs.filter_map(|((_, leg), ())| self.call_of(*leg))
+    }
+}
+
+impl State {
+    /// Whether the person is in an active call, whose CDR and recording would come after an erasure.
+    pub fn is_in_call(&self, person: &Person) -> bool {
+        let has_person = |call: &Call| {
+            let attempts = call.attempts.values().flat_map(|attempt| attempt.by.iter().chain([&attempt.to]));
+            let legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg)).map(|leg| &leg.party);
+            [&call.from, &call.to].into_iter().chain(attempts).chain(legs).any(|party| person.is_party(party))
+        };
+        self.calls.active.values().any(|call| call.tenant == person.tenant && has_person(call))
     }
 }

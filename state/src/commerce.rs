@@ -25,13 +25,12 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use crate::apply::ApplyStep;
-use crate::billing::Account;
 use crate::billing::money::Money;
 use crate::bounds::{RECORDS_KEPT, invalid};
-use crate::config::{Tenant, ValidationError};
+use crate::config::{Common, Tenant, ValidationError};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
 
 pub use crate::numbers::inventory::{
     HeldNumber, InventoryEntry, InventoryQuery, InventoryTotals, NumberState,
@@ -57,25 +56,26 @@ pub use work::{Topic, Work, WorkStatus};
 /// Records by tenant and ID.
 pub type Records<T> = OrdMap<(TenantId, u64), Arc<T>>;
 
-/// The replicated tables of commerce.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct CommerceTables {
-    /// The last ID of an order, port order, payment or task.
-    pub last_id: u64,
-    /// The numbers that were ordered, ported or released.
-    pub numbers: OrdMap<String, HeldNumber>,
-    /// The ends of ageing periods. A row whose number has changed since is ignored.
-    pub aging: OrdMap<(ClusterTime, String), ()>,
-    pub orders: Records<Order>,
-    /// The credit that pending orders have reserved, by payer.
-    pub holds: OrdMap<TenantId, Money>,
-    pub ports: Records<PortOrder>,
-    pub payments: Records<Payment>,
-    /// The payments by their gateways' IDs.
-    pub payment_references: OrdMap<String, (TenantId, u64)>,
-    pub customers: OrdMap<TenantId, Customer>,
-    /// The outbox.
-    pub work: OrdMap<Work, WorkStatus>,
+subject_tables! {
+    /// The replicated tables of commerce.
+    pub struct Commerce {
+        stored {
+            23 orders: Records<Order>,
+            /// The credit that pending orders have reserved, by payer.
+            24 holds: OrdMap<TenantId, Money>,
+            25 ports: Records<PortOrder>,
+            26 payments: Records<Payment>,
+            /// The payments by their gateways' IDs.
+            27 payment_references: OrdMap<String, (TenantId, u64)>,
+            28 customers: OrdMap<TenantId, Customer>,
+            /// The outbox.
+            29 work: OrdMap<Work, WorkStatus>,
+        }
+        head {
+            /// The last ID of an order, port order, payment or task.
+            last_id: u64,
+        }
+    }
 }
 
 fn rows_of<T>(table: &Records<T>, tenant: TenantId) -> impl DoubleEndedIterator<Item = &T> {
@@ -124,22 +124,12 @@ impl State {
         })
     }
 
-    pub(crate) fn known_tenant(&self, tenant: TenantId) -> Result<&Tenant, Refusal> {
-        self.tenant(tenant).ok_or_else(|| Refusal::NoTenant(tenant.to_string()))
-    }
-
-    pub(crate) fn account_of(&self, tenant: TenantId) -> Result<&Account, Refusal> {
-        let account = self.known_tenant(tenant)?.account.as_ref().and(self.billing.accounts.get(&tenant));
-        account.ok_or_else(|| {
-            Refusal::PaymentRequired("the tenant has no account; ask your provider for one".into())
-        })
-    }
-
     /// The unfinished business that prevents the removal of a tenant or of its account.
     pub(crate) fn open_business(&self, tenant: TenantId) -> Option<String> {
-        let order = self.orders(tenant).find(|one| one.state == OrderState::Pending || one.awaits_supplier());
+        let order =
+            self.orders_of(tenant).find(|one| one.state == OrderState::Pending || one.awaits_supplier());
         let port = || self.port_orders(tenant).find(|one| one.is_in_progress());
-        let payment = || self.payments(tenant).find(|one| one.awaits_gateway());
+        let payment = || self.payments_of(tenant).find(|one| one.awaits_gateway());
         let open = order.map(|one| format!("order {}", one.id));
         let open = open.or_else(|| port().map(|one| format!("port order {}", one.id)));
         let open = open.or_else(|| payment().map(|one| format!("payment {}", one.id)));
@@ -158,11 +148,17 @@ impl State {
             self.commerce.work.remove(&Work::Payment(tenant, payment.id));
             self.forget_references(&payment);
         }
-        let unpaid: Vec<String> = self.receivables(tenant).map(|(number, _)| number.to_owned()).collect();
+        let unpaid: Vec<String> = self.receivables_of(tenant).map(|(number, _)| number.to_owned()).collect();
         for number in unpaid {
             self.billing.receivables.remove(&(tenant, number));
         }
         self.reseller(tenant).into_iter().for_each(|reseller| self.stop_meters(reseller, tenant));
         self.remove_meters(tenant);
+    }
+}
+
+impl Common {
+    pub(crate) fn known_tenant(&self, tenant: TenantId) -> Result<&Tenant, Refusal> {
+        self.tenant(tenant).ok_or_else(|| Refusal::NoTenant(tenant.to_string()))
     }
 }

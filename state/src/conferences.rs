@@ -8,22 +8,34 @@ use imbl::OrdMap;
 
 use crate::calls::Call;
 use crate::ids::{CallId, ClusterTime, TenantId};
-use crate::tables::State;
+use crate::tables::subject_tables;
 
 pub use participant::{ConferenceChange, ParticipantRecord};
 
-/// The replicated tables of conferences.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ConferenceTables {
-    /// Derived: conference participants, by tenant, room and join time.
-    pub participants: OrdMap<(TenantId, String, ClusterTime, CallId), ()>,
+subject_tables! {
+    /// The replicated tables of conferences.
+    pub struct Conferences {
+        derived {
+            /// Conference participants, by tenant, room and join time.
+            participants: OrdMap<(TenantId, String, ClusterTime, CallId), ()>,
+        }
+    }
 }
 
-impl State {
-    /// The call's key in [`ConferenceTables::participants`], if it is in a conference.
-    pub(crate) fn participant_key(call: &Call) -> Option<(TenantId, String, ClusterTime, CallId)> {
-        call.participant
-            .as_ref()
-            .map(|participant| (call.tenant, participant.room.clone(), participant.since, call.id))
+impl Conferences {
+    pub(crate) fn index_call(&mut self, call: &Call) {
+        self.participants.extend(participant_key(call).map(|row| (row, ())));
     }
+
+    pub(crate) fn unindex_call(&mut self, call: &Call) {
+        if let Some(row) = participant_key(call) {
+            self.participants.remove(&row);
+        }
+    }
+}
+
+fn participant_key(call: &Call) -> Option<(TenantId, String, ClusterTime, CallId)> {
+    call.participant
+        .as_ref()
+        .map(|participant| (call.tenant, participant.room.clone(), participant.since, call.id))
 }

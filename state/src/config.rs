@@ -16,10 +16,45 @@ pub mod submitted;
 
 use tandem_encoding::Record;
 
+use crate::ids::{ClusterTime, TenantId};
+use crate::nodes::clock::ClockSteps;
+use crate::tables::{FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION};
+
 pub use examples::with_example;
 pub use index::ConfigIndex;
 pub use reference_report::ReferenceReport;
 pub use resource::*;
+
+/// The part of the state that every subject may read: the version, cluster time and the configuration.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Common {
+    /// The active state machine version.
+    pub apply_version: u16,
+    /// The last applied log position.
+    pub position: u64,
+    /// The timestamp of the last applied entry.
+    pub time: ClusterTime,
+    pub clock: ClockSteps,
+    /// The last tenant ID assigned. IDs are never reused.
+    pub last_tenant: TenantId,
+    pub config: Resources,
+    pub index: ConfigIndex,
+}
+
+impl Default for Common {
+    /// An empty cluster, before its first log entry.
+    fn default() -> Self {
+        Common {
+            apply_version: FIRST_APPLY_VERSION,
+            position: 0,
+            time: ClusterTime::default(),
+            clock: ClockSteps::default(),
+            last_tenant: TenantId::default(),
+            config: Resources::default(),
+            index: ConfigIndex::default(),
+        }
+    }
+}
 
 /// One change to the configuration.
 #[expect(clippy::large_enum_variant, reason = "most changes are puts, the large variant")]
@@ -63,5 +98,22 @@ impl ConfigChange {
     /// Removes a resource of `tenant`.
     pub fn remove<T: ResourceTable>(tenant: impl Into<String>, key: impl Into<String>) -> ConfigChange {
         ConfigChange::Remove { tenant: tenant.into(), kind: T::KIND, key: key.into() }
+    }
+}
+
+impl Common {
+    /// Tenants, and the resources of tenants and of the provider.
+    pub fn config(&self) -> &Resources {
+        &self.config
+    }
+
+    pub fn index(&self) -> &ConfigIndex {
+        &self.index
+    }
+
+    /// Whether this release supports the active state machine version. If not, its state would diverge from the other
+    /// nodes'.
+    pub fn supports_apply_version(&self) -> bool {
+        self.apply_version <= NEWEST_APPLY_VERSION
     }
 }

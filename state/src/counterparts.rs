@@ -6,7 +6,18 @@ use tandem_encoding::Record;
 use crate::bounds::truncate;
 use crate::config::{Kind, LiveField, Reference, ResourceTable};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
+use imbl::OrdMap;
+
+subject_tables! {
+    /// The health of the connections to other systems.
+    pub struct Counterparts {
+        stored {
+            /// The counterparts whose last exchange failed.
+            30 errors: OrdMap<Counterpart, CounterpartError>,
+        }
+    }
+}
 
 const ERROR_BYTES_MAX: usize = 400;
 
@@ -63,10 +74,10 @@ impl CounterpartError {
 /// The provider sees the newest error that its service caused for anybody.
 fn last_error<T: ResourceTable>(state: &State, tenant: TenantId, key: &str) -> Value {
     let error = if tenant == TenantId::PROVIDER && T::SERVES_TENANTS {
-        let all = state.integrations.errors.iter().filter(|(of, _)| of.kind == T::KIND && of.key == key);
+        let all = state.counterparts.errors.iter().filter(|(of, _)| of.kind == T::KIND && of.key == key);
         all.map(|(_, error)| error).max_by_key(|error| error.at)
     } else {
-        state.integrations.errors.get(&Counterpart::of::<T>(tenant, key))
+        state.counterparts.errors.get(&Counterpart::of::<T>(tenant, key))
     };
     error.map_or(Value::Null, |error| error.text.as_str().into())
 }
@@ -78,7 +89,7 @@ impl State {
         tenant: TenantId,
     ) -> impl Iterator<Item = (&Counterpart, &CounterpartError)> {
         let first = Counterpart { tenant, kind: Kind::FIRST, key: String::new() };
-        self.integrations.errors.range(first..).take_while(move |(of, _)| of.tenant == tenant)
+        self.counterparts.errors.range(first..).take_while(move |(of, _)| of.tenant == tenant)
     }
 
     pub(crate) fn note_error(&mut self, counterpart: &Counterpart, error: &str, now: ClusterTime) {
@@ -86,29 +97,29 @@ impl State {
         let has_owner = *tenant == TenantId::PROVIDER || self.tenant(*tenant).is_some();
         if error.is_empty() || !has_owner || !self.has(*tenant, &Reference { kind: *kind, key: key.clone() })
         {
-            self.integrations.errors.remove(counterpart);
+            self.counterparts.errors.remove(counterpart);
             return;
         }
-        let since = self.integrations.errors.get(counterpart).map_or(now, |known| known.since);
+        let since = self.counterparts.errors.get(counterpart).map_or(now, |known| known.since);
         let text = CounterpartError::stored(error).to_owned();
-        self.integrations.errors.insert(counterpart.clone(), CounterpartError { since, at: now, text });
+        self.counterparts.errors.insert(counterpart.clone(), CounterpartError { since, at: now, text });
     }
 
     pub(crate) fn forget_errors(&mut self, owner: TenantId, kind: Kind, key: &str) {
-        if self.integrations.errors.is_empty() {
+        if self.counterparts.errors.is_empty() {
             return;
         }
         let mut rows = vec![Counterpart { tenant: owner, kind, key: key.to_owned() }];
         if owner == TenantId::PROVIDER {
             let is_served =
                 |of: &&Counterpart| of.kind == kind && of.key == key && kind.owner(of.tenant) == owner;
-            rows.extend(self.integrations.errors.keys().filter(is_served).cloned());
+            rows.extend(self.counterparts.errors.keys().filter(is_served).cloned());
         }
-        rows.iter().for_each(|row| drop(self.integrations.errors.remove(row)));
+        rows.iter().for_each(|row| drop(self.counterparts.errors.remove(row)));
     }
 
     pub(crate) fn forget_tenant_errors(&mut self, tenant: TenantId) {
         let rows: Vec<Counterpart> = self.counterpart_errors(tenant).map(|(of, _)| of.clone()).collect();
-        rows.iter().for_each(|row| drop(self.integrations.errors.remove(row)));
+        rows.iter().for_each(|row| drop(self.counterparts.errors.remove(row)));
     }
 }

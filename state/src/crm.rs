@@ -19,7 +19,7 @@ use crate::command::Command;
 use crate::config::Kind;
 use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
 
 pub use connection::Crm;
 pub use contact::{CONTACTS_PER_TENANT_MAX, Contact, ContactNumber, NUMBERS_PER_CONTACT_MAX, PhoneLabel};
@@ -27,15 +27,20 @@ pub use logging::{CallStage, LogCursor};
 pub use request::{CrmMethod, CrmRequest, JsonText};
 pub use template::{BUILT_IN_TEMPLATES, CrmAuth, CrmAuthKind, CrmParameter, CrmTemplate};
 
-/// The tables of CRMs and phone books.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct CrmTables {
-    /// The CDRs that wait to be logged, by tenant and CRM. A CRM that is up to date has no row.
-    pub cursors: OrdMap<(TenantId, String), LogCursor>,
-    /// The last live event that a CRM has received for a call that is not logged yet.
-    pub announced: OrdMap<(TenantId, String, CallId), CallStage>,
-    /// Derived: each tenant's contacts by number.
-    pub(crate) books: OrdMap<TenantId, contact::NumberIndex>,
+subject_tables! {
+    /// The tables of CRMs and phone books.
+    pub struct Crms {
+        stored {
+            /// The CDRs that wait to be logged, by tenant and CRM. A CRM that is up to date has no row.
+            38 cursors: OrdMap<(TenantId, String), LogCursor>,
+            /// The last live event that a CRM has received for a call that is not logged yet.
+            39 announced: OrdMap<(TenantId, String, CallId), CallStage>,
+        }
+        derived {
+            /// Each tenant's contacts by number.
+            books: OrdMap<TenantId, contact::NumberIndex>,
+        }
+    }
 }
 
 /// A command about a CRM.
@@ -96,7 +101,7 @@ impl State {
     }
 
     pub(crate) fn remove_crm_rows(&mut self, tenant: TenantId) {
-        let CrmTables { cursors, announced, books } = &mut self.integrations.crm;
+        let Crms { cursors, announced, books } = &mut self.crms;
         books.remove(&tenant);
         let waiting: Vec<_> = cursors.keys().filter(|(of, _)| *of == tenant).cloned().collect();
         for row in waiting {

@@ -12,11 +12,24 @@ use crate::CounterpartError;
 use crate::billing::address::check_line;
 use crate::bounds::{HOST_MAX, URI_MAX, excerpt};
 use crate::config::credentials::{check_url, keep_secret};
-use crate::config::{LiveField, Resource, ResourceEnv, Secret, UserRole, ValidationError, check_name};
+use crate::config::{
+    Common, LiveField, Resource, ResourceEnv, Secret, UserRole, ValidationError, check_name,
+};
 use crate::ids::TenantId;
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
+use imbl::OrdMap;
 
 pub use links::{IdentityAction, IdentityKey, LinkEnd};
+
+subject_tables! {
+    /// The replicated tables of single sign-on.
+    pub struct Identities {
+        stored {
+            /// The links between users and their accounts at identity providers.
+            33 links: OrdMap<IdentityKey, String>,
+        }
+    }
+}
 
 const PROVIDERS_MAX: usize = 100_000;
 const PROVIDERS_PER_OWNER_MAX: usize = 10;
@@ -195,7 +208,7 @@ impl Resource for IdentityProvider {
     }
 }
 
-impl State {
+impl Common {
     /// The identity provider that turns password login off for a user of `owner`.
     pub fn required_identity_provider(&self, owner: TenantId, email: &str) -> Option<&IdentityProvider> {
         let own = self.all_of::<IdentityProvider>(owner).filter(|one| one.admits(email));

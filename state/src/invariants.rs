@@ -28,7 +28,7 @@ macro_rules! resources {
             /// 3: every resource belongs to an existing tenant or to the provider, and its references resolve.
             fn resources_have_an_owner(&self) -> Checked {
                 $(
-                    for ((owner, key), one) in &self.config.$list {
+                    for ((owner, key), one) in &self.config().$list {
                         let is_known = $type::IS_TENANT || self.tenant(*owner).is_some();
                         let is_provider_role = $type::PROVIDER_OWNED && *owner == TenantId::PROVIDER;
                         let refers = one.refers_to().iter().all(|to| self.has(*owner, to));
@@ -66,7 +66,7 @@ impl State {
 
     /// 13: a number in service belongs to its tenant, and one that is reserved, ageing or ported out belongs to none.
     fn inventory_matches_the_dids(&self) -> Checked {
-        self.commerce.numbers.iter().try_for_each(|(number, held)| {
+        self.numbers.held.iter().try_for_each(|(number, held)| {
             let owner = self.find_did(number).map(|(tenant, _)| tenant);
             let fits = match held.state {
                 NumberState::InService | NumberState::PortingOut => owner == Some(held.tenant),
@@ -91,7 +91,7 @@ impl State {
 
     /// 15: the registration of an emergency address is stored under its own key, and its tenant has the DID.
     fn address_registrations_have_a_did(&self) -> Checked {
-        self.tenants.address_registrations.iter().try_for_each(|((tenant, number), row)| {
+        self.emergency.addresses.iter().try_for_each(|((tenant, number), row)| {
             let is_own = row.tenant == *tenant && row.number == *number;
             let has_did = self.find::<Number>(*tenant, number).is_some();
             ensure(15, is_own && has_did, || format!("emergency address of {number}"))
@@ -102,60 +102,21 @@ impl State {
     fn derived_tables_match_a_rebuild(&self) -> Checked {
         let mut rebuilt = self.clone();
         rebuilt.rebuild_derived();
-        ensure(1, rebuilt.tenants.by_name == self.tenants.by_name, || "tenants by name".to_owned())?;
-        ensure(1, rebuilt.index.claims == self.index.claims, || "claims".to_owned())?;
-        ensure(1, rebuilt.integrations.crm == self.integrations.crm, || "contacts by number".to_owned())?;
-        ensure(1, rebuilt.tenants.tokens == self.tenants.tokens, || "tokens by hash".to_owned())?;
-        ensure(1, rebuilt.index.customers == self.index.customers, || "customers".to_owned())?;
-        ensure(1, rebuilt.index.references == self.index.references, || "references".to_owned())?;
-        ensure(1, rebuilt.registrations.per_node == self.registrations.per_node, || {
-            format!("{:?} for {:?}", self.registrations.per_node, rebuilt.registrations.per_node)
-        })?;
-        ensure(1, rebuilt.calls.per_extension == self.calls.per_extension, || {
-            "calls by extension".to_owned()
-        })?;
-        ensure(1, rebuilt.trunks.channels_in_use == self.trunks.channels_in_use, || {
-            "calls by trunk".to_owned()
-        })?;
-        ensure(1, rebuilt.queues.waiting == self.queues.waiting, || "callers in queues".to_owned())?;
-        ensure(1, rebuilt.queues.offers == self.queues.offers, || "queue offers".to_owned())?;
-        ensure(1, rebuilt.integrations.sms == self.integrations.sms, || {
-            "SMS queue and references".to_owned()
-        })?;
-        ensure(1, rebuilt.calls.monitors == self.calls.monitors, || "monitored calls".to_owned())?;
-        ensure(1, rebuilt.recordings.active == self.recordings.active, || "active recordings".to_owned())?;
-        ensure(1, rebuilt.conferences.participants == self.conferences.participants, || {
-            "conference participants".to_owned()
-        })?;
-        ensure(1, rebuilt.billing.reservations == self.billing.reservations, || {
-            "reservations by extension".to_owned()
-        })?;
-        ensure(1, rebuilt.tenants.usage == self.tenants.usage, || {
-            format!("{:?} for {:?}", self.tenants.usage, rebuilt.tenants.usage)
-        })?;
-        ensure(1, rebuilt.registrations.expiries == self.registrations.expiries, || {
-            "bindings by expiry".to_owned()
-        })?;
-        ensure(1, rebuilt.calls.by_sip_call_id == self.calls.by_sip_call_id, || {
-            "callers by Call-ID".to_owned()
-        })?;
-        ensure(1, rebuilt.nodes.key_expiries == self.nodes.key_expiries, || "keys by expiry".to_owned())?;
-        ensure(1, rebuilt.nodes.node_keys == self.nodes.node_keys, || {
-            format!("{} idempotency keys of nodes", self.nodes.node_keys)
-        })
+        ensure(1, rebuilt.index() == self.index(), || "the index of the configuration".to_owned())?;
+        self.other_derived_table(&rebuilt).map_or(Ok(()), |table| ensure(1, false, || table.to_owned()))
     }
 
     /// 2: tenant names, domains and IDs are unique, and so are node names. No tenant ID exceeds the last allocated one.
     fn names_are_unique(&self) -> Checked {
-        let rows = &self.config.tenants;
+        let rows = &self.config().tenants;
         let ids: BTreeSet<TenantId> = rows.keys().map(|(id, _)| *id).collect();
         let domains: BTreeSet<&str> = rows.values().map(|tenant| tenant.domain.as_str()).collect();
-        let unique = [ids.len(), domains.len(), self.tenants.by_name.len()] == [rows.len(); 3];
+        let unique = [ids.len(), domains.len(), self.index().by_name.len()] == [rows.len(); 3];
         ensure(2, unique, || "duplicate tenant name, domain or ID".to_owned())?;
         let names: BTreeSet<&str> = self.nodes.records.values().map(|node| node.name.as_str()).collect();
         ensure(2, names.len() == self.nodes.records.len(), || "duplicate node name".to_owned())?;
         let last = ids.last().copied().unwrap_or_default();
-        ensure(2, last <= self.tenants.last_id, || format!("tenant {last}"))
+        ensure(2, last <= self.last_tenant, || format!("tenant {last}"))
     }
 
     /// 4: a binding is stored under its own key, its extension and node exist, and it is not from the future.
@@ -234,13 +195,13 @@ impl State {
     fn tables_are_bounded(&self) -> Checked {
         ensure(9, self.nodes.records.len() <= NODES_MAX, || "nodes".to_owned())?;
         ensure(9, self.nodes.windows.len() <= WINDOWS_MAX, || "windows".to_owned())?;
-        ensure(9, self.config.tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
-        let clients = self.nodes.idempotency.len().saturating_sub(self.nodes.node_keys);
+        ensure(9, self.config().tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
+        let clients = self.nodes.idempotency.len().saturating_sub(*self.nodes.node_keys());
         ensure(9, self.registrations.failures.len() <= AUTH_FAILURES_MAX, || {
             "failed authentications".to_owned()
         })?;
         ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
-        ensure(9, self.nodes.node_keys <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
+        ensure(9, *self.nodes.node_keys() <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
         for (id, call) in self.calls.active.iter() {
             let attempts =
                 call.attempts.values().all(|one| (1..=ATTEMPTS_MAX).contains(&one.number) || one.is_stream());
@@ -303,9 +264,9 @@ mod tests {
         assert_eq!(state.check_invariants(), Ok(()));
         type Break = (u8, fn(&mut State));
         let breaks: [Break; 14] = [
-            (1, |s| s.tenants.usage.clear()),
+            (1, |s| s.calls.per_tenant.clear()),
             (1, |s| s.registrations.per_node.clear()),
-            (2, |s| s.tenants.last_id = TenantId(0)),
+            (2, |s| s.last_tenant = TenantId(0)),
             (3, |s| {
                 let to = NumberTarget::Extension("9".into());
                 s.put_resource(TenantId(1), Number { number: "+44".into(), to, ..Number::default() });

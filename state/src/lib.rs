@@ -53,7 +53,6 @@ mod fixture;
 pub mod hep;
 pub mod identity;
 pub mod ids;
-pub mod integrations;
 pub mod invariants;
 pub mod line_test;
 pub mod messaging;
@@ -93,6 +92,7 @@ pub use calls::{
 };
 pub use command::{Batch, Command, IntegrationAction, Origin, Principal, Proposal};
 pub use conferences::{ConferenceChange, ParticipantRecord};
+pub use config::Common;
 pub use counterparts::{Counterpart, CounterpartError};
 pub use event::{Event, EventId, EventKind};
 pub use ids::*;

@@ -15,9 +15,19 @@ use crate::bounds::{DAY_MS, DISPLAY_NAME_MAX, check_non_blank_len, invalid};
 use crate::command::Command;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
 
 pub use run::{Direction, Run, Sample};
+
+subject_tables! {
+    /// The replicated tables of line tests.
+    pub struct LineTests {
+        stored {
+            /// The test links, with their results.
+            72 by_id: OrdMap<String, Arc<LineTest>>,
+        }
+    }
+}
 
 /// The most calls that a link can try.
 pub const CALLS_MAX: u32 = 100;
@@ -33,9 +43,6 @@ pub const STARTS_MAX: u32 = 100;
 const RUNS_KEPT: usize = 10;
 /// A link and its results stay at least this long after its expiry.
 const KEPT_MS: u64 = 90 * DAY_MS;
-
-/// The links, by ID.
-pub type LineTests = OrdMap<String, Arc<LineTest>>;
 
 /// A link and its results.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
@@ -135,7 +142,7 @@ impl State {
                 step.effects.push(Publication::Audit(format!("create line test {id}")));
             }
             LineTestAction::Remove(id) => {
-                self.integrations.line_tests.remove(id).ok_or_else(no_link)?;
+                self.line_tests.by_id.remove(id).ok_or_else(no_link)?;
                 step.effects.push(Publication::Audit(format!("remove line test {id}")));
             }
             LineTestAction::Start(id, run) => {
@@ -161,14 +168,14 @@ impl State {
         self.remove_line_tests(&|old| old.expires.plus_ms(KEPT_MS) < now);
         self.check_line_test_quota(link.owner)?;
         let link = LineTest { created: now, ..link.clone() };
-        match self.integrations.line_tests.insert(id.to_owned(), Arc::new(link)) {
+        match self.line_tests.by_id.insert(id.to_owned(), Arc::new(link)) {
             Some(_) => Err(Refusal::Exists(format!("line test {id}"))),
             None => Ok(()),
         }
     }
 
     fn check_line_test_quota(&self, owner: TenantId) -> Result<(), Refusal> {
-        let links = &self.integrations.line_tests;
+        let links = &self.line_tests.by_id;
         let own = links.values().filter(|link| link.owner == owner).count();
         let (used, limit) = match owner == TenantId::PROVIDER {
             true => (own, PROVIDER_LINKS_MAX),
@@ -183,12 +190,12 @@ impl State {
 
     /// A link that has not expired.
     fn open_line_test(&mut self, now: ClusterTime, id: &str) -> Result<&mut LineTest, Refusal> {
-        let link = self.integrations.line_tests.get_mut(id).filter(|link| link.expires > now);
+        let link = self.line_tests.by_id.get_mut(id).filter(|link| link.expires > now);
         link.map(Arc::make_mut).ok_or_else(no_link)
     }
 
     pub(crate) fn remove_line_tests(&mut self, is_obsolete: &dyn Fn(&LineTest) -> bool) {
-        let links = &mut self.integrations.line_tests;
+        let links = &mut self.line_tests.by_id;
         let ids: Vec<String> =
             links.iter().filter(|(_, link)| is_obsolete(link)).map(|(id, _)| id.clone()).collect();
         ids.iter().for_each(|id| drop(links.remove(id)));

@@ -6,6 +6,7 @@ pub(crate) mod dedup;
 pub(crate) mod idempotency;
 pub mod lease;
 pub(crate) mod lifecycle;
+mod liveness;
 pub(crate) mod record;
 pub(crate) mod service_address;
 pub(crate) mod time;
@@ -18,35 +19,41 @@ use tandem_encoding::Record;
 use crate::command::Principal;
 use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId};
 use crate::outcome::Outcome;
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
 
 pub use record::{
     DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, PhoneAccess, Role, ServiceAddress, is_node_name,
 };
 
-/// The replicated tables of nodes.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct NodeTables {
-    /// Members and former members that still have calls or bindings.
-    pub records: OrdMap<NodeId, NodeRecord>,
-    /// One record for each node.
-    pub leases: OrdMap<NodeId, LeaseRecord>,
-    /// Floating SIP addresses, which move to another node when their holder fails.
-    pub service_addresses: OrdMap<IpAddr, ServiceAddress>,
-    /// Recent outcomes per node, so that a retried command applies only once.
-    pub windows: OrdMap<NodeId, DedupWindow>,
-    /// Idempotency keys, kept for 24 h for API clients and for ten minutes for nodes.
-    pub idempotency: OrdMap<(Principal, String), CachedOutcome>,
-    /// Derived: idempotency keys by expiry, for `Tick`.
-    pub key_expiries: OrdMap<(ClusterTime, Principal, String), ()>,
-    /// Derived: the number of idempotency keys that belong to nodes.
-    pub node_keys: usize,
-    /// The active cluster key; `None` means the one that `init` generated. Keys themselves are never in the state.
-    pub cluster_key: Option<KeyId>,
-    pub clock: clock::ClockSteps,
-    /// Not replicated, and never read by `apply`: the names of present and former nodes. Only the views that the
-    /// cluster publishes have them. Use [`State::node_name`].
-    pub names: OrdMap<NodeId, String>,
+subject_tables! {
+    /// The replicated tables of nodes.
+    pub struct Nodes {
+        stored {
+            /// Members and former members that still have calls or bindings.
+            1 records: OrdMap<NodeId, NodeRecord>,
+            /// One record for each node.
+            2 leases: OrdMap<NodeId, LeaseRecord>,
+            /// Floating SIP addresses, which move to another node when their holder fails.
+            9 service_addresses: OrdMap<IpAddr, ServiceAddress>,
+            /// Recent outcomes per node, so that a retried command applies only once.
+            6 windows: OrdMap<NodeId, DedupWindow>,
+            /// Idempotency keys, kept for 24 h for API clients and for ten minutes for nodes.
+            7 idempotency: OrdMap<(Principal, String), CachedOutcome>,
+        }
+        derived {
+            /// Idempotency keys by expiry, for `Tick`.
+            key_expiries: OrdMap<(ClusterTime, Principal, String), ()>,
+            /// The number of idempotency keys that belong to nodes.
+            node_keys: usize,
+            /// Not replicated, and never read by `apply`: the names of present and former nodes. Only the views that the
+            /// cluster publishes have them. Use [`State::node_name`].
+            names: OrdMap<NodeId, String>,
+        }
+        head {
+            /// The active cluster key; `None` means the one that `init` generated. Keys themselves are never in the state.
+            cluster_key: Option<KeyId>,
+        }
+    }
 }
 
 /// The deduplication window of one node: the outcomes that it may still ask for by retrying.
@@ -112,5 +119,14 @@ impl State {
         if self.nodes.idempotency.remove(&(principal, key)).is_some() {
             self.nodes.node_keys = self.nodes.node_keys.saturating_sub(of_node);
         }
+    }
+}
+
+impl Nodes {
+    pub(crate) fn reindex(&mut self) {
+        let keys = self.idempotency.iter();
+        self.key_expiries =
+            keys.map(|((by, key), kept)| ((kept.expires, by.clone(), key.clone()), ())).collect();
+        self.node_keys = self.idempotency.keys().filter(|(principal, _)| is_node(principal)).count();
     }
 }

@@ -9,20 +9,37 @@ pub(crate) mod inventory;
 pub(crate) mod range;
 pub(crate) mod supplier;
 
-use crate::config::{Kind, Number};
-use crate::ids::TenantId;
-use crate::tables::State;
+use crate::config::{Common, Kind, Number};
+use crate::ids::{ClusterTime, TenantId};
+use crate::tables::{State, subject_tables};
+use imbl::OrdMap;
+
+subject_tables! {
+    /// The replicated tables of the number inventory.
+    pub struct Numbers {
+        stored {
+            /// The numbers that were ordered, ported or released.
+            21 held: OrdMap<String, inventory::HeldNumber>,
+            /// The ends of ageing periods. A row whose number has changed since is ignored.
+            22 aging: OrdMap<(ClusterTime, String), ()>,
+            /// The log position at which each DID was added.
+            81 added_at: OrdMap<String, u64>,
+        }
+    }
+}
 
 impl State {
-    /// Looks up a DID in E.164 form, and returns it with its tenant.
-    pub fn find_did(&self, number: &str) -> Option<(TenantId, &Number)> {
-        let (tenant, key) = self.index.claims.get(&(Kind::Number, number.to_owned()))?;
-        Some((*tenant, self.find(*tenant, key)?))
-    }
-
-    /// Like [`State::find_did`], but without numbers that another provider still has, because they are being ported in.
+    /// Like [`crate::config::Common::find_did`], but without numbers that another provider still has, because they are being ported in.
     pub fn find_hosted_did(&self, number: &str) -> Option<(TenantId, &Number)> {
         self.find_did(number).filter(|_| self.held_state(number) != Some(inventory::NumberState::PortingIn))
+    }
+}
+
+impl Common {
+    /// Looks up a DID in E.164 form, and returns it with its tenant.
+    pub fn find_did(&self, number: &str) -> Option<(TenantId, &Number)> {
+        let (tenant, key) = self.index().claims.get(&(Kind::Number, number.to_owned()))?;
+        Some((*tenant, self.find(*tenant, key)?))
     }
 
     /// Whether `dialled` is one of the tenant's emergency numbers. Emergency calls bypass all restrictions and limits.

@@ -11,11 +11,24 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::Counterpart;
+use crate::config::Common;
 use crate::ids::{ClusterTime, FileHash, TenantId};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
 
 pub use action::{ObjectId, ObjectStoreAction};
 pub use store::{FilePolicy, ObjectStore};
+
+subject_tables! {
+    /// The replicated tables of object stores.
+    pub struct ObjectStores {
+        stored {
+            /// The files that have an object in a bucket.
+            65 moved_files: MovedFiles,
+            /// The totals and backups of each object store, by its name.
+            66 contents: OrdMap<String, Arc<StoreContents>>,
+        }
+    }
+}
 
 /// The files that have, or may have, an object in a bucket.
 pub type MovedFiles = OrdMap<FileHash, MovedFile>;
@@ -88,23 +101,13 @@ pub struct StoredBackup {
 }
 
 impl State {
-    pub fn object_store(&self, name: &str) -> Option<&ObjectStore> {
-        self.find(TenantId::PROVIDER, name)
-    }
-
     pub fn store_contents(&self, name: &str) -> Option<&StoreContents> {
-        self.integrations.store_contents.get(name).map(|contents| &**contents)
-    }
-
-    /// The files that can move to a bucket, each with the start of its recording.
-    pub fn movable_files(&self) -> impl Iterator<Item = (FileHash, ClusterTime)> {
-        let messages = self.config.messages.values().map(|message| (message.sound, message.time));
-        messages.chain(self.config.recordings.values().map(|recording| (recording.sound, recording.start)))
+        self.object_stores.contents.get(name).map(|contents| &**contents)
     }
 
     /// The file's object, if it has been verified.
     pub fn moved_file(&self, hash: FileHash) -> Option<&MovedFile> {
-        self.integrations.moved_files.get(&hash).filter(|moved| moved.bytes.is_some())
+        self.object_stores.moved_files.get(&hash).filter(|moved| moved.bytes.is_some())
     }
 
     /// Whether only a bucket has the file, and the last exchange with that bucket failed.
@@ -112,7 +115,7 @@ impl State {
         let store = self
             .moved_file(hash)
             .map(|moved| Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &moved.store));
-        store.is_some_and(|store| self.integrations.errors.contains_key(&store))
+        store.is_some_and(|store| self.counterparts.errors.contains_key(&store))
     }
 
     /// The files that each full node must have, and that a backup contains.
@@ -173,9 +176,21 @@ impl State {
         let mut contents = self.store_contents(name).cloned().unwrap_or_default();
         change(&mut contents);
         if contents.files == 0 && self.object_store(name).is_none() {
-            self.integrations.store_contents.remove(name);
+            self.object_stores.contents.remove(name);
         } else {
-            self.integrations.store_contents.insert(name.to_owned(), Arc::new(contents));
+            self.object_stores.contents.insert(name.to_owned(), Arc::new(contents));
         }
+    }
+}
+
+impl Common {
+    pub fn object_store(&self, name: &str) -> Option<&ObjectStore> {
+        self.find(TenantId::PROVIDER, name)
+    }
+
+    /// The files that can move to a bucket, each with the start of its recording.
+    pub fn movable_files(&self) -> impl Iterator<Item = (FileHash, ClusterTime)> {
+        let messages = self.config().messages.values().map(|message| (message.sound, message.time));
+        messages.chain(self.config().recordings.values().map(|recording| (recording.sound, recording.start)))
     }
 }

@@ -24,7 +24,7 @@ use crate::calls::Cdr;
 use crate::command::Command;
 use crate::ids::TenantId;
 use crate::outcome::Outcome;
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
 
 pub use erasure::Erasure;
 pub use expiry::{Expiry, Floor};
@@ -35,14 +35,17 @@ pub use retention::{RetainedData, Retention};
 /// A hash over a stream's blanked records, each with the chain hashes before and after it. Zeros if there are none.
 pub type Digest = [u8; 32];
 
-/// The replicated tables of retention and erasure.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct PrivacyTables {
-    /// The open erasures and the latest completed ones, by ID.
-    pub erasures: OrdMap<u64, Arc<Erasure>>,
-    pub streams: OrdMap<Stream, StreamEdits>,
-    /// The cost of the expired CDRs, by payer. Reconciliation starts from these sums.
-    pub expired_costs: OrdMap<TenantId, Money>,
+subject_tables! {
+    /// The replicated tables of retention and erasure.
+    pub struct Privacy {
+        stored {
+            /// The open erasures and the latest completed ones, by ID.
+            61 erasures: OrdMap<u64, Arc<Erasure>>,
+            62 streams: OrdMap<Stream, StreamEdits>,
+            /// The cost of the expired CDRs, by payer. Reconciliation starts from these sums.
+            63 expired_costs: OrdMap<TenantId, Money>,
+        }
+    }
 }
 
 /// The effect of retention and erasure on one stream.
@@ -77,7 +80,7 @@ impl From<PrivacyAction> for Command {
     }
 }
 
-impl PrivacyTables {
+impl Privacy {
     pub fn edits(&self, stream: Stream) -> StreamEdits {
         self.streams.get(&stream).copied().unwrap_or_default()
     }

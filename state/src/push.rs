@@ -11,14 +11,25 @@ use crate::IntegrationAction;
 use crate::apply::ApplyStep;
 use crate::bounds::{URI_MAX, USER_AGENT_MAX, check_len, check_non_blank_len, excerpt, truncate};
 use crate::command::Command;
-use crate::config::{Kind, User};
+use crate::config::{Common, Kind, User};
 use crate::ids::{ClusterTime, Revision, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::bind::check_binding;
 use crate::registrations::{Binding, BindingKey, BindingRow, NewBinding, UnbindReason};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
+use imbl::OrdMap;
 
 pub use service::{PushKeys, PushKind, PushService};
+
+subject_tables! {
+    /// The replicated tables of push notifications.
+    pub struct Push {
+        stored {
+            /// The phones that a push notification can wake, by the keys of their bindings.
+            46 bindings: OrdMap<BindingRow, PushBinding>,
+        }
+    }
+}
 
 /// A push binding lasts this long after its last committed REGISTER, because a sleeping phone cannot refresh it.
 pub const PUSH_BINDING_MS: u64 = 30 * 24 * 3_600_000;
@@ -108,7 +119,7 @@ impl State {
         number: Option<&str>,
     ) -> impl Iterator<Item = &PushBinding> {
         let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
-        let rows = self.integrations.push_bindings.range(first..);
+        let rows = self.push.bindings.range(first..);
         let rows =
             rows.take_while(move |(row, _)| row.0 == tenant && number.is_none_or(|number| row.1 == number));
         rows.map(|(_, one)| one)
@@ -133,27 +144,16 @@ impl State {
         spec: &NewBinding,
         address: &PushAddress,
     ) -> Result<(), Refusal> {
-        self.check_push_binding(spec, address)?;
+        check_push_binding(&self.common, spec, address)?;
         self.drop_former_contacts(step, spec, address);
         let row = (spec.tenant, spec.number.clone(), spec.key.clone());
-        let since = self.integrations.push_bindings.remove(&row).map_or(step.now, |former| former.last.since);
+        let since = self.push.bindings.remove(&row).map_or(step.now, |former| former.last.since);
         self.make_room_for_push_binding(spec);
         let user_agent = truncate(&spec.user_agent, USER_AGENT_MAX).to_owned();
         let spec = NewBinding { user_agent, expires: step.now.plus_ms(PUSH_BINDING_MS), ..spec.clone() };
         let last = Binding { spec, revision: Revision(step.position), since };
-        self.integrations.push_bindings.insert(row, PushBinding { last, address: address.clone() });
+        self.push.bindings.insert(row, PushBinding { last, address: address.clone() });
         Ok(())
-    }
-
-    fn check_push_binding(&self, spec: &NewBinding, address: &PushAddress) -> Result<(), Refusal> {
-        check_binding(spec)?;
-        check_non_blank_len("push.token", &address.token, PUSH_TOKEN_MAX)?;
-        check_len("push.keys", &address.keys, URI_MAX)?;
-        self.check_extension_exists(spec.tenant, &spec.number)?;
-        let service = self.find::<PushService>(TenantId::PROVIDER, &address.service);
-        service
-            .map(drop)
-            .ok_or_else(|| Refusal::NoSuch(format!("push service {}", excerpt(&address.service))))
     }
 
     /// A phone without an instance ID wakes up with a new Contact. Its token shows that the earlier one is obsolete.
@@ -169,7 +169,7 @@ impl State {
         let own = || self.stored_push_bindings(spec.tenant, Some(&spec.number));
         let oldest = own().min_by_key(|one| one.last.revision).map(PushBinding::row);
         if let Some(row) = oldest.filter(|_| own().count() >= PUSH_BINDINGS_PER_EXTENSION_MAX) {
-            self.integrations.push_bindings.remove(&row);
+            self.push.bindings.remove(&row);
         }
     }
 
@@ -182,7 +182,7 @@ impl State {
     ) -> Vec<BindingRow> {
         let found = self.stored_push_bindings(tenant, number).filter(|one| matches(one));
         let rows: Vec<BindingRow> = found.map(PushBinding::row).collect();
-        rows.iter().for_each(|row| drop(self.integrations.push_bindings.remove(row)));
+        rows.iter().for_each(|row| drop(self.push.bindings.remove(row)));
         rows
     }
 
@@ -203,10 +203,19 @@ impl State {
         if kind != Kind::PushService || self.find::<PushService>(TenantId::PROVIDER, name).is_some() {
             return;
         }
-        let found = self.integrations.push_bindings.values().filter(|one| one.address.service == name);
+        let found = self.push.bindings.values().filter(|one| one.address.service == name);
         let rows: Vec<BindingRow> = found.map(PushBinding::row).collect();
-        rows.iter().for_each(|row| drop(self.integrations.push_bindings.remove(row)));
+        rows.iter().for_each(|row| drop(self.push.bindings.remove(row)));
     }
+}
+
+fn check_push_binding(common: &Common, spec: &NewBinding, address: &PushAddress) -> Result<(), Refusal> {
+    check_binding(spec)?;
+    check_non_blank_len("push.token", &address.token, PUSH_TOKEN_MAX)?;
+    check_len("push.keys", &address.keys, URI_MAX)?;
+    common.check_extension_exists(spec.tenant, &spec.number)?;
+    let service = common.find::<PushService>(TenantId::PROVIDER, &address.service);
+    service.map(drop).ok_or_else(|| Refusal::NoSuch(format!("push service {}", excerpt(&address.service))))
 }
 
 #[cfg(test)]

@@ -8,35 +8,35 @@ pub(crate) mod statistics;
 use imbl::OrdMap;
 
 use crate::calls::Call;
-use crate::config::ScheduledCall;
+use crate::config::{Common, ScheduledCall};
 use crate::ids::{CallId, ClusterTime, TenantId};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
 
 pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
 
-/// The replicated tables of queues.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct QueueTables {
-    /// Agent status, by tenant and extension.
-    pub agents: OrdMap<(TenantId, String), Agent>,
-    /// Hourly queue and agent statistics, by tenant and start of the hour.
-    pub statistics: OrdMap<(TenantId, ClusterTime, StatsSubject), QueueStats>,
-    /// The last position assigned in any queue. Positions are never reused.
-    pub last_position: u64,
-    /// Derived: waiting callers that are not currently offered to an agent, by tenant, queue and position.
-    pub waiting: OrdMap<(TenantId, String, u64), CallId>,
-    /// Derived: the call that is offered to each ringing agent.
-    pub offers: OrdMap<(TenantId, String), CallId>,
+subject_tables! {
+    /// The replicated tables of queues.
+    pub struct Queues {
+        stored {
+            /// Agent status, by tenant and extension.
+            16 agents: OrdMap<(TenantId, String), Agent>,
+            /// Hourly queue and agent statistics, by tenant and start of the hour.
+            17 statistics: OrdMap<(TenantId, ClusterTime, StatsSubject), QueueStats>,
+        }
+        derived {
+            /// Waiting callers that are not currently offered to an agent, by tenant, queue and position.
+            waiting: OrdMap<(TenantId, String, u64), CallId>,
+            /// The call that is offered to each ringing agent.
+            offers: OrdMap<(TenantId, String), CallId>,
+        }
+        head {
+            /// The last position assigned in any queue. Positions are never reused.
+            last_position: u64,
+        }
+    }
 }
 
 impl State {
-    /// The tenant's pending queue callbacks: callers who hung up and keep their positions.
-    pub fn callbacks(&self, tenant: TenantId) -> impl Iterator<Item = &ScheduledCall> {
-        let first = (tenant, ScheduledCall::CALLBACK_MARK.to_string());
-        let rows = self.config.appointments.range(first..).take_while(move |((of, _), _)| *of == tenant);
-        rows.map(|(_, one)| &**one)
-    }
-
     /// Adds a queued call to the `waiting` or `offers` index.
     pub(crate) fn index_queued(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };
@@ -61,5 +61,20 @@ impl State {
                 self.queues.offers.remove(&(call.tenant, one.clone()));
             }
         }
+    }
+}
+
+impl Common {
+    /// The tenant's pending queue callbacks: callers who hung up and keep their positions.
+    pub fn callbacks(&self, tenant: TenantId) -> impl Iterator<Item = &ScheduledCall> {
+        let first = (tenant, ScheduledCall::CALLBACK_MARK.to_string());
+        let rows = self.config().appointments.range(first..).take_while(move |((of, _), _)| *of == tenant);
+        rows.map(|(_, one)| &**one)
+    }
+}
+
+impl Queues {
+    pub(crate) fn clear_index(&mut self) {
+        (self.waiting, self.offers) = (OrdMap::new(), OrdMap::new());
     }
 }

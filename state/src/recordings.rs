@@ -8,22 +8,39 @@ use imbl::OrdMap;
 
 use crate::calls::Call;
 use crate::ids::{CallId, TenantId};
-use crate::tables::State;
+use crate::tables::subject_tables;
 
 pub use status::RecordingStatus;
 
-/// The replicated tables of call recording.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct RecordingTables {
-    /// Recorded milliseconds, by tenant and day since the Unix epoch.
-    pub daily_ms: OrdMap<(TenantId, u64), u64>,
-    /// Derived: the calls that are being recorded.
-    pub active: OrdMap<(TenantId, CallId), ()>,
+subject_tables! {
+    /// The replicated tables of call recording.
+    pub struct Recordings {
+        stored {
+            /// Recorded milliseconds, by tenant and day since the Unix epoch.
+            18 daily_ms: OrdMap<(TenantId, u64), u64>,
+        }
+        derived {
+            /// The calls that are being recorded.
+            active: OrdMap<(TenantId, CallId), ()>,
+        }
+    }
 }
 
-impl State {
-    /// The call's key in [`RecordingTables::active`], if it is being recorded.
-    pub(crate) fn recording_key(call: &Call) -> Option<(TenantId, CallId)> {
-        call.recording.as_ref()?.since.map(|_| (call.tenant, call.id))
+impl Recordings {
+    pub(crate) fn index_call(&mut self, call: &Call) {
+        if call.recording.as_ref().is_some_and(|status| status.since.is_some()) {
+            self.active.insert((call.tenant, call.id), ());
+        }
+    }
+
+    pub(crate) fn unindex_call(&mut self, call: &Call) {
+        // Removing an absent key would still copy its tree nodes.
+        if self.active.contains_key(&(call.tenant, call.id)) {
+            self.active.remove(&(call.tenant, call.id));
+        }
+    }
+
+    pub(crate) fn clear_index(&mut self) {
+        self.active = OrdMap::new();
     }
 }

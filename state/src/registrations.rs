@@ -13,24 +13,31 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use crate::ids::{ClusterTime, NodeId, TenantId};
-use crate::tables::{SharedRows, State};
+use crate::tables::{Counts, SharedRows, State, subject_tables};
 
 pub use binding::{Binding, BindingKey, Flow, NewBinding, PhoneStatus, Transport, UnbindReason};
 pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
 
-/// The replicated tables of registrations.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct RegistrationTables {
-    /// By tenant, extension and key.
-    pub bindings: SharedRows<BindingRow, Binding>,
-    /// Derived: bindings by coarse expiry, for `Tick`.
-    pub expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
-    /// Derived: the number of bindings whose flow goes through each node.
-    pub per_node: OrdMap<NodeId, u32>,
-    /// Recent failed authentications, by source address and user.
-    pub failures: OrdMap<AuthFailureKey, AuthFailure>,
-    /// Hosts with recent failed logins, including banned hosts.
-    pub failing_hosts: OrdMap<IpAddr, FailingHost>,
+subject_tables! {
+    /// The replicated tables of registrations.
+    pub struct Registrations {
+        stored {
+            /// By tenant, extension and key.
+            3 bindings: SharedRows<BindingRow, Binding>,
+            /// Recent failed authentications, by source address and user.
+            10 failures: OrdMap<AuthFailureKey, AuthFailure>,
+            /// Hosts with recent failed logins, including banned hosts.
+            11 failing_hosts: OrdMap<IpAddr, FailingHost>,
+        }
+        derived {
+            /// Bindings by coarse expiry, for `Tick`.
+            expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
+            /// The number of bindings whose flow goes through each node.
+            per_node: OrdMap<NodeId, u32>,
+            /// The number of bindings of each tenant.
+            per_tenant: OrdMap<TenantId, u32>,
+        }
+    }
 }
 
 /// The key of a binding's row.
@@ -47,14 +54,6 @@ impl State {
             .failing_hosts
             .get(&tandem_fair_slots::network(host))
             .is_some_and(|failing_host| failing_host.banned_until > now)
-    }
-
-    /// The node that currently serves a flow. UDP datagrams to a service address reach the address's holder.
-    pub fn holder_of(&self, flow: &Flow) -> NodeId {
-        let address = (flow.transport == Transport::Udp)
-            .then(|| self.nodes.service_addresses.get(&flow.local.ip()))
-            .flatten();
-        address.map_or(flow.node, |address| address.holder)
     }
 
     /// The number of bindings whose flow goes through a node.
@@ -74,13 +73,13 @@ impl State {
 
     pub(crate) fn put_binding(&mut self, row: BindingRow, binding: Binding) {
         let expires = binding.spec.expires;
-        self.increment_bindings(self.holder_of(&binding.spec.flow));
+        self.registrations.per_node.increment(self.holder_of(&binding.spec.flow));
         match self.registrations.bindings.insert(row.clone(), binding) {
             Some(former) => {
-                self.decrement_bindings(self.holder_of(&former.spec.flow));
+                self.registrations.per_node.decrement(self.holder_of(&former.spec.flow));
                 self.registrations.expiries.remove(&expiry(&row, former.spec.expires));
             }
-            None => self.increment_usage(row.0, |usage| &mut usage.registrations),
+            None => self.registrations.per_tenant.increment(row.0),
         }
         self.registrations.expiries.insert(expiry(&row, expires), ());
     }
@@ -103,29 +102,30 @@ impl State {
     pub(crate) fn take_binding(&mut self, row: &BindingRow) -> Option<Binding> {
         let binding = self.registrations.bindings.remove(row)?;
         self.registrations.expiries.remove(&expiry(row, binding.spec.expires));
-        self.decrement_usage(row.0, |usage| &mut usage.registrations);
-        self.decrement_bindings(self.holder_of(&binding.spec.flow));
+        self.registrations.per_tenant.decrement(row.0);
+        self.registrations.per_node.decrement(self.holder_of(&binding.spec.flow));
         Some(Arc::unwrap_or_clone(binding))
-    }
-
-    pub(crate) fn increment_bindings(&mut self, node: NodeId) {
-        let held = self.registrations.per_node.entry(node).or_default();
-        *held = held.saturating_add(1);
-    }
-
-    pub(crate) fn decrement_bindings(&mut self, node: NodeId) {
-        let Some(held) = self.registrations.per_node.get_mut(&node) else { return };
-        *held = held.saturating_sub(1);
-        if *held == 0 {
-            self.registrations.per_node.remove(&node);
-        }
     }
 
     /// Recounts the bindings per node, by the current holder of each flow.
     pub(crate) fn recount_bindings(&mut self) {
         self.registrations.per_node = OrdMap::new();
         for binding in self.registrations.bindings.clone().values() {
-            self.increment_bindings(self.holder_of(&binding.spec.flow));
+            self.registrations.per_node.increment(self.holder_of(&binding.spec.flow));
         }
+    }
+}
+
+impl Registrations {
+    /// The number of a tenant's bindings.
+    pub fn count_of(&self, tenant: TenantId) -> u32 {
+        self.per_tenant.count(&tenant)
+    }
+
+    /// Rebuilds the indexes, other than the count for each node.
+    pub(crate) fn reindex(&mut self) {
+        self.expiries = self.bindings.iter().map(|(row, one)| (expiry(row, one.spec.expires), ())).collect();
+        self.per_tenant = OrdMap::new();
+        self.bindings.keys().for_each(|(tenant, ..)| self.per_tenant.increment(*tenant));
     }
 }

@@ -27,7 +27,7 @@ use tandem_encoding::Record;
 use crate::billing::money::Money;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::{DeliveryState, MessageId, SmsDetails};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
 
 pub use action::{NewSms, SmsAction, SmsEvent};
 pub use gateway::{ReceiptIds, SmsGateway, SmsGatewayKind};
@@ -45,23 +45,28 @@ pub const PROBATION_PARTS_PER_DAY: u32 = 50;
 /// The rows of each table, and the queued messages of all tenants.
 const ROWS_MAX: usize = 100_000;
 
-/// The replicated tables of SMS.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct SmsTables {
-    /// The outbound messages that have no final state yet.
-    pub outbound: OrdMap<MessageId, Arc<OutboundSms>>,
-    /// The parts of incomplete inbound messages.
-    pub fragments: OrdMap<FragmentKey, Fragments>,
-    /// The parts that each tenant has sent: the UTC day, counted from the Unix epoch, and that day's parts.
-    pub daily_parts: OrdMap<TenantId, (u64, u32)>,
-    /// Recent inbound messages and parts, by gateway and fingerprint: their time and session.
-    pub seen: OrdMap<(String, String), (ClusterTime, u64)>,
-    /// Receipts that have overtaken the commit of their message's reference, by gateway and reference.
-    pub early_receipts: OrdMap<(String, String), (ClusterTime, ReceiptResult)>,
-    /// Derived: the messages that are queued or being sent, by gateway, tenant and age.
-    pub queue: OrdMap<QueueKey, ()>,
-    /// Derived: the outbound messages, by gateway and reference.
-    pub references: OrdMap<(String, String, MessageId), ()>,
+subject_tables! {
+    /// The replicated tables of SMS.
+    pub struct Sms {
+        stored {
+            /// The outbound messages that have no final state yet.
+            43 outbound: OrdMap<MessageId, Arc<OutboundSms>>,
+            /// The parts of incomplete inbound messages.
+            44 fragments: OrdMap<FragmentKey, Fragments>,
+            /// The parts that each tenant has sent: the UTC day, counted from the Unix epoch, and that day's parts.
+            45 daily_parts: OrdMap<TenantId, (u64, u32)>,
+            /// Recent inbound messages and parts, by gateway and fingerprint: their time and session.
+            53 seen: OrdMap<(String, String), (ClusterTime, u64)>,
+            /// Receipts that have overtaken the commit of their message's reference, by gateway and reference.
+            54 early_receipts: OrdMap<(String, String), (ClusterTime, ReceiptResult)>,
+        }
+        derived {
+            /// The messages that are queued or being sent, by gateway, tenant and age.
+            queue: OrdMap<QueueKey, ()>,
+            /// The outbound messages, by gateway and reference.
+            references: OrdMap<(String, String, MessageId), ()>,
+        }
+    }
 }
 
 /// A message's gateway, tenant, time of creation and ID.
@@ -172,7 +177,7 @@ impl OutboundSms {
     }
 }
 
-impl SmsTables {
+impl Sms {
     /// The messages that are queued or being sent at a gateway, from `tenant` on, by tenant and age.
     pub fn queued<'a>(
         &'a self,
@@ -214,7 +219,7 @@ impl SmsTables {
 
 impl State {
     pub(crate) fn remove_sms_of(&mut self, tenant: TenantId) {
-        let tables = &mut self.integrations.sms;
+        let tables = &mut self.sms;
         let own = tables.outbound.iter().filter(|(_, sms)| sms.tenant == tenant);
         own.map(|(id, _)| *id).collect::<Vec<_>>().into_iter().for_each(|id| tables.take(id));
         tables.daily_parts.remove(&tenant);

@@ -7,13 +7,12 @@
 
 use std::io::{BufWriter, Write};
 
-use imbl::OrdMap;
 use sha2::{Digest, Sha256};
 use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 
 use crate::config::Resources;
 use crate::ids::*;
-use crate::tables::{SharedRows, State};
+use crate::tables::{State, Table, Tables};
 
 const MAGIC: &[u8; 8] = b"TANDEMST";
 const LAYOUT: u16 = 1;
@@ -63,89 +62,19 @@ struct SnapshotHead {
     restored_cdrs: Option<(u64, u64)>,
 }
 
-/// Generates the encoder and decoder of the primary (not derived) tables, each with its number.
-macro_rules! tables {
-    ($($number:literal $($table:ident).+,)*) => {
-        fn write_tables(state: &State, to: &mut RowWriter<impl Write>) -> std::io::Result<()> {
-            $(state.$($table).+.iter().try_for_each(|(key, value)| to.row($number, key, value))?;)*
-            Ok(())
-        }
-
-        fn read_row(state: &mut State, table: u64, from: &mut Reader<'_>) -> Result<(), SnapshotError> {
-            match table {
-                $($number => Ok(state.$($table).+.read_row(from)?),)*
-                other => read_resource(&mut state.config, other, from),
-            }
-        }
-    };
-}
-
-tables! {
-    1 nodes.records,
-    2 nodes.leases,
-    3 registrations.bindings,
-    4 calls.active,
-    5 calls.legs,
-    6 nodes.windows,
-    7 nodes.idempotency,
-    8 streams,
-    9 nodes.service_addresses,
-    10 registrations.failures,
-    11 registrations.failing_hosts,
-    12 billing.accounts,
-    13 billing.feed_positions,
-    14 trunks.health,
-    15 billing.provider_spend,
-    16 queues.agents,
-    17 queues.statistics,
-    18 recordings.daily_ms,
-    19 billing.meters,
-    20 billing.receivables,
-    21 commerce.numbers,
-    22 commerce.aging,
-    23 commerce.orders,
-    24 commerce.holds,
-    25 commerce.ports,
-    26 commerce.payments,
-    27 commerce.payment_references,
-    28 commerce.customers,
-    29 commerce.work,
-    30 integrations.errors,
-    34 integrations.streams,
-    31 integrations.webhook_backlogs,
-    32 integrations.webhook_logs,
-    33 integrations.identities,
-    36 integrations.transcripts,
-    37 integrations.pending_transcripts,
-    38 integrations.crm.cursors,
-    39 integrations.crm.announced,
-    46 integrations.push_bindings,
-    40 chat.conversations,
-    41 chat.memberships,
-    42 chat.senders,
-    43 integrations.sms.outbound,
-    44 integrations.sms.fragments,
-    45 integrations.sms.daily_parts,
-    53 integrations.sms.seen,
-    54 integrations.sms.early_receipts,
-    61 privacy.erasures,
-    62 privacy.streams,
-    63 privacy.expired_costs,
-    72 integrations.line_tests,
-    65 integrations.moved_files,
-    66 integrations.store_contents,
-    80 emergency_calls,
-    81 tenants.did_added_at,
-    84 tenants.address_registrations,
-}
+/// The tables of format 4, in the order in which its hash covers them. Later tables follow by number.
+const FIRST_TABLES: [u64; 53] = [
+    1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28,
+    29, 30, 34, 31, 32, 33, 36, 37, 38, 39, 46, 40, 41, 42, 43, 44, 45, 53, 54, 61, 62, 63, 72, 65, 66,
+];
 
 /// A resource table's number is this offset plus the number of its resource type.
 const RESOURCES: u64 = 100;
 
 macro_rules! resources {
     ($($number:tt $list:ident $type:ident,)*) => {
-        fn write_resources(of: &Resources, to: &mut RowWriter<impl Write>) -> std::io::Result<()> {
-            $(of.$list.iter().try_for_each(|(key, one)| to.row(RESOURCES + $number, key, one))?;)*
+        fn write_resources(of: &Resources, to: &mut RowWriter<'_>) -> std::io::Result<()> {
+            $(of.$list.write_rows(RESOURCES + $number, to)?;)*
             Ok(())
         }
 
@@ -183,23 +112,26 @@ impl State {
         hasher.into_inner().expect("writing to a hasher cannot fail").0.finalize().into()
     }
 
-    fn write_body(&self, to: impl Write) -> std::io::Result<()> {
+    fn write_body(&self, to: &mut dyn Write) -> std::io::Result<()> {
         let mut rows = RowWriter { to, row: Vec::new() };
         let head = SnapshotHead {
             apply_version: self.apply_version,
             position: self.position,
             time: self.time,
-            last_tenant: self.tenants.last_id,
+            last_tenant: self.last_tenant,
             cluster_key: self.nodes.cluster_key,
             restored_cdrs: self.billing.restored_cdrs,
             last_queue_position: self.queues.last_position,
             last_commerce_id: self.commerce.last_id,
-            clock: self.nodes.clock,
-            recovered_at: self.integrations.recovered_at,
+            clock: self.clock,
+            recovered_at: self.archive.recovered_at,
         };
         rows.write(|row| head.put(row))?;
-        write_tables(self, &mut rows)?;
-        write_resources(&self.config, &mut rows)
+        let mut tables: Vec<_> = self.subjects().flat_map(Tables::tables).collect();
+        let place = |number| FIRST_TABLES.iter().position(|first| *first == number).unwrap_or(usize::MAX);
+        tables.sort_by_cached_key(|(number, _)| (place(*number), *number));
+        tables.into_iter().try_for_each(|(number, table)| table.write_rows(number, &mut rows))?;
+        write_resources(self.config(), &mut rows)
     }
 
     /// Decodes a snapshot for a process that supports state machine versions up to `newest`. Rebuilds the derived
@@ -225,13 +157,13 @@ impl State {
 }
 
 /// Writes rows through one reused buffer.
-struct RowWriter<W> {
-    to: W,
+pub(crate) struct RowWriter<'a> {
+    to: &'a mut dyn Write,
     row: Vec<u8>,
 }
 
-impl<W: Write> RowWriter<W> {
-    fn row(&mut self, table: u64, key: &impl Record, value: &impl Record) -> std::io::Result<()> {
+impl RowWriter<'_> {
+    pub(crate) fn row(&mut self, table: u64, key: &impl Record, value: &impl Record) -> std::io::Result<()> {
         self.write(|row| {
             row.number(table);
             key.put(row);
@@ -267,49 +199,27 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
     if apply_version > newest.0 {
         return Err(SnapshotError::UnknownApplyVersion(apply_version));
     }
-    let mut state = State { apply_version, position, time, ..State::default() };
-    state.billing.restored_cdrs = restored_cdrs;
-    state.tenants.last_id = last_tenant;
-    state.nodes.cluster_key = cluster_key;
-    state.queues.last_position = last_queue_position;
-    state.commerce.last_id = last_commerce_id;
-    state.nodes.clock = clock;
-    state.integrations.recovered_at = recovered_at;
+    let mut state = State {
+        archive: crate::archive::Archive::with_head(recovered_at),
+        nodes: crate::nodes::Nodes::with_head(cluster_key),
+        queues: crate::queues::Queues::with_head(last_queue_position),
+        billing: crate::billing::Billing::with_head(restored_cdrs),
+        commerce: crate::commerce::Commerce::with_head(last_commerce_id),
+        ..State::default()
+    };
+    (state.apply_version, state.position, state.time) = (apply_version, position, time);
+    (state.clock, state.last_tenant) = (clock, last_tenant);
     while !from.is_at_end() {
-        let table = from.number()?;
-        read_row(&mut state, table, &mut from)?;
+        let number = from.number()?;
+        let (common, mut subjects) = state.subjects_mut();
+        match subjects.find_map(|subject| subject.table_mut(number)) {
+            Some(table) => table.read_row(&mut from)?,
+            None => read_resource(&mut common.config, number, &mut from)?,
+        }
     }
     state.rebuild_derived();
     state.check_invariants().map_err(|broken| damaged(broken.to_string()))?;
     Ok(state)
-}
-
-/// A table that a snapshot fills in key order.
-trait Table {
-    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError>;
-}
-
-impl<K: Record + Ord + Clone, V: Record + Clone> Table for OrdMap<K, V> {
-    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        let (key, value) = (K::take(from)?, V::take(from)?);
-        if self.get_max().is_some_and(|(last, _)| *last >= key) {
-            return Err(DecodeError::Malformed("rows are out of order"));
-        }
-        self.insert(key, value);
-        Ok(())
-    }
-}
-
-impl<K: Record + Ord + Clone, V: Record + Clone> Table for SharedRows<K, V> {
-    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        self.0.read_row(from)
-    }
-}
-
-impl Table for crate::emergency::RecentCalls {
-    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        self.0.read_row(from)
-    }
 }
 
 /// A writer that hashes its input.
@@ -375,13 +285,13 @@ mod tests {
     fn the_hash_covers_rows_time_and_position_but_no_derived_table() {
         let state = filled();
         let mut other = state.clone();
-        other.tenants.usage.clear();
+        other.calls.per_tenant.clear();
         assert_eq!(other.hash(), state.hash());
         let edits: [fn(&mut State); 4] = [
             |s| s.position += 1,
             |s| s.time = s.time.plus_ms(1),
             |s| drop(s.calls.active.remove(&CallId(1))),
-            |s| s.streams.clear(),
+            |s| s.archive.heads.clear(),
         ];
         for edit in edits {
             let mut other = state.clone();

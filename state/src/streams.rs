@@ -16,9 +16,21 @@ use utoipa::ToSchema;
 
 use crate::event::CallInfo;
 use crate::ids::{CallEpoch, CallId, ClusterTime};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
+use imbl::OrdMap;
+use std::sync::Arc;
 
 pub use charging::STREAM_ATTEMPTS;
+
+subject_tables! {
+    /// The replicated tables of audio streams.
+    pub struct AudioStreams {
+        stored {
+            /// The audio streams of active calls.
+            34 active: OrdMap<StreamKey, Arc<CallStream>>,
+        }
+    }
+}
 
 /// The most streams that one call has in its life.
 pub const STREAMS_MAX: u32 = 32;
@@ -189,7 +201,7 @@ impl StreamEvent {
 impl State {
     /// The streams of a call, oldest first.
     pub fn streams_of(&self, call: CallId) -> impl Iterator<Item = (StreamKey, &CallStream)> {
-        let rows = self.integrations.streams.range(StreamKey { call, number: 0 }..);
+        let rows = self.streams.active.range(StreamKey { call, number: 0 }..);
         rows.take_while(move |(key, _)| key.call == call).map(|(key, stream)| (*key, &**stream))
     }
 }

@@ -14,44 +14,12 @@ pub(crate) mod tenant;
 pub(crate) mod token;
 pub(crate) mod user;
 
-use imbl::OrdMap;
-
-use crate::billing::money::Money;
-use crate::config::{Extension, Kind, Object, Recording, Reference, Tenant, Token, VoicemailMessage};
+use crate::config::{Common, Extension, Kind, Object, Recording, Reference, Tenant, Token, VoicemailMessage};
 use crate::ids::TenantId;
-use crate::tables::State;
 
 pub use pin_failures::PinFailures;
 
-/// The replicated tables of tenants.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct TenantTables {
-    pub(crate) did_added_at: crate::numbers::caller_id::AddedAt,
-    pub(crate) address_registrations: crate::emergency::registration::AddressRegistrations,
-    /// The last tenant ID assigned. IDs are never reused.
-    pub last_id: TenantId,
-    /// Derived, not in snapshots: tenants by name.
-    pub by_name: OrdMap<String, TenantId>,
-    /// Derived: each tenant's current usage, for its limits.
-    pub usage: OrdMap<TenantId, Usage>,
-    /// Derived: tokens by the SHA-256 of their secrets.
-    pub tokens: OrdMap<([u8; 32], TenantId, String), ()>,
-}
-
-/// A tenant's current usage.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Usage {
-    /// Active calls.
-    pub calls: u32,
-    /// Registered contacts.
-    pub registrations: u32,
-    /// Credit reserved for active calls.
-    pub reserved: Money,
-    /// Seconds of free minutes reserved for active calls.
-    pub free_s: u32,
-}
-
-impl State {
+impl Common {
     /// A tenant's name, or `#` and its id if the tenant was removed.
     pub fn tenant_name(&self, id: TenantId) -> String {
         self.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.name.clone())
@@ -59,12 +27,12 @@ impl State {
 
     /// Looks up a tenant by its SIP domain, ignoring case.
     pub fn tenant_by_domain(&self, domain: &str) -> Option<(TenantId, &Tenant)> {
-        let id = self.index.claims.get(&(Kind::Tenant, domain.to_ascii_lowercase()))?.0;
+        let id = self.index().claims.get(&(Kind::Tenant, domain.to_ascii_lowercase()))?.0;
         Some((id, self.tenant(id)?))
     }
 
     pub fn tenant_by_name(&self, name: &str) -> Option<(TenantId, &Tenant)> {
-        let id = *self.tenants.by_name.get(name)?;
+        let id = *self.index().by_name.get(name)?;
         Some((id, self.tenant(id)?))
     }
 
@@ -75,7 +43,7 @@ impl State {
     /// The tenants whose reseller is the tenant `name`.
     pub fn resold_by<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (TenantId, &'a Tenant)> {
         let rows = self
-            .index
+            .index()
             .customers
             .range((name.to_owned(), TenantId(0))..=(name.to_owned(), TenantId(u32::MAX)));
         rows.filter_map(|((_, id), ())| Some((*id, self.tenant(*id)?)))
@@ -117,21 +85,7 @@ impl State {
     /// Looks up a token and its owner by the SHA-256 of its secret.
     pub fn token_by_hash(&self, hash: &[u8; 32]) -> Option<(TenantId, &Token)> {
         let from = (*hash, TenantId::PROVIDER, String::new());
-        let ((found, owner, id), ()) = self.tenants.tokens.range(from..).next()?;
+        let ((found, owner, id), ()) = self.index().tokens.range(from..).next()?;
         (found == hash).then(|| Some((*owner, self.find::<Token>(*owner, id)?)))?
-    }
-
-    pub(crate) fn increment_usage(&mut self, tenant: TenantId, of: impl Fn(&mut Usage) -> &mut u32) {
-        let used = of(self.tenants.usage.entry(tenant).or_default());
-        *used = used.saturating_add(1);
-    }
-
-    pub(crate) fn decrement_usage(&mut self, tenant: TenantId, of: impl Fn(&mut Usage) -> &mut u32) {
-        let Some(usage) = self.tenants.usage.get_mut(&tenant) else { return };
-        let used = of(usage);
-        *used = used.saturating_sub(1);
-        if *usage == Usage::default() {
-            self.tenants.usage.remove(&tenant);
-        }
     }
 }

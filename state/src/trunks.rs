@@ -9,17 +9,22 @@ pub(crate) mod trunk;
 use imbl::OrdMap;
 
 use crate::config::Trunk;
-use crate::tables::State;
+use crate::tables::{Counts, State, subject_tables};
 
 pub use health::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
 
-/// The replicated tables of trunks.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct TrunkTables {
-    /// Each trunk's recent call quality, by trunk name.
-    pub health: OrdMap<String, TrunkHealth>,
-    /// Derived: active calls on each trunk, inbound and outbound together.
-    pub channels_in_use: OrdMap<String, u32>,
+subject_tables! {
+    /// The replicated tables of trunks.
+    pub struct Trunks {
+        stored {
+            /// Each trunk's recent call quality, by trunk name.
+            14 health: OrdMap<String, TrunkHealth>,
+        }
+        derived {
+            /// Active calls on each trunk, inbound and outbound together.
+            channels_in_use: OrdMap<String, u32>,
+        }
+    }
 }
 
 impl State {
@@ -28,16 +33,18 @@ impl State {
         let up = self.trunks.channels_in_use.get(&trunk.name).copied().unwrap_or(0);
         trunk.channels.map(|channels| channels.saturating_sub(up))
     }
+}
 
+impl Trunks {
     pub(crate) fn occupy_channel(&mut self, trunk: &str) {
-        *self.trunks.channels_in_use.entry(trunk.to_owned()).or_default() += 1;
+        self.channels_in_use.increment(trunk.to_owned());
     }
 
     pub(crate) fn release_channel(&mut self, trunk: &str) {
-        let Some(in_use) = self.trunks.channels_in_use.get_mut(trunk) else { return };
-        *in_use = in_use.saturating_sub(1);
-        if *in_use == 0 {
-            self.trunks.channels_in_use.remove(trunk);
-        }
+        self.channels_in_use.decrement(trunk.to_owned());
+    }
+
+    pub(crate) fn release_all_channels(&mut self) {
+        self.channels_in_use = OrdMap::new();
     }
 }

@@ -15,11 +15,25 @@ use crate::bounds::{DAY_MS, NAME_MAX, excerpt};
 use crate::config::credentials::{check_url, keep_secret};
 use crate::config::{LiveField, Resource, ResourceEnv, Secret, StatField, ValidationError, check_name};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
+use crate::tables::{State, subject_tables};
+use imbl::OrdMap;
+use std::sync::Arc;
 
 pub use backlog::{Backlog, BacklogKey, Progress, WebhookAction, WebhookChange};
 pub use event_names::EVENT_NAMES;
 pub use log::{Delivery, DeliveryLog, DeliveryState};
+
+subject_tables! {
+    /// The replicated tables of webhooks.
+    pub struct Webhooks {
+        stored {
+            /// The events that wait for each webhook.
+            31 backlogs: OrdMap<BacklogKey, Backlog>,
+            /// Each webhook's last deliveries, by its owner and name.
+            32 logs: OrdMap<(TenantId, String), Arc<DeliveryLog>>,
+        }
+    }
+}
 
 const WEBHOOKS_MAX: usize = 100_000;
 const WEBHOOKS_PER_OWNER_MAX: usize = 20;

@@ -64,8 +64,9 @@ fn drain_reason(calls: &Calls) -> String {
 /// calls.
 pub(crate) async fn hand_over(calls: &Calls) -> bool {
     for id in calls.registry.ids() {
-        let Some(to) = calls.node.cluster.view().successor_for(id, calls.node.id) else { return false };
-        if moves_with_another_call(&calls.node.cluster.view(), id) {
+        let view = calls.node.cluster.view();
+        let Some(to) = view.successor_for(id, calls.node.id) else { return false };
+        if moves_with_another_call(&view, id) {
             continue;
         }
         if let Some(slot) = calls.call(id) {
@@ -107,7 +108,8 @@ pub(crate) async fn drain_for_shutdown(calls: &Arc<Calls>) -> bool {
         tokio::time::sleep(LINGER).await;
     };
     let _ = tokio::time::timeout(SHUTDOWN_DRAIN_TIMEOUT, drained).await;
-    calls.node.cluster.view().successor(calls.node.id).is_some()
+    let view = calls.node.cluster.view();
+    view.successor(calls.node.id).is_some()
 }
 
 /// When all nodes stop at once, keeps this one running until the others have ended their calls. They may reach their

@@ -56,7 +56,7 @@ impl Export {
     /// Opens and closes links. A link whose collector is unchanged keeps its connection and queue.
     fn follow_configuration(&mut self) {
         let view = self.calls.node.cluster.view();
-        let collectors = &view.config.hep_collectors;
+        let collectors = &view.config().hep_collectors;
         if self.links.iter().map(Link::collector).eq(collectors.values()) {
             return;
         }

@@ -73,8 +73,9 @@ pub(crate) async fn serve(client: Client) {
         tokio::time::sleep(SCAN_INTERVAL).await;
         if client.node.cluster.is_leader() {
             let (view, now) = (client.node.cluster.view(), client.node.cluster.now());
-            let now = view.nodes.clock.confirmed(now);
-            let expired = view.config.texts.iter().filter(|(_, text)| instant_message::is_expired(text, now));
+            let now = view.clock.confirmed(now);
+            let expired =
+                view.config().texts.iter().filter(|(_, text)| instant_message::is_expired(text, now));
             client
                 .node
                 .remove::<InstantMessage>(expired.take(REMOVED_MAX).map(|(row, _)| row.clone()).collect());

@@ -143,14 +143,18 @@ pub(crate) async fn serve(subscriptions: Arc<Subscriptions>) {
         tokio::time::sleep(SCAN_INTERVAL).await;
         let view = subscriptions.client.node.cluster.view();
         subscriptions.with(|state| {
-            state.last.retain(|id, sent| view.config.watches.contains_key(&(sent.tenant, id.clone())))
+            state.last.retain(|id, sent| view.config().watches.contains_key(&(sent.tenant, id.clone())))
         });
         if !subscriptions.client.node.cluster.is_leader() {
             continue;
         }
         let now = subscriptions.client.node.cluster.now();
-        let expired =
-            view.config.watches.iter().filter(|(_, subscription)| subscription.until < now).take(REMOVED_MAX);
+        let expired = view
+            .config()
+            .watches
+            .iter()
+            .filter(|(_, subscription)| subscription.until < now)
+            .take(REMOVED_MAX);
         let expired = expired.map(|(row, _)| row.clone()).collect();
         subscriptions.client.node.remove::<Subscription>(expired);
     }

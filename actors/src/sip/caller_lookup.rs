@@ -81,7 +81,7 @@ pub(crate) fn is_wanted(view: &State, new: &NewCall) -> bool {
 /// Whether a CRM is asked about this caller. The phone book comes first, and an emergency call never waits.
 fn asks_crm(view: &State, new: &NewCall) -> bool {
     let tenant = new.user.tenant;
-    !view.config.crms.is_empty()
+    !view.config().crms.is_empty()
         && new.route.direction == CallDirection::Inbound
         && new.originate.is_none()
         && !view.is_emergency(tenant, &new.route.to.number)

@@ -45,7 +45,7 @@ pub(super) fn keep_an_admin(
 pub(super) fn remaining_tokens(session: &Session, owner: TenantId, email: &str) -> Option<String> {
     let view = &*session.view;
     view.find::<User>(owner, email).filter(|user| !user.unconfirmed)?;
-    let remaining = view.config.tokens.iter().filter(|((of, _), token)| {
+    let remaining = view.config().tokens.iter().filter(|((of, _), token)| {
         token.creator == email
             && token.user != email
             && token.is_unexpired(view.time)

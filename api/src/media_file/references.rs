@@ -14,7 +14,7 @@ use crate::problem::Problem;
 pub(crate) async fn check_changes(api: &Api, view: &State, changes: &[ConfigChange]) -> Result<(), Problem> {
     for change in changes {
         let ConfigChange::Put { tenant, resource } = change else { continue };
-        let Some(id) = view.tenants.by_name.get(tenant) else { continue };
+        let Some(id) = view.index().by_name.get(tenant) else { continue };
         let (field, references, needs_document) = match resource {
             AnyResource::Callflow(flow) => ("steps", flow.refers_to(), false),
             AnyResource::Queue(queue) => ("music", queue.refers_to(), false),

@@ -84,7 +84,7 @@ async fn subscriptions(
     let names = tenant.account.iter().flat_map(|terms| &terms.plans);
     let plans = names.filter_map(|name| state.find::<Plan>(TenantId::PROVIDER, name));
     let plans = plans.map(|plan| plan_subscription(state, id, plan));
-    let meters = state.meters(id).filter(|(_, meter)| meter.quantity > 0);
+    let meters = state.meters_of(id).filter(|(_, meter)| meter.quantity > 0);
     let meters = meters.map(|(key, meter)| metered_subscription(&session, key, meter, &tenant.currency));
     let (items, fees): (Vec<SubscriptionView>, Vec<Money>) = plans.chain(meters).unzip();
     let (currency, monthly) = (tenant.currency.clone(), price_text(fees.into_iter().sum(), &tenant.currency));

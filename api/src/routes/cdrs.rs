@@ -155,7 +155,7 @@ fn read(
     filter.endpoint = party.filter(session)?;
     filter.extension = session.only_extension().map(str::to_owned);
     if tenant.is_none() && !session.is_operator() {
-        let all = session.view.tenants.by_name.values().copied();
+        let all = session.view.index().by_name.values().copied();
         filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
     }
     let mut found = api.cluster.archive().search_cdrs(&query, &filter)?;

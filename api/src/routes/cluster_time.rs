@@ -75,7 +75,7 @@ fn view_of(view: &State, TimeReport { cluster_time, clocks, nodes }: TimeReport)
         cluster_time: rfc3339(cluster_time),
         clocks: clocks.map(rfc3339),
         ahead_s: clocks.map(|clocks| cluster_time.ahead_of_ms(clocks) / 1_000),
-        unconfirmed_s: view.nodes.clock.unconfirmed_ms() / 1_000,
+        unconfirmed_s: view.clock.unconfirmed_ms() / 1_000,
         nodes,
     }
 }

@@ -64,7 +64,7 @@ pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
 
 fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoices {
     let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session.view.config.invoices.range((from, Bound::Unbounded));
+    let following = session.view.config().invoices.range((from, Bound::Unbounded));
     let following = following.filter(|(_, one)| {
         tenant.map_or_else(|| session.sells_to(one.tenant), |tenant| one.tenant == tenant)
     });

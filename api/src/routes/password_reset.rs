@@ -82,7 +82,7 @@ async fn send_link(api: &Api, email: &str) -> Result<(), Problem> {
 }
 
 fn find_user<'a>(view: &'a State, email: &str) -> Option<(TenantId, &'a User)> {
-    let (owner, key) = view.index.claims.get(&(Kind::User, email.to_owned()))?;
+    let (owner, key) = view.index().claims.get(&(Kind::User, email.to_owned()))?;
     Some((*owner, view.find(*owner, key)?))
 }
 

@@ -54,7 +54,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
         let (tenant, _) = session.tenant(&tenant)?;
-        page_of(session, page, session.view.payments(tenant).rev().map(|payment| (tenant, payment)))
+        page_of(session, page, session.view.payments_of(tenant).rev().map(|payment| (tenant, payment)))
     })
     .await
 }
@@ -133,7 +133,8 @@ async fn open_amount(api: &Api, tenant: TenantId, invoice: &str) -> Result<Money
         return Err(Problem::invalid("amount", "amount is required, unless the request names an invoice"));
     }
     let view = api.consistent_view().await?;
-    let open = view.receivables(tenant).find(|(number, _)| *number == invoice).map(|(_, unpaid)| unpaid.open);
+    let open =
+        view.receivables_of(tenant).find(|(number, _)| *number == invoice).map(|(_, unpaid)| unpaid.open);
     open.ok_or_else(|| Problem::invalid("invoice", "the account has no unpaid invoice with this number"))
 }
 

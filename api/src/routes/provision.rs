@@ -128,7 +128,7 @@ fn is_device_secret(view: &State, owner: TenantId, device: &Device, secret: &str
 fn resolve_file<'a>(view: &'a State, file: &str) -> Option<(Template, TenantId, &'a Device)> {
     Template::all().find_map(|template| {
         let mac = template.mac_in(file)?;
-        let (owner, _) = view.index.claims.get(&(Kind::Device, mac.clone()))?;
+        let (owner, _) = view.index().claims.get(&(Kind::Device, mac.clone()))?;
         let device = view.find::<Device>(*owner, &mac).filter(|device| device.vendor == template.vendor)?;
         Some((template, *owner, device))
     })

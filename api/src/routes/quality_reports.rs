@@ -104,7 +104,7 @@ pub(crate) async fn of_all(
     list: Listing,
     Query(query): Query<QualityQuery>,
 ) -> Listed {
-    let visible = || session.view.tenants.by_name.values().copied().filter(|id| session.can_see_tenant(*id));
+    let visible = || session.view.index().by_name.values().copied().filter(|id| session.can_see_tenant(*id));
     let tenants: Option<Vec<TenantId>> = (!session.is_operator()).then(|| visible().collect());
     list.whole(report(&api, &session, tenants, &query).await?).await
 }

@@ -87,7 +87,7 @@ pub(crate) async fn traffic(
     if session.is_operator() {
         return list.whole(report(&api, &session, Viewer::Operator, only, &query).await?).await;
     }
-    let mut customers = only.unwrap_or_else(|| session.view.tenants.by_name.values().copied().collect());
+    let mut customers = only.unwrap_or_else(|| session.view.index().by_name.values().copied().collect());
     customers.retain(|id| session.view.reseller(*id) == Some(session.identity.owner));
     list.whole(report(&api, &session, Viewer::Reseller, Some(customers), &query).await?).await
 }

@@ -71,7 +71,7 @@ pub(super) fn list_with<'a, T: ResourceTable, V>(
         Some(key) => Bound::Excluded((tenant, key)),
         None => Bound::Included((tenant, String::new())),
     };
-    let following = T::rows(&session.view.config).range((from, Bound::Unbounded));
+    let following = T::rows(session.view.config()).range((from, Bound::Unbounded));
     let following = following.take_while(|((of, _), _)| *of == tenant).map(|(_, one)| &**one);
     let following = following.filter(|one| is_visible(session, *one));
     let (found, next_cursor) = page.paginate(following, |one: &&T| one.key().to_owned())?;
@@ -254,7 +254,7 @@ pub(super) async fn store<T: ResourceTable>(
     existing.into_iter().for_each(|former| stored.keep_runtime_fields(former));
     let etag = session.preconditions.etag(&tenant, &stored);
     let view = api.cluster.view();
-    let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.tenants.by_name.get(&tenant) };
+    let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.index().by_name.get(&tenant) };
     let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
     Ok(done.map(|position| JsonResponse::ok(position, to_json(&view, *id, &one)).with_etag(etag)))
 }
@@ -290,7 +290,7 @@ async fn try_remove<T: ResourceTable>(
     }
     let known = session
         .view
-        .tenants
+        .index()
         .by_name
         .get(&tenant)
         .and_then(|id| session.view.find::<T>(*id, &T::normalize_key(&key)));

@@ -136,7 +136,7 @@ impl Search {
         if session.identity.role < required {
             return Vec::new();
         }
-        let tenants = session.view.tenants.by_name.values().copied().filter(|id| session.can_see_tenant(*id));
+        let tenants = session.view.index().by_name.values().copied().filter(|id| session.can_see_tenant(*id));
         let owners = session.is_operator().then_some(TenantId::PROVIDER).into_iter().chain(tenants);
         let rows = owners.flat_map(|owner| session.view.all_of::<T>(owner).map(move |one| (owner, one)));
         let visible =

@@ -232,7 +232,7 @@ async fn authenticate<'a>(
     // Count the attempt in advance, so that concurrent attempts cannot bypass the limit.
     api.login_throttle.record_failure(throttle_keys, Instant::now());
     let wrong = || Problem::unauthorized("wrong e-mail address, password or authentication code");
-    let known = view.index.claims.get(&(Kind::User, email.to_owned()));
+    let known = view.index().claims.get(&(Kind::User, email.to_owned()));
     let known = known.and_then(|(owner, key)| Some((*owner, view.find::<User>(*owner, key)?)));
     let is_valid = login::verify_password(known.map(|(_, user)| user), password, from).await;
     // A request that was refused before the check is not a failed login.

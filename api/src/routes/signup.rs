@@ -58,7 +58,7 @@ fn page_at<'a>(view: &'a State, headers: &HeaderMap) -> Result<&'a SignupPage, P
 }
 
 fn has_user(view: &State, email: &str) -> bool {
-    view.index.claims.contains_key(&(Kind::User, email.to_owned()))
+    view.index().claims.contains_key(&(Kind::User, email.to_owned()))
 }
 
 fn admit(api: &Api, quotas: &[Quota]) -> Result<(), Problem> {

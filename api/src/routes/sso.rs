@@ -59,14 +59,14 @@ async fn choices(api: Shared, Query(query): Query<ChoicesQuery>) -> Json<SsoChoi
         }));
     }
     let tenants_have_own =
-        view.config.identity_providers.keys().any(|(owner, _)| *owner != TenantId::PROVIDER);
+        view.config().identity_providers.keys().any(|(owner, _)| *owner != TenantId::PROVIDER);
     Json(SsoChoicesView { providers, tenants_have_own })
 }
 
 fn tenant_called(view: &State, given: &str) -> Option<TenantId> {
     let lower = given.to_lowercase();
     let by_name = view.tenant_by_name(given).or_else(|| view.tenant_by_name(&lower)).map(|(id, _)| id);
-    by_name.or_else(|| Some(view.index.claims.get(&(Kind::Tenant, lower))?.0))
+    by_name.or_else(|| Some(view.index().claims.get(&(Kind::Tenant, lower))?.0))
 }
 
 /// The identity provider to log in with.

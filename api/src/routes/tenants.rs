@@ -40,7 +40,7 @@ pub(crate) async fn list(list: Listing) -> Listed {
         let from = page.after::<String>()?.map_or(Bound::Unbounded, Bound::Excluded);
         let following = session
             .view
-            .tenants
+            .index()
             .by_name
             .range((from, Bound::Unbounded))
             .filter(|(_, id)| session.can_see_tenant(**id));

@@ -73,7 +73,7 @@ impl TokenBody {
                 if view.find::<User>(owner, &key).is_some_and(|user| user.unconfirmed) {
                     return Err(Problem::invalid(field, format!("{key} has not yet accepted an invitation")));
                 }
-                if view.index.claims.get(&(kind, key.clone())).is_none_or(|(of, _)| *of != owner) {
+                if view.index().claims.get(&(kind, key.clone())).is_none_or(|(of, _)| *of != owner) {
                     return Err(Problem::invalid(field, format!("no {field} {key}")));
                 }
             }
@@ -107,7 +107,7 @@ impl TokenBody {
                     "omit tenant, role and extension when you give user or device",
                 ));
             }
-            let known = view.index.claims.get(&(kind, key.clone())).map(|(owner, _)| *owner);
+            let known = view.index().claims.get(&(kind, key.clone())).map(|(owner, _)| *owner);
             return known.ok_or_else(|| Problem::invalid(field, format!("no {field} {key}")));
         }
         match (self.role, &self.extension) {
@@ -161,7 +161,7 @@ impl TokenBody {
 pub(crate) async fn list(list: Listing) -> Listed {
     list.read(move |session, page| {
         let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
-        let following = session.view.config.tokens.range((from, Bound::Unbounded));
+        let following = session.view.config().tokens.range((from, Bound::Unbounded));
         let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
         let items = found
             .into_iter()
@@ -244,7 +244,7 @@ pub(crate) async fn remove(
     WriteRequest { session, key }: WriteRequest,
 ) -> Result<NoContent, Problem> {
     session.require_operator()?;
-    let owner = session.view.index.claims.get(&(Kind::Token, id.clone())).map(|(owner, _)| *owner);
+    let owner = session.view.index().claims.get(&(Kind::Token, id.clone())).map(|(owner, _)| *owner);
     if key.is_none() && owner.is_none() {
         return Err(Problem::not_found(format!("no token {id}")));
     }

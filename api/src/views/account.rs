@@ -44,7 +44,7 @@ impl AccountView {
         let account = state.billing.accounts.get(&id).cloned().unwrap_or_default();
         Some(AccountView {
             balance: account.balance.to_string(),
-            reserved: state.tenants.usage.get(&id).copied().unwrap_or_default().reserved.to_string(),
+            reserved: state.billing.reserved_by(id).credit.to_string(),
             credit_limit: settings.credit_limit.to_string(),
             currency: tenant.currency.clone(),
             rate_deck: settings.rate_deck.clone(),

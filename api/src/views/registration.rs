@@ -95,7 +95,7 @@ pub(crate) fn bound_or_asleep(
 ) -> impl Iterator<Item = (&BindingRow, &Binding)> {
     let (bindings, range) = (&state.registrations.bindings, (from, Bound::Unbounded));
     let mut bound = bindings.range(range.clone()).peekable();
-    let asleep = state.integrations.push_bindings.range(range).map(|(row, one)| (row, &one.last));
+    let asleep = state.push.bindings.range(range).map(|(row, one)| (row, &one.last));
     let mut asleep = asleep
         .filter(move |(row, last)| last.spec.expires > state.time && !bindings.contains_key(*row))
         .peekable();

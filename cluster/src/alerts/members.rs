@@ -86,7 +86,7 @@ fn of_clocks(mut clocks: Vec<(&str, i64)>) -> Vec<Alert> {
 }
 
 fn unconfirmed_downtime(view: &State) -> Option<Alert> {
-    let skipped_ms = Some(view.nodes.clock.unconfirmed_ms()).filter(|ms| *ms > 0)?;
+    let skipped_ms = Some(view.clock.unconfirmed_ms()).filter(|ms| *ms > 0)?;
     let message = format!(
         "Cluster time has skipped a downtime of {}. Invoices and retention are late by that time. If the clocks are \
          right, run `tandem cluster time --set`.",

@@ -35,26 +35,26 @@ struct ScannedTables {
 impl ScannedTables {
     fn of(state: &State) -> ScannedTables {
         ScannedTables {
-            objects: state.config.objects.clone(),
-            messages: state.config.messages.clone(),
-            recordings: state.config.recordings.clone(),
-            rate_tables: state.config.rate_tables.clone(),
-            invoices: state.config.invoices.clone(),
-            prompts: state.config.system_prompts.clone(),
-            transcripts: state.integrations.transcripts.clone(),
-            moved: state.integrations.moved_files.clone(),
+            objects: state.config().objects.clone(),
+            messages: state.config().messages.clone(),
+            recordings: state.config().recordings.clone(),
+            rate_tables: state.config().rate_tables.clone(),
+            invoices: state.config().invoices.clone(),
+            prompts: state.config().system_prompts.clone(),
+            transcripts: state.speech.transcripts.clone(),
+            moved: state.object_stores.moved_files.clone(),
         }
     }
 
     fn matches(&self, state: &State) -> bool {
-        self.objects.ptr_eq(&state.config.objects)
-            && self.messages.ptr_eq(&state.config.messages)
-            && self.recordings.ptr_eq(&state.config.recordings)
-            && self.rate_tables.ptr_eq(&state.config.rate_tables)
-            && self.invoices.ptr_eq(&state.config.invoices)
-            && self.prompts.ptr_eq(&state.config.system_prompts)
-            && self.transcripts.ptr_eq(&state.integrations.transcripts)
-            && self.moved.ptr_eq(&state.integrations.moved_files)
+        self.objects.ptr_eq(&state.config().objects)
+            && self.messages.ptr_eq(&state.config().messages)
+            && self.recordings.ptr_eq(&state.config().recordings)
+            && self.rate_tables.ptr_eq(&state.config().rate_tables)
+            && self.invoices.ptr_eq(&state.config().invoices)
+            && self.prompts.ptr_eq(&state.config().system_prompts)
+            && self.transcripts.ptr_eq(&state.speech.transcripts)
+            && self.moved.ptr_eq(&state.object_stores.moved_files)
     }
 }
 
@@ -90,7 +90,7 @@ pub(crate) async fn run(node: Arc<Node>) {
 /// The files that this node needs, and its other referenced files that have an object. With objects, the scan looks up
 /// every recording, so it runs on a blocking thread.
 async fn sort_files(node: &Arc<Node>, view: Arc<State>) -> (BTreeSet<FileHash>, BTreeSet<FileHash>) {
-    if view.integrations.moved_files.is_empty() {
+    if view.object_stores.moved_files.is_empty() {
         return (witness::kept_files(&view, node.record.role), BTreeSet::new());
     }
     let (role, here) = (node.record.role, node.files.all());

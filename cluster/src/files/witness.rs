@@ -13,9 +13,12 @@ pub(super) fn kept_files(state: &State, role: Role) -> BTreeSet<FileHash> {
     if role != Role::Witness {
         return state.local_files().collect();
     }
-    let rate_decks = state.config.rate_tables.values().map(|table| table.file);
-    let invoices =
-        state.config.invoices.values().flat_map(|invoice| invoice.pdf.into_iter().chain([invoice.document]));
+    let rate_decks = state.config().rate_tables.values().map(|table| table.file);
+    let invoices = state
+        .config()
+        .invoices
+        .values()
+        .flat_map(|invoice| invoice.pdf.into_iter().chain([invoice.document]));
     let porting =
         state.commerce.ports.values().flat_map(|port| &port.documents).map(|document| document.file);
     rate_decks.chain(invoices).chain(porting).collect()

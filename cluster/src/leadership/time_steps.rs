@@ -59,7 +59,7 @@ fn step_to_clocks(node: &Node, report: &TimeReport) -> Option<Command> {
     tracing::info!(from = report.cluster_time.0, to = to.0, "stepping cluster time over the downtime");
     Some(match view.apply_version >= STEPS_SINCE && lag_ms > RECORDED_MIN_MS {
         true => Command::Time(TimeStep::Downtime(to)),
-        false => advance(node, view.nodes.clock.stamp_at(to)),
+        false => advance(node, view.clock.stamp_at(to)),
     })
 }
 

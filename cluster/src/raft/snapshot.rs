@@ -186,7 +186,9 @@ mod tests {
     }
 
     fn state(time: u64) -> State {
-        State { time: ClusterTime(time), ..State::default() }
+        let mut state = State::default();
+        state.common.time = ClusterTime(time);
+        state
     }
 
     #[test]

@@ -290,7 +290,7 @@ impl OfflineNode {
             idempotency: None,
             command: IntegrationAction::NoteRecovery.into(),
         };
-        Batch { stamp: self.state.nodes.clock.stamp_at(self.state.time), proposals: vec![proposal] }
+        Batch { stamp: self.state.clock.stamp_at(self.state.time), proposals: vec![proposal] }
     }
 }
 

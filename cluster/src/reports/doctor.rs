@@ -312,7 +312,7 @@ const NAMED_MAX: usize = 5;
 
 /// Lists the extensions whose calendars cannot be read, if there are any.
 fn calendars(view: &State) -> Option<Finding> {
-    let failures = view.config.extensions.iter().filter_map(|((tenant, number), one)| {
+    let failures = view.config().extensions.iter().filter_map(|((tenant, number), one)| {
         let why = one.calendar.as_deref()?.failure()?;
         Some(format!("{}/{number} ({why})", view.tenant(*tenant)?.name))
     });
@@ -326,7 +326,7 @@ fn calendars(view: &State) -> Option<Finding> {
 
 /// Lists the other systems whose last exchange failed, if there are any. The provider's own come first.
 fn integrations(view: &State) -> Option<Finding> {
-    let errors = &view.integrations.errors;
+    let errors = &view.counterparts.errors;
     let named = errors.iter().take(NAMED_MAX).map(|(of, error)| {
         let tenant = view.tenant(of.tenant).map(|tenant| format!("{}/", tenant.name)).unwrap_or_default();
         format!("{} {tenant}{} ({})", of.kind.noun(), of.key, error.text)
@@ -349,7 +349,7 @@ fn alert_delivery(view: &State) -> Finding {
 }
 
 fn emergency_calls(view: &State) -> Finding {
-    let tenants = view.tenants.by_name.values();
+    let tenants = view.index().by_name.values();
     let all: Vec<String> =
         tenants.flat_map(|tenant| tandem_state::emergency::setup::warnings(view, *tenant)).collect();
     if all.is_empty() {

@@ -8,7 +8,7 @@ use super::doctor::{Finding, Level};
 
 pub(super) fn findings(view: &State, now: ClusterTime) -> Vec<Finding> {
     let mut found = Vec::new();
-    for (name, contents) in &view.integrations.store_contents {
+    for (name, contents) in &view.object_stores.contents {
         let store = view.object_store(name);
         found.push(files(name, store, contents));
         found.extend(store.and_then(|store| backups(view, store, contents, now)));

@@ -140,7 +140,7 @@ impl Reconciler {
         self.skip_expired(state);
         let mut is_done = true;
         for tally in &mut self.tallies {
-            let end = state.streams.get(&tally.stream).map_or(0, |head| head.count);
+            let end = state.archive.heads.get(&tally.stream).map_or(0, |head| head.count);
             if tally.cursor.number() < end {
                 tally.read_chunk(archive)?;
             }
@@ -268,7 +268,7 @@ mod tests {
 
     fn state(count: u64, balance: i64) -> State {
         let mut state = State::default();
-        state.streams.insert(Stream::Ledger, StreamHead { count, chain: [0; 32] });
+        state.archive.heads.insert(Stream::Ledger, StreamHead { count, chain: [0; 32] });
         state.billing.accounts.insert(ACME, Account { balance: Money(balance), ..Account::default() });
         state
     }

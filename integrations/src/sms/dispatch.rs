@@ -7,7 +7,7 @@ use std::time::Duration;
 use tandem_state::TenantId;
 use tandem_state::config::SmsGateway;
 use tandem_state::messaging::chat::MessageId;
-use tandem_state::sms::{OutboundSms, Progress, SmsAction, SmsTables, Stage};
+use tandem_state::sms::{OutboundSms, Progress, Sms, SmsAction, Stage};
 use tokio::task::{Id, JoinSet};
 
 use super::Carrier;
@@ -24,7 +24,7 @@ pub(super) async fn run(sender: Arc<Sender>) {
     let Carrier { egress, gateway } = &sender.carrier;
     while !sender.is_stopped() && sender.carrier.is_current() {
         let view = egress.cluster().view();
-        while let Some((id, sms)) = choose(&view.integrations.sms, gateway, turn, running.values()) {
+        while let Some((id, sms)) = choose(&view.sms, gateway, turn, running.values()) {
             turn = TenantId(sms.tenant.0.saturating_add(1));
             running.insert(tasks.spawn(handle(Arc::clone(&sender), id, Arc::clone(&sms))).id(), sms);
         }
@@ -44,7 +44,7 @@ pub(super) async fn run(sender: Arc<Sender>) {
 
 /// The message to start beside the `running` ones, unless those fill the gateway's window.
 fn choose<'a>(
-    tables: &SmsTables,
+    tables: &Sms,
     gateway: &SmsGateway,
     turn: TenantId,
     running: impl ExactSizeIterator<Item = &'a Arc<OutboundSms>> + Clone,
@@ -59,7 +59,7 @@ fn choose<'a>(
 
 /// The oldest message of the first tenant from `turn` on, whose conversation has none under way.
 fn next(
-    tables: &SmsTables,
+    tables: &Sms,
     gateway: &str,
     turn: TenantId,
     is_busy: &dyn Fn(&OutboundSms) -> bool,
@@ -81,7 +81,7 @@ async fn handle(sender: Arc<Sender>, id: MessageId, sms: Arc<OutboundSms>) {
 /// Marks the outcome of every claimed message as unknown, while this node has no connection to the gateway.
 pub(super) async fn give_up_claims(carrier: &Carrier) {
     let view = carrier.egress.cluster().view();
-    let tables = &view.integrations.sms;
+    let tables = &view.sms;
     let queued = tables.queued(&carrier.gateway.name, TenantId(0));
     let claimed =
         |id: MessageId| Some((id, tables.outbound.get(&id).filter(|sms| sms.stage == Stage::Sending)?));
@@ -102,8 +102,8 @@ mod tests {
 
     use super::*;
 
-    fn tables(messages: &[(u32, &str)]) -> SmsTables {
-        let mut tables = SmsTables::default();
+    fn tables(messages: &[(u32, &str)]) -> Sms {
+        let mut tables = Sms::default();
         for (number, (tenant, remote)) in (1..).zip(messages) {
             let (id, tenant) = (MessageId { thread: 0, number }, TenantId(*tenant));
             let [did, extension, text, gateway] = Default::default();

@@ -14,7 +14,7 @@ impl Gauges {
     /// The series of a removed store fall to 0.
     pub(super) fn update(&self, cluster: &Cluster) {
         let view = cluster.view();
-        let names = view.integrations.store_contents.keys().cloned().collect();
+        let names = view.object_stores.contents.keys().cloned().collect();
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let former = std::mem::replace(&mut *known, names);
         known.union(&former).for_each(|name| set(&view, name, view.backup_age_ms(name, cluster.now())));

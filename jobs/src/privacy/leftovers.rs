@@ -61,7 +61,7 @@ pub(super) fn awaited_store(view: &State) -> Option<(u64, &str)> {
     let mut left: BTreeMap<FileHash, (u64, &str)> = BTreeMap::new();
     for (id, erasure) in view.privacy.open_erasures() {
         for hash in &erasure.files {
-            let row = view.integrations.moved_files.get(hash);
+            let row = view.object_stores.moved_files.get(hash);
             let row = row.filter(|row| view.object_store(&row.store).is_some());
             left.extend(row.map(|row| (*hash, (id, row.store.as_str()))));
         }
@@ -132,7 +132,7 @@ mod tests {
     fn an_erasure_waits_for_an_object_unless_its_store_is_gone_or_its_content_is_still_used() {
         let (mut state, since) = (with_erasure(), ClusterTime(0));
         let row = MovedFile { store: "s3".into(), serial: 1, since, bytes: Some(9), is_released: false };
-        state.integrations.moved_files.insert(FAX, row);
+        state.object_stores.moved_files.insert(FAX, row);
         assert_eq!(awaited_store(&state), None);
         let store = ObjectStore { name: "s3".into(), ..ObjectStore::default() };
         state.config.object_stores.insert((TenantId::PROVIDER, "s3".to_owned()), Arc::new(store));

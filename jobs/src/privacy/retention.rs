@@ -97,8 +97,8 @@ fn cutoff(view: &State, data: RetainedData) -> Option<ClusterTime> {
 /// A message stays while its e-mail is queued.
 fn old_messages(view: &State, data: RetainedData) -> Vec<ConfigChange> {
     let (until, is_fax) = (cutoff(view, data).unwrap_or_default(), data == RetainedData::Faxes);
-    let old = view.config.messages.iter().filter(|(row, message)| {
-        message.time < until && (message.pages > 0) == is_fax && !view.config.mails.contains_key(*row)
+    let old = view.config().messages.iter().filter(|(row, message)| {
+        message.time < until && (message.pages > 0) == is_fax && !view.config().mails.contains_key(*row)
     });
     let removals = old.filter_map(|((tenant, id), _)| {
         Some(ConfigChange::remove::<VoicemailMessage>(view.tenant(*tenant)?.name.as_str(), id.as_str()))

@@ -161,7 +161,7 @@ impl Job<RemoteError> for EmergencyAddresses {
         let of_tenant = |tenant: &TenantId| {
             DidAddress::unregistered(state, *tenant).filter(is_due).take(TENANT_TASKS_MAX)
         };
-        let due = state.tenants.by_name.values().flat_map(of_tenant);
+        let due = state.index().by_name.values().flat_map(of_tenant);
         due.take(TASKS_MAX).map(|did| (did.tenant, did.number.to_owned())).collect()
     }
 

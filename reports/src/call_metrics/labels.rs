@@ -28,12 +28,12 @@ pub(super) struct Labels {
 impl Labels {
     /// Updates the names if the tenants or trunks have changed.
     pub(super) fn follow(&mut self, state: &State) -> &Labels {
-        if !self.tenant_rows.ptr_eq(&state.config.tenants) {
-            self.tenant_rows = state.config.tenants.clone();
+        if !self.tenant_rows.ptr_eq(&state.config().tenants) {
+            self.tenant_rows = state.config().tenants.clone();
             self.tenants.choose(self.tenant_rows.values().map(|tenant| tenant.name.as_str()), TENANTS_MAX);
         }
-        if !self.trunk_rows.ptr_eq(&state.config.trunks) {
-            self.trunk_rows = state.config.trunks.clone();
+        if !self.trunk_rows.ptr_eq(&state.config().trunks) {
+            self.trunk_rows = state.config().trunks.clone();
             self.trunks.choose(self.trunk_rows.values().map(|trunk| trunk.name.as_str()), TRUNKS_MAX);
         }
         self

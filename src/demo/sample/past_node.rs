@@ -38,7 +38,7 @@ impl PastNode {
         set_clock(at)?;
         let cluster = Cluster::start(node_config(&config)).await?;
         ensure!(cluster.announced(WAIT_MAX).await, "the node did not start");
-        ensure!(cluster.view().config.tenants.is_empty(), "the cluster is not new");
+        ensure!(cluster.view().config().tenants.is_empty(), "the cluster is not new");
         let is_current = async || (cluster.view().apply_version == NEWEST_APPLY_VERSION).then_some(());
         poll_until(Instant::now() + WAIT_MAX, "the newest state machine version is not active", is_current)
             .await?;

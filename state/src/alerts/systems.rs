@@ -44,7 +44,7 @@ fn tasks(state: &State) -> impl Iterator<Item = Alert> {
 }
 
 pub(super) fn integrations(state: &State) -> impl Iterator<Item = Alert> {
-    state.integrations.errors.iter().map(|(of, error)| {
+    state.counterparts.errors.iter().map(|(of, error)| {
         let message = format!("The {} {} fails: {}", of.kind.noun(), of.key, error.text);
         let is_carrier = of.kind == Kind::Trunk
             && state.find::<Trunk>(TenantId::PROVIDER, &of.key).is_some_and(|trunk| trunk.teams.is_none());
@@ -104,7 +104,7 @@ mod tests {
             let error =
                 CounterpartError { since: ClusterTime(1), at: ClusterTime(1), text: "timeout".into() };
             state
-                .integrations
+                .counterparts
                 .errors
                 .insert(Counterpart { tenant: TenantId(1), kind, key: "main".into() }, error);
         }

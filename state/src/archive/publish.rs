@@ -39,13 +39,13 @@ impl State {
 
     /// Gives a record the next sequence number of its stream, and advances the hash chain.
     fn append(&mut self, stream: Stream, payload: ArchivePayload) -> Archived {
-        let head = self.streams.get(&stream).copied().unwrap_or_default();
+        let head = self.archive.heads.get(&stream).copied().unwrap_or_default();
         if let ArchivePayload::Cdr(cdr) = &payload {
             self.queue_for_crms(cdr, head.count);
         }
         let record = ArchiveRecord { stream, seq: head.count, position: self.position, payload };
         let archived = Archived::from(record);
-        self.streams.insert(stream, head.after(&archived.bytes));
+        self.archive.heads.insert(stream, head.after(&archived.bytes));
         archived
     }
 }
@@ -62,7 +62,7 @@ mod tests {
     #[test]
     fn event_ids_count_within_an_entry_and_records_chain_over_entries() {
         let mut state = started();
-        let before = state.streams.clone();
+        let before = state.archive.heads.clone();
         let applied = state
             .apply(9, &batch(50, vec![propose(1, 90, configure(globex())), propose(1, 91, bind("101", 1))]));
         assert_eq!(applied.outcomes.iter().filter(|o| o.is_ok()).count(), 2);
@@ -74,7 +74,7 @@ mod tests {
                 assert_eq!((record.seq, encode(record)), (head.count, bytes.clone()));
                 head = head.after(bytes);
             }
-            assert_eq!(state.streams.get(&stream).copied().unwrap_or_default(), head);
+            assert_eq!(state.archive.heads.get(&stream).copied().unwrap_or_default(), head);
         }
     }
 

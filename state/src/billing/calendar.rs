@@ -89,7 +89,7 @@ impl Account {
 
 /// Notes that an account has rolled over from a month that ended at `ended`.
 pub(super) fn note_opened(state: &mut State, bounds: &PeriodBounds, ended: ClusterTime) {
-    let (is_kept, confirmed) = (state.apply_version >= SINCE, state.nodes.clock.confirmed(state.time));
+    let (is_kept, confirmed) = (state.apply_version >= SINCE, state.clock.confirmed(state.time));
     let Some(account) = state.billing.accounts.get_mut(&bounds.tenant).filter(|_| is_kept) else { return };
     if account.calendar.unopened.is_empty() {
         account.calendar.unopened.push(Months { from: ended, until: NEVER });

@@ -7,9 +7,8 @@ use utoipa::ToSchema;
 use super::money::Money;
 use super::rate_deck::check_currency;
 use crate::bounds::EXCHANGE_RATES_MAX;
-use crate::config::{Resource, ValidationError};
+use crate::config::{Common, Resource, ValidationError};
 use crate::ids::TenantId;
-use crate::tables::State;
 
 /// The rate between two currencies. Traffic reports use it for the margin, in both directions. It never changes what a
 /// tenant is charged.
@@ -55,7 +54,7 @@ impl Resource for ExchangeRate {
 /// One currency unit in [`Money`].
 const UNIT: i128 = 1_000_000;
 
-impl State {
+impl Common {
     /// Converts an amount, rounded to the nearest millionth. `None` if the operator has set no rate for the pair.
     pub fn convert(&self, amount: Money, from: &str, to: &str) -> Option<Money> {
         let rate = |from, to| {
@@ -76,6 +75,7 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
+    use crate::tables::State;
 
     fn rate(name: &str, rate: &str) -> ExchangeRate {
         ExchangeRate { name: name.into(), rate: rate.parse().unwrap() }

@@ -13,7 +13,7 @@ use crate::billing::money::Money;
 use crate::billing::{CallerCounters, Exposure, FraudBlock, FraudReason, Period, PeriodBounds, WHOLE_TENANT};
 use crate::bounds::*;
 use crate::calls::{Attempt, Call, Cause, Initiator};
-use crate::config::{Number, NumberTarget, Pbx};
+use crate::config::{Common, Number, NumberTarget, Pbx};
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::numbers::class::{NumberClass, country};
@@ -124,15 +124,6 @@ impl State {
         }
     }
 
-    /// The PBX behind this extension or DID, if any.
-    fn pbx_at(&self, tenant: TenantId, payer: &str) -> Option<&Pbx> {
-        let extension = match self.find::<Number>(tenant, payer).map(|number| &number.to) {
-            Some(NumberTarget::Extension(extension)) => extension,
-            _ => payer,
-        };
-        self.extension(tenant, extension)?.pbx.as_deref()
-    }
-
     fn added_usage(&self, former: Option<&Call>, call: &Call) -> Vec<AddedUsage> {
         let guard = self.tenant(call.tenant).and_then(|config| Some(config.account.as_ref()?.guard));
         let Some((guard, account)) = guard.zip(self.billing.accounts.get(&call.tenant)) else {
@@ -144,7 +135,8 @@ impl State {
             is_new && attempt.charge.is_some() && attempt.end.is_none()
         };
         let of_payer = |(payer, more): (&str, Exposure)| {
-            let guard = self.pbx_at(call.tenant, payer).map_or(guard, |pbx| pbx.fraud_thresholds(guard));
+            let guard =
+                pbx_at(&self.common, call.tenant, payer).map_or(guard, |pbx| pbx.fraud_thresholds(guard));
             let begun = call.attempts.values().filter(is_begun).filter(|one| call.payer(one) == payer);
             let calls = count(begun.clone().count());
             let countries = begun.map(|attempt| country(&attempt.to.number).to_owned());
@@ -198,7 +190,7 @@ impl State {
     /// propose the same change.
     pub(crate) fn open_periods(&mut self, step: &mut ApplyStep<'_>, periods: &[PeriodBounds]) -> Outcome {
         // The end of a month leads to an invoice, so it goes by confirmed time.
-        let (now, confirmed) = (step.now, self.nodes.clock.confirmed(step.now));
+        let (now, confirmed) = (step.now, self.clock.confirmed(step.now));
         let fits = |now: ClusterTime, ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
         let is_current = |one: &PeriodBounds| {
             let due = self.billing.accounts.get(&one.tenant).and_then(|own| own.month_to_open(confirmed));
@@ -236,6 +228,15 @@ impl State {
         }
         Ok(Reply::Done)
     }
+}
+
+/// The PBX behind this extension or DID, if any.
+fn pbx_at<'a>(common: &'a Common, tenant: TenantId, payer: &str) -> Option<&'a Pbx> {
+    let extension = match common.find::<Number>(tenant, payer).map(|number| &number.to) {
+        Some(NumberTarget::Extension(extension)) => extension,
+        _ => payer,
+    };
+    common.extension(tenant, extension)?.pbx.as_deref()
 }
 
 /// Warns when a counter reaches half of its threshold, and blocks the extension when it reaches the threshold.

@@ -151,6 +151,37 @@ impl State {
     }
 }
 
+impl State {
+    pub(crate) fn account_of(&self, tenant: TenantId) -> Result<&Account, Refusal> {
+        let account = self.known_tenant(tenant)?.account.as_ref().and(self.billing.accounts.get(&tenant));
+        account.ok_or_else(|| {
+            Refusal::PaymentRequired("the tenant has no account; ask your provider for one".into())
+        })
+    }
+}
+
+impl State {
+    /// Books an amount for the tenant, and one for its reseller.
+    pub(crate) fn book_one_time_fee(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        (own, resold): (Money, Option<(TenantId, Money)>),
+        reason: &str,
+    ) {
+        self.book(step, tenant, EntryKind::Order, own, reason);
+        if let Some((reseller, amount)) = resold {
+            self.book(
+                step,
+                reseller,
+                EntryKind::Order,
+                amount,
+                &format!("{}: {reason}", self.tenant_name(tenant)),
+            );
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -7,7 +7,7 @@ use tandem_encoding::Record;
 
 use crate::billing::ClosedMonth;
 use crate::billing::money::Money;
-use crate::config::{Addon, Extension, Number, Plan, Product};
+use crate::config::{Addon, Common, Extension, Number, Plan, Product};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -113,7 +113,7 @@ impl ClosedMonth {
 
 impl State {
     /// The meters that a tenant pays for, including those of its customers.
-    pub fn meters(&self, payer: TenantId) -> impl Iterator<Item = (&MeterKey, &Meter)> {
+    pub fn meters_of(&self, payer: TenantId) -> impl Iterator<Item = (&MeterKey, &Meter)> {
         self.meters_from(payer, TenantId(0)).take_while(move |((of, ..), _)| *of == payer)
     }
 
@@ -137,14 +137,14 @@ impl State {
     }
 
     fn fees_until(&self, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
-        let fees = self.meters(payer).map(|((.., item), meter)| meter.fee(item, until));
+        let fees = self.meters_of(payer).map(|((.., item), meter)| meter.fee(item, until));
         fees.filter(|fee| fee.unit_ms > 0).collect()
     }
 
     /// Starts, changes and stops the meters of a tenant, and its reseller's for it, to match its configuration.
     pub(crate) fn sync_meters(&mut self, tenant: TenantId) {
         for payer in std::iter::once(tenant).chain(self.reseller(tenant)) {
-            self.set_meters(payer, tenant, self.billable_items(payer, tenant), self.time);
+            self.set_meters(payer, tenant, billable_items(&self.common, payer, tenant), self.time);
         }
     }
 
@@ -161,13 +161,13 @@ impl State {
         let users: Vec<TenantId> = self.resold_by(&name).map(|(id, _)| id).chain([payer]).collect();
         let begins = self.billing.accounts.get(&payer).map_or(until, |account| account.month_start);
         for user in users {
-            self.set_meters(payer, user, self.billable_items(payer, user), begins.max(until));
+            self.set_meters(payer, user, billable_items(&self.common, payer, user), begins.max(until));
         }
         fees
     }
 
     pub(crate) fn remove_meters(&mut self, payer: TenantId) {
-        let keys: Vec<MeterKey> = self.meters(payer).map(|(key, _)| key.clone()).collect();
+        let keys: Vec<MeterKey> = self.meters_of(payer).map(|(key, _)| key.clone()).collect();
         keys.iter().for_each(|key| drop(self.billing.meters.remove(key)));
     }
 
@@ -192,42 +192,41 @@ impl State {
         }));
         self.billing.meters.extend(changed);
     }
+}
 
-    /// The items that `user` has now, at the prices of `payer`.
-    fn billable_items(&self, payer: TenantId, user: TenantId) -> Billable {
-        let mut items = Billable::new();
-        let Some(terms) = self.tenant(user).and_then(|tenant| tenant.account.as_deref()) else {
-            return items;
-        };
-        let mut add = |kind, name: &str, number: &str, quantity: u32, monthly: Money| {
-            if quantity > 0 && monthly > Money(0) {
-                items.insert(FeeItem { kind, name: name.into(), number: number.into() }, (quantity, monthly));
-            }
-        };
-        let extensions = || u32::try_from(self.all_of::<Extension>(user).count()).unwrap_or(u32::MAX);
-        for plan in terms.plans.iter().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name)) {
-            let each =
-                if payer == user { self.plan_price(user, plan).1 } else { plan.reseller_per_extension };
-            if each > Money(0) {
-                let beyond = extensions().saturating_sub(plan.included_extensions);
-                add(FeeKind::Extensions, &plan.name, "", beyond, each);
-            }
-            add(FeeKind::Plan, &plan.name, "", (payer != user).into(), plan.reseller_monthly);
+/// The items that `user` has now, at the prices of `payer`.
+fn billable_items(common: &Common, payer: TenantId, user: TenantId) -> Billable {
+    let mut items = Billable::new();
+    let Some(terms) = common.tenant(user).and_then(|tenant| tenant.account.as_deref()) else {
+        return items;
+    };
+    let mut add = |kind, name: &str, number: &str, quantity: u32, monthly: Money| {
+        if quantity > 0 && monthly > Money(0) {
+            items.insert(FeeItem { kind, name: name.into(), number: number.into() }, (quantity, monthly));
         }
-        let product = |name: &str| self.find::<Product>(TenantId::PROVIDER, name);
-        let monthly =
-            |one: &Product| if payer == user { self.price(user, one) } else { one.wholesale() }.monthly;
-        for addon in self.all_of::<Addon>(user).filter_map(|addon| product(&addon.product)) {
-            let quantity = if addon.per_extension { extensions() } else { 1 };
-            add(FeeKind::Addon, &addon.name, "", quantity, monthly(addon));
+    };
+    let extensions = || u32::try_from(common.all_of::<Extension>(user).count()).unwrap_or(u32::MAX);
+    for plan in terms.plans.iter().filter_map(|name| common.find::<Plan>(TenantId::PROVIDER, name)) {
+        let each = if payer == user { common.plan_price(user, plan).1 } else { plan.reseller_per_extension };
+        if each > Money(0) {
+            let beyond = extensions().saturating_sub(plan.included_extensions);
+            add(FeeKind::Extensions, &plan.name, "", beyond, each);
         }
-        for did in self.all_of::<Number>(user) {
-            if let Some(product) = did.product.as_deref().and_then(product) {
-                add(FeeKind::Number, &product.name, &did.number, 1, monthly(product));
-            }
-        }
-        items
+        add(FeeKind::Plan, &plan.name, "", (payer != user).into(), plan.reseller_monthly);
     }
+    let product = |name: &str| common.find::<Product>(TenantId::PROVIDER, name);
+    let monthly =
+        |one: &Product| if payer == user { common.price(user, one) } else { one.wholesale() }.monthly;
+    for addon in common.all_of::<Addon>(user).filter_map(|addon| product(&addon.product)) {
+        let quantity = if addon.per_extension { extensions() } else { 1 };
+        add(FeeKind::Addon, &addon.name, "", quantity, monthly(addon));
+    }
+    for did in common.all_of::<Number>(user) {
+        if let Some(product) = did.product.as_deref().and_then(product) {
+            add(FeeKind::Number, &product.name, &did.number, 1, monthly(product));
+        }
+    }
+    items
 }
 
 /// The quantity and monthly unit price of each item.

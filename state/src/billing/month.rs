@@ -4,7 +4,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{ClosedMonth, EntryKind, NewEntry, PlanSubscription};
 use crate::commerce::OrderState;
-use crate::config::{Invoice, Mail, Plan};
+use crate::config::{Common, Invoice, Mail, Plan};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -17,7 +17,7 @@ impl State {
     pub(crate) fn sync_plan_subscriptions(&mut self, step: &ApplyStep<'_>, tenant: TenantId) {
         let plans = self.tenant(tenant).and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
         let wanted: Vec<(String, Money)> =
-            plans.into_iter().flatten().map(|name| self.plan_fee(tenant, name)).collect();
+            plans.into_iter().flatten().map(|name| plan_fee(&self.common, tenant, name)).collect();
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
         for had in account.subscriptions.iter_mut().filter(|had| had.until.is_none()) {
             if !wanted.iter().any(|(plan, _)| *plan == had.plan) {
@@ -32,25 +32,13 @@ impl State {
         }
     }
 
-    fn plan_fee(&self, tenant: TenantId, name: &str) -> (String, Money) {
-        let plan = self.find::<Plan>(TenantId::PROVIDER, name);
-        (name.to_owned(), plan.map_or(Money(0), |plan| self.plan_price(tenant, plan).0))
-    }
-
-    /// The tenant's plan that includes free minutes, if any.
-    pub(crate) fn free_plan(&self, tenant: TenantId) -> Option<&Plan> {
-        let terms = self.tenant(tenant)?.account.as_deref()?;
-        let mut plans = terms.plans.iter().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name));
-        plans.find(|plan| plan.free_minutes > 0)
-    }
-
     /// The free seconds left this month for calls to numbers of this class.
     pub fn free_seconds_left(&self, tenant: TenantId, class: crate::NumberClass) -> u32 {
         let Some(plan) = self.free_plan(tenant).filter(|plan| plan.free_classes.contains(&class)) else {
             return 0;
         };
         let used = self.billing.accounts.get(&tenant).map_or(0, |account| account.free_s);
-        let reserved = self.tenants.usage.get(&tenant).map_or(0, |usage| usage.free_s);
+        let reserved = self.billing.reserved_by(tenant).free_s;
         (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
     }
 
@@ -64,18 +52,17 @@ impl State {
         if account.balance != Money(0) {
             return Some(format!("has {} in its account: put that to zero first", account.balance));
         }
-        if self.tenants.usage.get(&tenant).is_some_and(|usage| usage.reserved != Money(0) || usage.free_s > 0)
-        {
+        if self.billing.reserved.contains_key(&tenant) {
             return Some("pays for calls that are up: wait until they have ended".to_owned());
         }
         let gets_invoices = self.tenant(tenant)?.account.as_ref()?.invoices.is_some();
         let is_used =
             account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
         let is_recent = |at: Option<ClusterTime>| at.is_some_and(|at| at >= account.month_start);
-        let has_ordered = self.orders(tenant).any(|one| {
+        let has_ordered = self.orders_of(tenant).any(|one| {
             one.state == OrderState::Completed && is_recent(one.finished) && !one.setup().is_zero()
         });
-        let is_used = is_used || has_ordered || self.meters(tenant).next().is_some();
+        let is_used = is_used || has_ordered || self.meters_of(tenant).next().is_some();
         let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
             `invoices` away";
         (gets_invoices && (is_used || !account.closed_months.is_empty())).then(|| why.to_owned())
@@ -94,7 +81,7 @@ impl State {
         let continuing: Vec<PlanSubscription> = continuing
             .map(|one| PlanSubscription {
                 since: until,
-                monthly: self.plan_fee(tenant, &one.plan).1,
+                monthly: plan_fee(&self.common, tenant, &one.plan).1,
                 ..one.clone()
             })
             .collect();
@@ -167,6 +154,20 @@ impl State {
             self.put_resource(tenant, Mail { message: Mail::of_invoice(number), to });
         }
     }
+}
+
+impl Common {
+    /// The tenant's plan that includes free minutes, if any.
+    pub(crate) fn free_plan(&self, tenant: TenantId) -> Option<&Plan> {
+        let terms = self.tenant(tenant)?.account.as_deref()?;
+        let mut plans = terms.plans.iter().filter_map(|name| self.find::<Plan>(TenantId::PROVIDER, name));
+        plans.find(|plan| plan.free_minutes > 0)
+    }
+}
+
+fn plan_fee(common: &Common, tenant: TenantId, name: &str) -> (String, Money) {
+    let plan = common.find::<Plan>(TenantId::PROVIDER, name);
+    (name.to_owned(), plan.map_or(Money(0), |plan| common.plan_price(tenant, plan).0))
 }
 
 #[cfg(test)]

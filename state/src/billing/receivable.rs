@@ -10,7 +10,7 @@ use crate::billing::EntryKind;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, DAY_MS, check_non_blank_len, invalid};
 use crate::commerce::CommerceEvent;
-use crate::config::{Invoice, Kind, Reference};
+use crate::config::{Common, Invoice, Kind, Reference};
 use crate::ids::*;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -52,7 +52,7 @@ pub struct MonthBill {
 /// The stored files of an invoice or credit note.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct InvoiceFiles {
-    /// The number that is printed in the PDF. It must be [`State::next_invoice_number`].
+    /// The number that is printed in the PDF. It must be [`crate::config::Common::next_invoice_number`].
     #[n(1)]
     pub number: String,
     #[n(2)]
@@ -67,14 +67,8 @@ pub struct InvoiceFiles {
 const REOPENED_MS: u64 = 400 * DAY_MS;
 
 impl State {
-    /// The number of the invoice or credit note that is issued after `skipped` others.
-    pub fn next_invoice_number(&self, skipped: u64) -> String {
-        let last = self.config.invoices.get_max().and_then(|((_, number), _)| number.parse::<u64>().ok());
-        Invoice::number(last.unwrap_or(0).saturating_add(skipped).saturating_add(1))
-    }
-
     /// A tenant's unpaid invoices by number, oldest first.
-    pub fn receivables(&self, tenant: TenantId) -> impl Iterator<Item = (&str, &Receivable)> {
+    pub fn receivables_of(&self, tenant: TenantId) -> impl Iterator<Item = (&str, &Receivable)> {
         let rows = self.billing.receivables.range((tenant, String::new())..);
         rows.take_while(move |((of, _), _)| *of == tenant).map(|((_, number), one)| (number.as_str(), one))
     }
@@ -82,16 +76,6 @@ impl State {
     /// The amount that would be unpaid if a month were invoiced now with this total.
     pub fn amount_due(&self, tenant: TenantId, booked: Money, total: Money) -> Money {
         self.debt(tenant, total.minus(booked)).min(total).max(Money(0))
-    }
-
-    /// The sum of the credit notes for an invoice, as a positive amount.
-    pub fn credited(&self, invoice: &str) -> Money {
-        let own = Reference { kind: Kind::Invoice, key: invoice.to_owned() };
-        let notes = self.referring_to(TenantId::PROVIDER, &own).filter(|by| by.kind == Kind::Invoice);
-        notes
-            .filter_map(|by| self.find::<Invoice>(TenantId::PROVIDER, &by.key))
-            .map(|n| n.total.negated())
-            .sum()
     }
 
     /// The amount that the tenant owes after a further debit, without the calls of the running month.
@@ -102,7 +86,7 @@ impl State {
     }
 
     fn total_open(&self, tenant: TenantId) -> Money {
-        self.receivables(tenant).map(|(_, one)| one.open).sum()
+        self.receivables_of(tenant).map(|(_, one)| one.open).sum()
     }
 
     /// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
@@ -156,13 +140,6 @@ impl State {
         if let Some(account) = self.billing.accounts.get_mut(&tenant) {
             account.settled_early = early.minus(reopened);
         }
-    }
-
-    /// Whether credit notes cancel the whole invoice that has the tenant's ledger entries of this time.
-    pub(crate) fn is_credited_in_full(&self, tenant: TenantId, at: ClusterTime) -> bool {
-        let later = self.config.invoices.values().rev().take_while(|one| one.made >= at);
-        let mut own = later.filter(|one| one.tenant == tenant && (one.from..one.until).contains(&at));
-        own.any(|one| one.total > Money(0) && self.credited(&one.number) >= one.total.rounded(&one.currency))
     }
 
     /// Issues a credit note for a part or all of an invoice, and credits the amount.
@@ -223,7 +200,8 @@ impl State {
         first: &str,
         amount: Money,
     ) {
-        let mut unpaid: Vec<_> = self.receivables(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
+        let mut unpaid: Vec<_> =
+            self.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
         unpaid.sort_by_key(|(number, _)| number != first);
         let mut left = amount;
         for (number, one) in unpaid {
@@ -250,7 +228,7 @@ impl State {
     /// Reopens up to `most` of the latest invoices. A paid one gets the attempts of `terms`, and no earlier due time.
     fn reopen(&mut self, tenant: TenantId, most: Money, terms: Receivable) {
         let mut left = most.min(self.debt(tenant, Money(0)).minus(self.total_open(tenant)));
-        let latest = self.config.invoices.values().rev();
+        let latest = self.config().invoices.values().rev();
         let recent = latest.take_while(|invoice| self.time.since_ms(invoice.made) < REOPENED_MS);
         let mut reopened = Vec::new();
         for invoice in recent.filter(|invoice| invoice.tenant == tenant) {
@@ -267,5 +245,30 @@ impl State {
             }
         }
         self.billing.receivables.extend(reopened);
+    }
+}
+
+impl Common {
+    /// The number of the invoice or credit note that is issued after `skipped` others.
+    pub fn next_invoice_number(&self, skipped: u64) -> String {
+        let last = self.config().invoices.get_max().and_then(|((_, number), _)| number.parse::<u64>().ok());
+        Invoice::number(last.unwrap_or(0).saturating_add(skipped).saturating_add(1))
+    }
+
+    /// The sum of the credit notes for an invoice, as a positive amount.
+    pub fn credited(&self, invoice: &str) -> Money {
+        let own = Reference { kind: Kind::Invoice, key: invoice.to_owned() };
+        let notes = self.referring_to(TenantId::PROVIDER, &own).filter(|by| by.kind == Kind::Invoice);
+        notes
+            .filter_map(|by| self.find::<Invoice>(TenantId::PROVIDER, &by.key))
+            .map(|n| n.total.negated())
+            .sum()
+    }
+
+    /// Whether credit notes cancel the whole invoice that has the tenant's ledger entries of this time.
+    pub(crate) fn is_credited_in_full(&self, tenant: TenantId, at: ClusterTime) -> bool {
+        let later = self.config().invoices.values().rev().take_while(|one| one.made >= at);
+        let mut own = later.filter(|one| one.tenant == tenant && (one.from..one.until).contains(&at));
+        own.any(|one| one.total > Money(0) && self.credited(&one.number) >= one.total.rounded(&one.currency))
     }
 }

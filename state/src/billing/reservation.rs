@@ -11,7 +11,7 @@ use crate::billing::{
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, Cdr, Initiator};
 use crate::commerce::Standing;
-use crate::config::{AccountSettings, SpendCap, SpendLimits};
+use crate::config::{AccountSettings, Common, SpendCap, SpendLimits};
 use crate::ids::*;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -87,24 +87,19 @@ impl State {
         self.add_provider_spend(tenant, cost);
     }
 
-    /// The tenant's reseller, if it has one.
-    pub fn reseller(&self, tenant: TenantId) -> Option<TenantId> {
-        self.tenants.by_name.get(&self.tenant(tenant)?.reseller).copied()
-    }
-
     /// A tenant's available credit: its balance plus its credit limit, less reservations for calls and orders.
     pub fn available_credit(&self, tenant: TenantId) -> Money {
         let credit = self.tenant(tenant).and_then(|config| config.account.as_ref());
         let credit = credit.map_or(0, |account| account.credit_limit.0);
         let balance = self.billing.accounts.get(&tenant).map_or(0, |account| account.balance.0);
-        let reserved = self.tenants.usage.get(&tenant).map_or(0, |usage| usage.reserved.0);
+        let reserved = self.billing.reserved_by(tenant).credit.0;
         let ordered = self.commerce.holds.get(&tenant).copied().unwrap_or_default();
         Money(balance.saturating_add(credit).saturating_sub(reserved)).minus(ordered)
     }
 
     /// The amount left under each tenant-wide limit, with the refusal for exceeding it.
     fn tenant_budgets(&self, tenant: TenantId, terms: &AccountSettings) -> [(Money, Refusal); 5] {
-        let reserved = self.tenants.usage.get(&tenant).map_or(Money(0), |usage| usage.reserved);
+        let reserved = self.billing.reserved_by(tenant).credit;
         let spent =
             |of: fn(&Account) -> Period| self.billing.accounts.get(&tenant).map(|account| of(account).spent);
         let (day, month) = (spent(|account| account.day), spent(|account| account.month));
@@ -134,8 +129,8 @@ impl State {
             let other = self.tenant(*id);
             other.is_some_and(|other| other.reseller.is_empty() && other.currency == config.currency)
         };
-        let used = self.tenants.usage.iter().filter(|(_, usage)| usage.reserved != Money(0));
-        let reserved = used.filter(|(id, _)| pays(id)).map(|(_, usage)| usage.reserved.0);
+        let used = self.billing.reserved.iter().filter(|(_, usage)| usage.credit != Money(0));
+        let reserved = used.filter(|(id, _)| pays(id)).map(|(_, usage)| usage.credit.0);
         let reserved = Money(reserved.fold(0, i64::saturating_add));
         let spent =
             self.billing.provider_spend.get(&config.currency).copied().unwrap_or_default().at(self.time);
@@ -253,7 +248,7 @@ impl State {
     fn allocate_free_minutes(&self, former: &Call, call: &mut Call) {
         let Some(plan) = self.free_plan(call.tenant) else { return };
         let used = self.billing.accounts.get(&call.tenant).map_or(0, |account| account.free_s);
-        let reserved = self.tenants.usage.get(&call.tenant).map_or(0, |usage| usage.free_s);
+        let reserved = self.billing.reserved_by(call.tenant).free_s;
         let mut left = (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved));
         for attempt in call.attempts.values_mut() {
             let is_open = attempt.end.is_none() || !former.attempts.contains_key(&attempt.number);
@@ -307,6 +302,13 @@ impl State {
             }
             level = charge.reseller_charge.as_deref_mut();
         }
+    }
+}
+
+impl Common {
+    /// The tenant's reseller, if it has one.
+    pub fn reseller(&self, tenant: TenantId) -> Option<TenantId> {
+        self.index().by_name.get(&self.tenant(tenant)?.reseller).copied()
     }
 }
 

@@ -33,7 +33,7 @@ fn select(
     state: &State,
     is_wanted: impl Fn(TenantId, &ScheduledCall) -> bool,
 ) -> Vec<(TenantId, ScheduledCall)> {
-    let all = state.config.appointments.iter().map(|((tenant, _), one)| (*tenant, &**one));
+    let all = state.config().appointments.iter().map(|((tenant, _), one)| (*tenant, &**one));
     let wanted =
         all.filter(|(tenant, one)| one.call.is_none() && one.callback.is_none() && is_wanted(*tenant, one));
     wanted.map(|(tenant, one)| (tenant, one.clone())).collect()
@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn an_overdue_call_waits_for_its_phone_for_at_most_an_hour() {
-        let (mut state, mut backup) = (State { apply_version: 5, ..started() }, started());
+        let (mut state, mut backup) = (started().at_version(5), started());
         run(&mut backup, propose(1, 80, bind("101", 1)));
         run(&mut backup, propose(1, 81, bind("102", 1)));
         let call = |id: &str, calls: &str| {

@@ -142,7 +142,7 @@ impl State {
     /// Tells the two limits apart. `CreateCall` has already emitted the event for the concurrent call limit. Otherwise
     /// the call hit the call rate limit, which the receiving node enforces locally.
     fn is_at_calls_limit(&self, tenant: TenantId) -> bool {
-        let used = self.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls);
+        let used = self.calls.count_of(tenant);
         let limits = self.tenant(tenant).map(|tenant| tenant.limits).unwrap_or_default();
         limits.calls.is_some_and(|limit| used >= limit) || limits.calls_per_second.is_none()
     }

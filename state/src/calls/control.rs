@@ -8,6 +8,7 @@ use super::lifecycle::call_info;
 use super::{Call, Cause, LegRecord};
 use crate::apply::ApplyStep;
 use crate::bounds::{PARTY_NUMBER_MAX, URI_MAX, check_len};
+use crate::config::Common;
 use crate::event::{CallInfo, EventKind};
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -178,11 +179,6 @@ impl LegRecord {
 }
 
 impl State {
-    /// Whether the active state machine version stores a [`LegControl`].
-    pub fn controls_calls(&self) -> bool {
-        self.apply_version >= CONTROL_SINCE
-    }
-
     /// Emits the events for changed legs, and keeps the recording going across a handover. The leg table still has the
     /// former records.
     pub(crate) fn follow_leg_controls(&self, step: &mut ApplyStep<'_>, call: &mut Call, legs: &[LegRecord]) {
@@ -209,6 +205,13 @@ impl State {
         let before = self.calls.active.get(&call.id).filter(|before| !before.bridge.contains_key(&leg.id))?;
         let left = before.bridge.keys().filter(|id| !call.bridge.contains_key(id));
         left.filter_map(|id| self.calls.legs.get(id)).find(|former| former.party.number == leg.party.number)
+    }
+}
+
+impl Common {
+    /// Whether the active state machine version stores a [`LegControl`].
+    pub fn controls_calls(&self) -> bool {
+        self.apply_version >= CONTROL_SINCE
     }
 }
 

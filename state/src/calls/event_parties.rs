@@ -2,6 +2,7 @@
 
 use super::{Call, Cdr, Party};
 use crate::apply::{ApplyStep, Publication};
+use crate::config::Common;
 use crate::event::{CallInfo, ConnectedParties, EventKind};
 use crate::ids::{CallId, InteractionId};
 use crate::tables::State;
@@ -57,8 +58,8 @@ impl State {
             return None;
         }
         let call = self.calls.active.get(&id)?;
-        let originated =
-            self.is_originated_by_api(call).then(|| (call.to.clone(), self.destination_of(call)));
+        let originated = is_originated_by_api(&self.common, call)
+            .then(|| (call.to.clone(), destination_of(&self.common, call)));
         let first = originated.as_ref().map_or((&call.from, &call.to), |(from, to)| (from, to));
         let (from, to) = if call.bridge.is_empty() { first } else { self.present_parties(call) };
         // The first party of an originated call is alone until its destination is dialled.
@@ -71,29 +72,31 @@ impl State {
             connected,
         })
     }
+}
 
+impl Common {
     /// Gives the CDR of a call that the API originated the name of the paying extension.
     pub(crate) fn name_originator(&self, call: &Call, cdr: &mut Cdr) {
-        if self.is_originated_by_api(call) && cdr.from == call.from {
-            cdr.from.name = self.extension_name(call, &call.from.number);
+        if is_originated_by_api(self, call) && cdr.from == call.from {
+            cdr.from.name = extension_name(self, call, &call.from.number);
         }
     }
+}
 
-    /// The API names its scheduled calls `call-` and an interaction ID. That resource may be deleted during the call.
-    fn is_originated_by_api(&self, call: &Call) -> bool {
-        let is_interaction = |id: &str| id.parse::<InteractionId>().is_ok();
-        self.apply_version >= EVENT_PARTIES_SINCE
-            && call.scheduled_call.strip_prefix("call-").is_some_and(is_interaction)
-    }
+/// The API names its scheduled calls `call-` and an interaction ID. That resource may be deleted during the call.
+fn is_originated_by_api(common: &Common, call: &Call) -> bool {
+    let is_interaction = |id: &str| id.parse::<InteractionId>().is_ok();
+    common.apply_version >= EVENT_PARTIES_SINCE
+        && call.scheduled_call.strip_prefix("call-").is_some_and(is_interaction)
+}
 
-    /// An originated call has its destination as the caller ID name, for the first party's phone to display.
-    fn destination_of(&self, call: &Call) -> Party {
-        Party { number: call.from.name.clone(), name: self.extension_name(call, &call.from.name) }
-    }
+/// An originated call has its destination as the caller ID name, for the first party's phone to display.
+fn destination_of(common: &Common, call: &Call) -> Party {
+    Party { number: call.from.name.clone(), name: extension_name(common, call, &call.from.name) }
+}
 
-    fn extension_name(&self, call: &Call, number: &str) -> String {
-        self.extension(call.tenant, number).map(|extension| extension.name.clone()).unwrap_or_default()
-    }
+fn extension_name(common: &Common, call: &Call, number: &str) -> String {
+    common.extension(call.tenant, number).map(|extension| extension.name.clone()).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -102,7 +105,7 @@ mod tests {
     use crate::*;
 
     fn with_call(apply_version: u16) -> State {
-        let mut state = State { apply_version, ..started() };
+        let mut state = started().at_version(apply_version);
         run(&mut state, propose(1, 90, create_call(1)));
         state
     }

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use super::lifecycle::call_info;
 use crate::apply::ApplyStep;
-use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
+use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, CallChange, CallPhase, Cause};
 use crate::event::{CallMove, EventKind};
 use crate::ids::*;
@@ -117,15 +117,6 @@ impl State {
         successors
     }
 
-    /// Whether the node is a full node, has a lease and is not draining.
-    pub(crate) fn takes_calls(&self, node: NodeId) -> bool {
-        self.is_live(node) && self.nodes.records.get(&node).is_some_and(|record| !record.draining)
-    }
-
-    pub(crate) fn is_live(&self, node: NodeId) -> bool {
-        self.nodes.records.get(&node).is_some_and(|record| record.role == Role::Full) && !self.is_down(node)
-    }
-
     /// The node with the fewest calls among those that take calls.
     pub(crate) fn least_busy(&self) -> Option<NodeId> {
         self.with_loads(|node| self.takes_calls(node))
@@ -182,26 +173,6 @@ impl State {
         }
         self.store_changed(step, changed, change.event);
         self.move_call(step, id, to, None, true);
-        Ok(Reply::Done)
-    }
-
-    pub(crate) fn drain(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        node: NodeId,
-        on: bool,
-        reason: &str,
-    ) -> Outcome {
-        check_len("reason", reason, DISPLAY_NAME_MAX)?;
-        let record = self.nodes.records.get_mut(&node).ok_or_else(|| invalid("node", "no such node"))?;
-        record.drain_reason = if on { reason.to_owned() } else { String::new() };
-        if std::mem::replace(&mut record.draining, on) != on {
-            step.event(None, EventKind::NodeDraining(node, on));
-        }
-        match on {
-            true => self.drain_addresses(step, node),
-            false => self.return_addresses(step, node),
-        }
         Ok(Reply::Done)
     }
 

@@ -77,8 +77,8 @@ impl State {
         if is_emergency {
             self.allow_emergency_callback(new_call.tenant);
         }
-        let used = self.tenants.usage.get(&new_call.tenant).map_or(0, |usage| usage.calls);
-        let is_called_back = || !self.emergency_calls.called_back_at(call.tenant, &call.to.number).is_empty();
+        let used = self.calls.count_of(new_call.tenant);
+        let is_called_back = || !self.emergency.calls.called_back_at(call.tenant, &call.to.number).is_empty();
         if let Some(limit) = limits.calls.filter(|_| !is_emergency && !is_called_back())
             && used >= limit
         {
@@ -230,10 +230,10 @@ impl State {
         let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
         let left = self.calls.active.get(&changed.call.id).and_then(room);
         for id in changed.removed_legs {
-            self.take_leg(tenant, id);
+            self.calls.take_leg(&mut self.trunks, tenant, id);
         }
         for leg in changed.legs {
-            self.put_leg(tenant, leg);
+            self.calls.put_leg(&mut self.trunks, tenant, leg);
         }
         if let Some(event) = event {
             step.event(Some(changed.call.tenant), event_kind(event, call_info(&changed.call)));

@@ -6,7 +6,7 @@ use tandem_callflow::{MonitorMode, StepState};
 use super::lifecycle::call_info;
 use crate::apply::{ApplyStep, Publication};
 use crate::calls::{Call, MonitorSession, StepKind};
-use crate::config::User;
+use crate::config::{Common, User};
 use crate::event::{EventKind, MonitorEvent};
 use crate::ids::*;
 use crate::tables::State;
@@ -23,25 +23,25 @@ impl Call {
 }
 
 /// A supervisor in an audit record, as an erasure finds it: `user ann@acme.example at extension acme/104`.
-pub fn audited_supervisor(state: &State, tenant: TenantId, number: &str) -> String {
-    let users = state.all_of::<User>(tenant).filter(|user| user.extension.as_deref() == Some(number));
+pub fn audited_supervisor(common: &Common, tenant: TenantId, number: &str) -> String {
+    let users = common.all_of::<User>(tenant).filter(|user| user.extension.as_deref() == Some(number));
     let user = users.max_by_key(|user| user.role).map(|user| format!("user {} at ", user.email));
-    user.unwrap_or_default() + &audited_extension(state, tenant, number)
+    user.unwrap_or_default() + &audited_extension(common, tenant, number)
 }
 
 /// An extension in an audit record: `extension acme/101`.
-pub fn audited_extension(state: &State, tenant: TenantId, number: &str) -> String {
-    format!("extension {}/{number}", state.tenant(tenant).map_or("", |tenant| tenant.name.as_str()))
+pub fn audited_extension(common: &Common, tenant: TenantId, number: &str) -> String {
+    format!("extension {}/{number}", common.tenant(tenant).map_or("", |tenant| tenant.name.as_str()))
 }
 
 /// The audit record of a supervisor's step.
-fn audit(state: &State, call: &Call, verb: &str, session: &MonitorSession) -> Publication {
+fn audit(common: &Common, call: &Call, verb: &str, session: &MonitorSession) -> Publication {
     let (supervisor, MonitorSession { call: of, agent, .. }) = (&call.from.number, session);
-    if state.apply_version < 5 {
+    if common.apply_version < 5 {
         return Publication::Audit(format!("extension {supervisor} {verb} {agent} in call {of}"));
     }
-    let supervisor = audited_supervisor(state, call.tenant, supervisor);
-    let agent = audited_extension(state, call.tenant, agent);
+    let supervisor = audited_supervisor(common, call.tenant, supervisor);
+    let agent = audited_extension(common, call.tenant, agent);
     Publication::Audit(format!("{supervisor} {verb} {agent} in call {of}"))
 }
 
@@ -66,7 +66,7 @@ impl State {
                 MonitorMode::Whisper => "whispers to",
                 MonitorMode::Barge => "joins",
             };
-            step.effects.push(audit(self, call, verb, session));
+            step.effects.push(audit(&self.common, call, verb, session));
         }
         let event = MonitorEvent {
             call: call_info(call),
@@ -81,7 +81,7 @@ impl State {
     /// recorded if the monitored call was to be.
     fn replace_agent(&self, step: &mut ApplyStep<'_>, call: &mut Call, former: MonitorSession) {
         let MonitorSession { call: of, agent, .. } = &former;
-        step.effects.push(audit(self, call, "takes the place of", &former));
+        step.effects.push(audit(&self.common, call, "takes the place of", &former));
         let event = MonitorEvent { call: call_info(call), monitored: *of, agent: agent.clone(), mode: None };
         step.event(Some(call.tenant), EventKind::Monitor(Box::new(event)));
         let monitored = self.calls.active.get(of);
@@ -89,14 +89,6 @@ impl State {
         let queue =
             monitored.and_then(|monitored| monitored.queued.as_ref()).map(|queued| queued.queue.clone());
         call.monitor = Some(MonitorSession { took_over: true, queue: queue.unwrap_or_default(), ..former });
-    }
-
-    /// Ends the monitor session when the supervisor's call ends.
-    pub(crate) fn end_monitor(&self, step: &mut ApplyStep<'_>, call: &mut Call) {
-        if let Some(MonitorSession { call: monitored, agent, took_over: false, .. }) = call.monitor.take() {
-            let event = MonitorEvent { call: call_info(call), monitored, agent, mode: None };
-            step.event(Some(call.tenant), EventKind::Monitor(Box::new(event)));
-        }
     }
 
     /// The supervisors' calls that monitor this call.
@@ -108,6 +100,16 @@ impl State {
             .take_while(move |((monitored, _), ())| *monitored == of);
         rows.filter_map(|((_, by), ())| self.calls.active.get(by))
             .filter_map(|by| Some((by, by.monitor.as_ref()?)))
+    }
+}
+
+impl Common {
+    /// Ends the monitor session when the supervisor's call ends.
+    pub(crate) fn end_monitor(&self, step: &mut ApplyStep<'_>, call: &mut Call) {
+        if let Some(MonitorSession { call: monitored, agent, took_over: false, .. }) = call.monitor.take() {
+            let event = MonitorEvent { call: call_info(call), monitored, agent, mode: None };
+            step.event(Some(call.tenant), EventKind::Monitor(Box::new(event)));
+        }
     }
 }
 

@@ -2,6 +2,7 @@
 //! conversation's calls. BLF and the list of active calls both follow from this.
 
 use super::{Call, LegDirection, LegRecord, Party};
+use crate::config::Common;
 use crate::ids::{CallId, LegId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -47,11 +48,6 @@ impl State {
         })
     }
 
-    /// Whether the active state machine version has [`Command::JoinInteraction`](crate::Command).
-    pub fn joins_interactions(&self) -> bool {
-        self.apply_version >= JOIN_INTERACTION_SINCE
-    }
-
     /// Gives a call and the call of `leg` the interaction of the older one. Calls that were joined before follow.
     pub(crate) fn join_interaction(&mut self, call: CallId, leg: LegId) -> Outcome {
         let both = self.calls.active.get(&call).zip(self.call_of(leg));
@@ -63,6 +59,13 @@ impl State {
             self.put_call(Call { interaction, ..call });
         }
         Ok(Reply::Done)
+    }
+}
+
+impl Common {
+    /// Whether the active state machine version has [`Command::JoinInteraction`](crate::Command).
+    pub fn joins_interactions(&self) -> bool {
+        self.apply_version >= JOIN_INTERACTION_SINCE
     }
 }
 

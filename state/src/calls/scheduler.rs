@@ -12,7 +12,7 @@ use tandem_callflow::{QueueStepState, StepState};
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, SCHEDULED_CALLS_MAX, truncate};
 use crate::calls::{Call, Cause, Initiator, Party, StepKind};
-use crate::config::{Callback, Conference, Queue, Resource, ScheduledCall, ScheduledTarget};
+use crate::config::{Callback, Common, Conference, Queue, Resource, ScheduledCall, ScheduledTarget};
 use crate::event::{CallInfo, EventKind, QueueEventKind};
 use crate::ids::*;
 use crate::outcome::Refusal;
@@ -71,10 +71,10 @@ impl State {
         if self.apply_version >= 5 {
             super::after_restore::release_scheduled_calls(self, now);
         }
-        let open = self.config.appointments.iter().filter(|(_, one)| one.is_due(now));
+        let open = self.config().appointments.iter().filter(|(_, one)| one.is_due(now));
         let open = open.map(|((tenant, _), one)| (*tenant, Arc::clone(one)));
         let (waiting, due): (Vec<Due>, Vec<Due>) = open.partition(|(_, one)| one.callback.is_some());
-        for (tenant, one) in self.within_dispatch_limits(now, due) {
+        for (tenant, one) in within_dispatch_limits(&self.common, now, due) {
             self.dispatch_scheduled_call(step, tenant, (*one).clone());
         }
         let is_late = |one: &ScheduledCall| {
@@ -86,25 +86,6 @@ impl State {
             .for_each(|(tenant, one)| self.give_up(step, *tenant, one));
         let queues: BTreeSet<TenantId> = waiting.into_iter().map(|(tenant, _)| tenant).collect();
         queues.into_iter().for_each(|tenant| self.distribute_calls(step, tenant));
-    }
-
-    /// Selects the first due calls that fit within the per-extension and per-tick limits.
-    fn within_dispatch_limits(&self, now: ClusterTime, due: Vec<Due>) -> Vec<Due> {
-        if due.is_empty() {
-            return due;
-        }
-        let mut made: BTreeMap<(TenantId, String), usize> = BTreeMap::new();
-        let is_made =
-            |one: &ScheduledCall| (one.dispatched_at.is_some() || one.call.is_some()) && !one.is_due(now);
-        for ((tenant, _), one) in self.config.appointments.iter().filter(|(_, one)| is_made(one)) {
-            *made.entry((*tenant, one.calling_extension().to_owned())).or_default() += 1;
-        }
-        let allowed = due.into_iter().filter(|(tenant, one)| {
-            let made = made.entry((*tenant, one.calling_extension().to_owned())).or_default();
-            *made += 1;
-            *made <= CONCURRENT_MAX
-        });
-        allowed.take(PER_TICK_MAX).collect()
     }
 
     /// Instructs the node with the fewest calls to originate this one.
@@ -121,19 +102,6 @@ impl State {
             tenant,
             ScheduledCall { dispatched_at: node.map(|_| step.now).or(one.dispatched_at), ..one },
         );
-    }
-
-    /// Links a new call to its scheduled call. Refuses a second call for the same one.
-    pub(crate) fn start_scheduled_call(&mut self, call: &Call) -> Result<(), Refusal> {
-        if call.scheduled_call.is_empty() {
-            return Ok(());
-        }
-        let known =
-            self.find::<ScheduledCall>(call.tenant, &call.scheduled_call).filter(|one| one.call.is_none());
-        let missing = || Refusal::NoSuch(format!("appointment {}", call.scheduled_call));
-        let one = ScheduledCall { call: Some(call.id), ..known.cloned().ok_or_else(missing)? };
-        self.put_resource(call.tenant, one);
-        Ok(())
     }
 
     /// Completes, retries or gives up a scheduled call when its call ends.
@@ -218,7 +186,7 @@ impl State {
             one.callback.as_ref().is_some_and(|other| other.queued.queue == queued.queue)
                 && one.calls == party.number
         };
-        let is_full = self.config.appointments.len() >= SCHEDULED_CALLS_MAX;
+        let is_full = self.config().appointments.len() >= SCHEDULED_CALLS_MAX;
         let is_gone = self.find::<Queue>(call.tenant, &queued.queue).is_none();
         if is_full || is_gone || party.number.is_empty() || self.callbacks(call.tenant).any(is_match) {
             return self.emit_queue_event(step, call, &queued, QueueEventKind::Left);
@@ -279,6 +247,40 @@ impl State {
             }
         }
     }
+}
+
+impl Common {
+    /// Links a new call to its scheduled call. Refuses a second call for the same one.
+    pub(crate) fn start_scheduled_call(&mut self, call: &Call) -> Result<(), Refusal> {
+        if call.scheduled_call.is_empty() {
+            return Ok(());
+        }
+        let known =
+            self.find::<ScheduledCall>(call.tenant, &call.scheduled_call).filter(|one| one.call.is_none());
+        let missing = || Refusal::NoSuch(format!("appointment {}", call.scheduled_call));
+        let one = ScheduledCall { call: Some(call.id), ..known.cloned().ok_or_else(missing)? };
+        self.put_resource(call.tenant, one);
+        Ok(())
+    }
+}
+
+/// Selects the first due calls that fit within the per-extension and per-tick limits.
+fn within_dispatch_limits(common: &Common, now: ClusterTime, due: Vec<Due>) -> Vec<Due> {
+    if due.is_empty() {
+        return due;
+    }
+    let mut made: BTreeMap<(TenantId, String), usize> = BTreeMap::new();
+    let is_made =
+        |one: &ScheduledCall| (one.dispatched_at.is_some() || one.call.is_some()) && !one.is_due(now);
+    for ((tenant, _), one) in common.config().appointments.iter().filter(|(_, one)| is_made(one)) {
+        *made.entry((*tenant, one.calling_extension().to_owned())).or_default() += 1;
+    }
+    let allowed = due.into_iter().filter(|(tenant, one)| {
+        let made = made.entry((*tenant, one.calling_extension().to_owned())).or_default();
+        *made += 1;
+        *made <= CONCURRENT_MAX
+    });
+    allowed.take(PER_TICK_MAX).collect()
 }
 
 #[cfg(test)]
@@ -345,7 +347,7 @@ mod tests {
             checkpoint(12, CallChange { phase: Some(CallPhase::Answered), event, ..CallChange::default() }),
         );
         at(&mut state, 410_000, end_call(12, CallChange::default()));
-        assert!(state.config.appointments.is_empty(), "an answered wake-up call is complete");
+        assert!(state.config().appointments.is_empty(), "an answered wake-up call is complete");
 
         at(&mut state, 420_000, configure(vec![ConfigChange::put("acme", other)]));
         assert_eq!(at(&mut state, 500_000, Command::Tick), 1);
@@ -355,7 +357,7 @@ mod tests {
             1,
             "the missed call emits an event"
         );
-        assert!(state.config.appointments.is_empty(), "only wake-up calls and faxes are retried");
+        assert!(state.config().appointments.is_empty(), "only wake-up calls and faxes are retried");
     }
 
     #[test]

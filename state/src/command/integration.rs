@@ -74,7 +74,7 @@ impl State {
             IntegrationAction::LineTest(action) => self.line_test_action(step, action),
             IntegrationAction::ObjectStore(store, action) => self.object_store_action(step, store, action),
             IntegrationAction::NoteRecovery => {
-                self.integrations.recovered_at.get_or_insert(step.position);
+                self.archive.recovered_at.get_or_insert(step.position);
                 Ok(Reply::Done)
             }
             IntegrationAction::NoteError(counterpart, error) => {

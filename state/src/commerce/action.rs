@@ -264,7 +264,7 @@ impl State {
             TenantAction::SetFrozen { frozen, reason, by_operator } => {
                 freeze::set(self, step, tenant, (*frozen, reason, *by_operator))?;
             }
-            TenantAction::Take(allowance) => allowance.take(self, tenant)?,
+            TenantAction::Take(allowance) => allowance.take(&self.common, &mut self.commerce, tenant)?,
             TenantAction::LiftProbation => {
                 self.update_customer(step, tenant, |customer| customer.probation = None)
             }

@@ -2,7 +2,9 @@
 
 use tandem_encoding::Record;
 
+use super::Commerce;
 use crate::bounds::DAY_MS;
+use crate::config::Common;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -45,8 +47,12 @@ impl Allowance {
 
     /// The tenant's limit. If it is `None`, nothing is counted.
     pub fn limit(self, state: &State, tenant: TenantId) -> Option<u32> {
-        let limits = state.tenant(tenant).filter(|_| state.apply_version >= 5)?.limits;
-        match (self, state.customer(tenant).probation.is_some()) {
+        self.limit_of(&state.common, &state.commerce, tenant)
+    }
+
+    fn limit_of(self, common: &Common, commerce: &Commerce, tenant: TenantId) -> Option<u32> {
+        let limits = common.tenant(tenant).filter(|_| common.apply_version >= 5)?.limits;
+        match (self, commerce.customers.get(&tenant).is_some_and(|customer| customer.probation.is_some())) {
             (Allowance::Mails, true) => limits.mails_per_day.or(Some(PROBATION_MAILS_PER_DAY)),
             (Allowance::Mails, false) => limits.mails_per_day.or(Some(MAILS_PER_DAY)),
             (Allowance::Speech, true) => limits.speech_per_day.or(Some(PROBATION_SPEECH_PER_DAY)),
@@ -55,10 +61,19 @@ impl Allowance {
     }
 
     /// Counts one use, or refuses it at the limit.
-    pub(crate) fn take(self, state: &mut State, tenant: TenantId) -> Result<(), Refusal> {
-        let Some(limit) = self.limit(state, tenant) else { return Ok(()) };
-        let day = state.time.0 / DAY_MS;
-        let today = state.customer(tenant).daily_use.filter(|known| known.day == day);
+    pub(crate) fn take(
+        self,
+        common: &Common,
+        commerce: &mut Commerce,
+        tenant: TenantId,
+    ) -> Result<(), Refusal> {
+        let Some(limit) = self.limit_of(common, commerce, tenant) else { return Ok(()) };
+        let day = common.time.0 / DAY_MS;
+        let today = commerce
+            .customers
+            .get(&tenant)
+            .and_then(|customer| customer.daily_use)
+            .filter(|known| known.day == day);
         let mut today = today.unwrap_or(DailyUse { day, ..DailyUse::default() });
         let used = match self {
             Allowance::Mails => &mut today.mails,
@@ -68,7 +83,7 @@ impl Allowance {
             return Err(Refusal::LimitReached { name: self.name().to_owned(), limit });
         }
         *used += 1;
-        state.commerce.customers.entry(tenant).or_default().daily_use = Some(today);
+        commerce.customers.entry(tenant).or_default().daily_use = Some(today);
         Ok(())
     }
 }

@@ -7,9 +7,8 @@ pub(crate) mod redirect_service;
 pub(crate) mod resale_price;
 
 use crate::billing::money::Money;
-use crate::config::{Addon, Plan, Product, ProductKind, ResaleItem, ResalePrice};
+use crate::config::{Addon, Common, Plan, Product, ProductKind, ResaleItem, ResalePrice};
 use crate::ids::TenantId;
-use crate::tables::State;
 
 /// The price of a product for one payer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -20,7 +19,7 @@ pub struct Price {
     pub porting: Money,
 }
 
-impl State {
+impl Common {
     /// A tenant's price of a product: its reseller's price, or else the list price.
     pub fn price(&self, tenant: TenantId, product: &Product) -> Price {
         self.retail_price(self.reseller(tenant), product)
@@ -28,7 +27,7 @@ impl State {
 
     /// The price of a product for the customers of a reseller, or for direct customers.
     pub fn retail_price(&self, reseller: Option<TenantId>, product: &Product) -> Price {
-        let own = self.resale_price(reseller, ResaleItem::Product, &product.name);
+        let own = resale_price(self, reseller, ResaleItem::Product, &product.name);
         Price {
             setup: own.and_then(|own| own.setup).unwrap_or(product.setup),
             monthly: own.and_then(|own| own.monthly).unwrap_or(product.monthly),
@@ -41,15 +40,11 @@ impl State {
         self.retail_plan_price(self.reseller(tenant), plan)
     }
 
-    /// Like [`State::plan_price`], for the customers of a reseller, or for direct customers.
+    /// Like [`crate::config::Common::plan_price`], for the customers of a reseller, or for direct customers.
     pub fn retail_plan_price(&self, reseller: Option<TenantId>, plan: &Plan) -> (Money, Money) {
-        let own = self.resale_price(reseller, ResaleItem::Plan, &plan.name);
+        let own = resale_price(self, reseller, ResaleItem::Plan, &plan.name);
         let per_extension = own.and_then(|own| own.per_extension).unwrap_or(plan.per_extension);
         (own.and_then(|own| own.monthly).unwrap_or(plan.monthly), per_extension)
-    }
-
-    fn resale_price(&self, reseller: Option<TenantId>, kind: ResaleItem, name: &str) -> Option<&ResalePrice> {
-        self.find::<ResalePrice>(reseller?, name).filter(|price| price.kind == kind)
     }
 
     /// The products that can be ordered in a currency.
@@ -68,4 +63,13 @@ impl State {
     pub fn addon_products(&self, tenant: TenantId) -> impl Iterator<Item = &Product> {
         self.all_of::<Addon>(tenant).filter_map(|addon| self.find(TenantId::PROVIDER, &addon.product))
     }
+}
+
+fn resale_price<'a>(
+    common: &'a Common,
+    reseller: Option<TenantId>,
+    kind: ResaleItem,
+    name: &str,
+) -> Option<&'a ResalePrice> {
+    common.find::<ResalePrice>(reseller?, name).filter(|price| price.kind == kind)
 }

@@ -157,17 +157,17 @@ impl State {
         let customer = self.customer(tenant);
         let may_be_callback = direction == CallDirection::Inbound
             && (customer.callback_until.is_some_and(|until| self.time < until)
-                || self.emergency_calls.of_tenant(tenant).next().is_some());
+                || self.emergency.calls.of_tenant(tenant).next().is_some());
         customer.standing() >= Standing::Suspended && !may_be_callback && !self.is_emergency(tenant, to)
     }
 
     pub(crate) fn allow_emergency_callback(&mut self, tenant: TenantId) {
         // A STIR/SHAKEN policy can reject any tenant's calls, also those of a tenant without a row.
-        if !self.config.stir_shaken.is_empty() {
+        if !self.config().stir_shaken.is_empty() {
             self.commerce.customers.entry(tenant).or_default();
         }
         if let Some(customer) = self.commerce.customers.get_mut(&tenant) {
-            customer.callback_until = Some(self.time.plus_ms(DAY_MS));
+            customer.callback_until = Some(self.common.time.plus_ms(DAY_MS));
         }
     }
 
@@ -228,7 +228,7 @@ impl State {
                 port.id
             )));
         }
-        let pending = self.orders(tenant).filter(|order| order.state == OrderState::Pending);
+        let pending = self.orders_of(tenant).filter(|order| order.state == OrderState::Pending);
         for id in pending.map(|order| order.id).collect::<Vec<_>>() {
             self.cancel_order(step, tenant, id, false)?;
         }

@@ -9,7 +9,7 @@ use super::{Standing, Topic};
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, PARTNERS_MAX};
-use crate::config::{Resource, ValidationError, check_name};
+use crate::config::{Common, Resource, ValidationError, check_name};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -115,20 +115,10 @@ impl Dunning {
 }
 
 impl State {
-    /// The dunning policy that applies to a tenant.
-    pub fn dunning_policy(&self, tenant: TenantId) -> Option<&DunningPolicy> {
-        let named =
-            self.tenant(tenant)?.account.as_ref()?.invoices.as_ref().map(|settings| &settings.dunning);
-        self.find(
-            TenantId::PROVIDER,
-            named.filter(|name| !name.is_empty()).map_or(DEFAULT_POLICY, String::as_str),
-        )
-    }
-
     /// The steps that should have been taken by `now`.
     pub(crate) fn dunning_at(&self, tenant: TenantId, now: ClusterTime) -> Dunning {
-        let now = self.nodes.clock.confirmed(now);
-        let overdue = || self.receivables(tenant).map(|(_, one)| one).filter(|one| one.due <= now);
+        let now = self.clock.confirmed(now);
+        let overdue = || self.receivables_of(tenant).map(|(_, one)| one).filter(|one| one.due <= now);
         let is_postponed = self.customer(tenant).postponed_until.is_some_and(|until| now < until);
         let oldest = overdue().map(|one| one.due).min().filter(|_| !is_postponed);
         let Some((due, policy)) = oldest.and_then(|due| Some((due, self.dunning_policy(tenant)?))) else {
@@ -156,5 +146,17 @@ impl State {
             _ if now.standing() < former.standing() => self.queue_mail(tenant, Topic::ServiceRestored),
             _ => {}
         }
+    }
+}
+
+impl Common {
+    /// The dunning policy that applies to a tenant.
+    pub fn dunning_policy(&self, tenant: TenantId) -> Option<&DunningPolicy> {
+        let named =
+            self.tenant(tenant)?.account.as_ref()?.invoices.as_ref().map(|settings| &settings.dunning);
+        self.find(
+            TenantId::PROVIDER,
+            named.filter(|name| !name.is_empty()).map_or(DEFAULT_POLICY, String::as_str),
+        )
     }
 }

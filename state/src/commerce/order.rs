@@ -206,7 +206,7 @@ impl State {
     }
 
     /// A tenant's orders, oldest first.
-    pub fn orders(&self, tenant: TenantId) -> impl DoubleEndedIterator<Item = &Order> {
+    pub fn orders_of(&self, tenant: TenantId) -> impl DoubleEndedIterator<Item = &Order> {
         super::rows_of(&self.commerce.orders, tenant)
     }
 }

@@ -267,7 +267,7 @@ impl State {
     }
 
     /// A tenant's payments, oldest first.
-    pub fn payments(&self, tenant: TenantId) -> impl DoubleEndedIterator<Item = &Payment> {
+    pub fn payments_of(&self, tenant: TenantId) -> impl DoubleEndedIterator<Item = &Payment> {
         super::rows_of(&self.commerce.payments, tenant)
     }
 

@@ -36,7 +36,7 @@ pub(crate) fn withholds(state: &mut State, step: &mut ApplyStep<'_>, change: &Co
     let Some((tenant, _)) = state.tenant_by_name(tenant) else { return false };
     let limit = if !is_allowed(state, tenant, &mail.to) {
         UNCONFIRMED_RECIPIENT
-    } else if Allowance::Mails.take(state, tenant).is_err() {
+    } else if Allowance::Mails.take(&state.common, &mut state.commerce, tenant).is_err() {
         Allowance::Mails.name()
     } else {
         return false;

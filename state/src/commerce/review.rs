@@ -41,7 +41,7 @@ impl State {
 
     /// The order of a sign-up, if its payment has not come in time.
     fn unpaid_order(&self, tenant: TenantId, now: ClusterTime) -> Option<u64> {
-        let first = self.orders(tenant).next().filter(|order| order.state == OrderState::Pending)?;
-        first.awaits_payment_until.filter(|until| *until <= self.nodes.clock.confirmed(now)).map(|_| first.id)
+        let first = self.orders_of(tenant).next().filter(|order| order.state == OrderState::Pending)?;
+        first.awaits_payment_until.filter(|until| *until <= self.clock.confirmed(now)).map(|_| first.id)
     }
 }

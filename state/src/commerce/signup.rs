@@ -9,11 +9,10 @@ use super::{NewPayment, OrderLine, Probation};
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, PARTNERS_MAX, invalid};
-use crate::config::Kind;
 use crate::config::credentials::check_url;
 use crate::config::{
-    AccountSettings, Brand, ConfigChange, DialRules, Limits, Plan, Reference, Resource, ResourceEnv, Tenant,
-    ValidationError, check_name,
+    AccountSettings, Brand, Common, ConfigChange, DialRules, Kind, Limits, Plan, Reference, Resource,
+    ResourceEnv, Tenant, ValidationError, check_name,
 };
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
@@ -231,12 +230,6 @@ pub struct Signup {
 }
 
 impl State {
-    /// The sign-up page for the `Host` header of a request.
-    pub fn signup_page_at(&self, host: &str) -> Option<&SignupPage> {
-        let claimed = |host: &str| self.index.claims.get(&(Kind::SignupPage, host.to_ascii_lowercase()));
-        claimed(host).or_else(|| claimed("*")).and_then(|(owner, name)| self.find(*owner, name))
-    }
-
     /// The page at which a tenant signed up, or else a page of its seller. It gives the URL for links in e-mails.
     pub fn signup_page_of(&self, tenant: TenantId) -> Option<&SignupPage> {
         let own = self.find(TenantId::PROVIDER, &self.customer(tenant).signup_page);
@@ -256,12 +249,12 @@ impl State {
                 limit: page.daily_limit,
             });
         }
-        if self.tenants.by_name.contains_key(&signup.tenant.name) {
+        if self.index().by_name.contains_key(&signup.tenant.name) {
             return Err(Refusal::Exists(format!("tenant {}", signup.tenant.name)));
         }
         let first = ConfigChange::tenant(signup.tenant.clone());
         self.change_all(step, std::iter::once(&first).chain(&signup.changes))?;
-        let (tenant, now, terms) = (self.tenants.last_id, step.now, page.probation);
+        let (tenant, now, terms) = (self.last_tenant, step.now, page.probation);
         let until = (terms.days > 0).then(|| now.plus_ms(u64::from(terms.days) * DAY_MS));
         self.update_customer(step, tenant, |customer| {
             (customer.signup_page, customer.signed_up) = (page.name, Some(now));
@@ -272,5 +265,13 @@ impl State {
             self.place_order(step, tenant, &signup.lines, signup.payment.is_some())?;
         }
         signup.payment.as_ref().map_or(Ok(0), |payment| self.start_payment(step, tenant, payment))
+    }
+}
+
+impl Common {
+    /// The sign-up page for the `Host` header of a request.
+    pub fn signup_page_at(&self, host: &str) -> Option<&SignupPage> {
+        let claimed = |host: &str| self.index().claims.get(&(Kind::SignupPage, host.to_ascii_lowercase()));
+        claimed(host).or_else(|| claimed("*")).and_then(|(owner, name)| self.find(*owner, name))
     }
 }

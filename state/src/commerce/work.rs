@@ -41,7 +41,7 @@ impl Work {
             Work::Order(tenant, id) => (view.order(*tenant, *id).into_iter().flat_map(|order| &order.items))
                 .find_map(|item| Some(item.line.offer.as_ref()?.supplier.as_str())),
             Work::Port(tenant, id) => view.port_order(*tenant, *id).map(|port| port.supplier.as_str()),
-            Work::Release(number) => view.commerce.numbers.get(number).map(|held| held.supplier.as_str()),
+            Work::Release(number) => view.numbers.held.get(number).map(|held| held.supplier.as_str()),
             Work::Payment(tenant, id) => view.payment(*tenant, *id).map(|payment| payment.gateway.as_str()),
             Work::DetachCard(gateway, _) => Some(gateway.as_str()),
             Work::Redirect(mac) => (view.find::<Handset>(TenantId::PROVIDER, mac))
@@ -129,9 +129,10 @@ impl State {
         }
         self.commerce.work.remove(work);
         match work {
-            Work::Release(number) => drop(self.commerce.numbers.remove(number)),
+            Work::Release(number) => drop(self.numbers.held.remove(number)),
             Work::Redirect(mac) => {
-                let since = self.index.claims.contains_key(&(Kind::Device, mac.clone())).then_some(self.time);
+                let since =
+                    self.index().claims.contains_key(&(Kind::Device, mac.clone())).then_some(self.time);
                 self.update_handset(mac, |handset| handset.redirected = since);
             }
             _ => {}

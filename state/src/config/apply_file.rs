@@ -50,7 +50,7 @@ macro_rules! file {
             /// Applying it to an empty cluster recreates the configuration. Secrets that are usable in plain text are
             /// included only `with_secrets`; otherwise that cluster generates new ones.
             pub fn export_config(&self, with_secrets: bool) -> ApplyFile {
-                let tenants = self.tenants.by_name.values().filter_map(|id| Some((*id, self.tenant(*id)?)));
+                let tenants = self.index.by_name.values().filter_map(|id| Some((*id, self.tenant(*id)?)));
                 let tenants =
                     tenants.map(|(id, tenant)| TenantSpec::export(self, id, tenant, with_secrets));
                 ApplyFile {

@@ -49,7 +49,9 @@ macro_rules! by_kind {
                     $(Kind::$type => self.remove_one::<$type>(step, tenant, key),)*
                 }
             }
+        }
 
+        impl Common {
             fn remove_all_of(&mut self, tenant: TenantId) {
                 $(
                     let keys: Vec<String> =
@@ -137,19 +139,6 @@ impl State {
         }
     }
 
-    /// Resolves a tenant's name to its ID. An empty name is the provider.
-    pub(super) fn owner(&self, tenant: &str) -> Result<TenantId, Refusal> {
-        let known =
-            if tenant.is_empty() { Some(&TenantId::PROVIDER) } else { self.tenants.by_name.get(tenant) };
-        known.copied().ok_or_else(|| Refusal::NoTenant(excerpt(tenant)))
-    }
-
-    fn new_tenant(&mut self) -> Result<TenantId, Refusal> {
-        let next = self.tenants.last_id.0.checked_add(1).ok_or_else(|| invalid("tenants", "ids ran out"))?;
-        self.tenants.last_id = TenantId(next);
-        Ok(self.tenants.last_id)
-    }
-
     fn put_one<T: ResourceTable>(
         &mut self,
         step: &mut ApplyStep<'_>,
@@ -167,10 +156,10 @@ impl State {
         {
             return Err(Refusal::Taken {
                 what: format!("{} {claim}", T::CLAIM),
-                owner: self.name_of(*owner),
+                owner: name_of(&self.common, *owner),
             });
         }
-        let id = if T::IS_TENANT && known.is_err() { self.new_tenant()? } else { known? };
+        let id = if T::IS_TENANT && known.is_err() { new_tenant(&mut self.common)? } else { known? };
         if id == TenantId::PROVIDER && !T::PROVIDER_OWNED {
             return Err(Refusal::NoTenant(String::new()));
         }
@@ -229,7 +218,7 @@ impl State {
             && self.apply_version >= 5
             && submitted.claim().is_some()
         {
-            self.tenants.did_added_at.insert(submitted.key().to_owned(), step.position);
+            self.numbers.added_at.insert(submitted.key().to_owned(), step.position);
         }
         if T::KIND == Kind::CdrFeed {
             self.sync_feed_positions();
@@ -273,7 +262,7 @@ impl State {
         match T::KIND {
             Kind::CdrFeed => self.sync_feed_positions(),
             Kind::Trunk => self.remove_trunk_health(key),
-            Kind::Number => drop(self.tenants.address_registrations.remove(&(id, key.to_owned()))),
+            Kind::Number => drop(self.emergency.addresses.remove(&(id, key.to_owned()))),
             Kind::Extension => drop(self.queues.agents.remove(&(id, key.to_owned()))),
             _ => {}
         }
@@ -298,8 +287,8 @@ impl State {
 
     /// Removes a tenant with all its resources.
     fn remove_tenant(&mut self, step: &mut ApplyStep<'_>, name: &str) -> Result<Change, Refusal> {
-        let id = self.tenants.by_name.get(name).copied().ok_or_else(|| Refusal::NoTenant(excerpt(name)))?;
-        if self.tenants.usage.get(&id).is_some_and(|usage| usage.calls > 0) {
+        let id = self.index.by_name.get(name).copied().ok_or_else(|| Refusal::NoTenant(excerpt(name)))?;
+        if self.calls.count_of(id) > 0 {
             return Err(Refusal::Busy(format!("tenant {name}")));
         }
         if let Some(why) = self.unsettled_reason(id) {
@@ -331,11 +320,6 @@ impl State {
         Ok(Some((id, "remove", format!("tenant {name}"))))
     }
 
-    fn name_of(&self, owner: TenantId) -> String {
-        self.tenant(owner)
-            .map_or_else(|| "the provider".to_owned(), |tenant| format!("tenant {}", tenant.name))
-    }
-
     /// Removes the registrations of a tenant, or of one of its extensions.
     fn drop_bindings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: Option<&str>) {
         self.remove_push_bindings(tenant, number, |_| true);
@@ -347,6 +331,25 @@ impl State {
             self.drop_binding(step, &row, UnbindReason::Removed);
         }
     }
+}
+
+impl Common {
+    /// Resolves a tenant's name to its ID. An empty name is the provider.
+    pub(super) fn owner(&self, tenant: &str) -> Result<TenantId, Refusal> {
+        let known =
+            if tenant.is_empty() { Some(&TenantId::PROVIDER) } else { self.index.by_name.get(tenant) };
+        known.copied().ok_or_else(|| Refusal::NoTenant(excerpt(tenant)))
+    }
+}
+
+fn new_tenant(common: &mut Common) -> Result<TenantId, Refusal> {
+    let next = common.last_tenant.0.checked_add(1).ok_or_else(|| invalid("tenants", "ids ran out"))?;
+    common.last_tenant = TenantId(next);
+    Ok(common.last_tenant)
+}
+
+fn name_of(common: &Common, owner: TenantId) -> String {
+    common.tenant(owner).map_or_else(|| "the provider".to_owned(), |tenant| format!("tenant {}", tenant.name))
 }
 
 #[cfg(test)]

@@ -175,7 +175,7 @@ impl Planner<'_> {
         let state = self.state;
         for ((id, name), tenant) in state.config.tenants.iter().filter(|((_, name), _)| !kept.contains(name))
         {
-            let busy = state.tenants.usage.get(id).is_some_and(|usage| usage.calls > 0);
+            let busy = state.calls.count_of(*id) > 0;
             self.remove((*id, name), &**tenant, busy, &self.contents(*id));
         }
     }

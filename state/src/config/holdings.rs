@@ -22,13 +22,57 @@ pub(super) enum HoldingChange {
 }
 
 impl State {
+    /// Follows a change that was made, and adds to `billed` the tenants whose fees may differ now.
+    pub(super) fn follow_change(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        change: HoldingChange,
+        billed: &mut BTreeSet<TenantId>,
+    ) {
+        match change {
+            HoldingChange::None => return,
+            HoldingChange::Device(mac) => return self.redirect_handset(&mac),
+            HoldingChange::Plan(key) => {
+                let users = self.referring_to(TenantId::PROVIDER, &Reference { kind: Kind::Plan, key });
+                return billed.extend(users.filter_map(|by| self.index.by_name.get(&by.key)));
+            }
+            HoldingChange::Tenant(Some(former)) if self.reseller(tenant) != Some(former) => {
+                self.stop_meters(former, tenant);
+            }
+            HoldingChange::NumberPut(number) => self.number_assigned(tenant, &number),
+            HoldingChange::NumberRemoved(number) => {
+                self.numbers.added_at.remove(&number);
+                self.number_released(step, tenant, &number);
+            }
+            HoldingChange::Tenant(_) | HoldingChange::Quantity => {}
+        }
+        billed.insert(tenant);
+    }
+
+    /// Releases the numbers, handsets and records of a tenant that is being removed.
+    pub(super) fn release_holdings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let numbers: Vec<String> = self.all_of::<Number>(tenant).map(|one| one.number.clone()).collect();
+        for number in &numbers {
+            self.numbers.added_at.remove(number);
+            self.emergency.addresses.remove(&(tenant, number.clone()));
+            self.number_released(step, tenant, number);
+        }
+        self.emergency.calls.remove_tenant(tenant);
+        let macs: Vec<String> = self.all_of::<Device>(tenant).map(|one| one.mac.clone()).collect();
+        macs.iter().for_each(|mac| self.redirect_handset(mac));
+        self.remove_business(step, tenant);
+    }
+}
+
+impl Common {
     pub(super) fn before_change(&self, change: &ConfigChange) -> HoldingChange {
         match change {
             ConfigChange::Put { tenant, resource } => {
-                let id = self.tenants.by_name.get(tenant).copied().unwrap_or_default();
+                let id = self.index.by_name.get(tenant).copied().unwrap_or_default();
                 match resource {
                     AnyResource::Tenant(one) => HoldingChange::Tenant(
-                        self.tenants.by_name.get(&one.name).and_then(|id| self.reseller(*id)),
+                        self.index.by_name.get(&one.name).and_then(|id| self.reseller(*id)),
                     ),
                     AnyResource::Plan(plan) => HoldingChange::Plan(plan.name.clone()),
                     AnyResource::Number(one) => HoldingChange::NumberPut(one.number.clone()),
@@ -52,46 +96,35 @@ impl State {
             ConfigChange::Remove { .. } => HoldingChange::None,
         }
     }
+}
 
-    /// Follows a change that was made, and adds to `billed` the tenants whose fees may differ now.
-    pub(super) fn follow_change(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        change: HoldingChange,
-        billed: &mut BTreeSet<TenantId>,
-    ) {
-        match change {
-            HoldingChange::None => return,
-            HoldingChange::Device(mac) => return self.redirect_handset(&mac),
-            HoldingChange::Plan(key) => {
-                let users = self.referring_to(TenantId::PROVIDER, &Reference { kind: Kind::Plan, key });
-                return billed.extend(users.filter_map(|by| self.tenants.by_name.get(&by.key)));
-            }
-            HoldingChange::Tenant(Some(former)) if self.reseller(tenant) != Some(former) => {
-                self.stop_meters(former, tenant);
-            }
-            HoldingChange::NumberPut(number) => self.number_assigned(tenant, &number),
-            HoldingChange::NumberRemoved(number) => {
-                self.tenants.did_added_at.remove(&number);
-                self.number_released(step, tenant, &number);
-            }
-            HoldingChange::Tenant(_) | HoldingChange::Quantity => {}
+impl State {
+    /// Updates the tables after a resource was created, changed or removed.
+    pub(crate) fn follow_integration(&mut self, owner: TenantId, kind: Kind, key: &str) {
+        self.forget_errors(owner, kind, key);
+        self.follow_speech(owner, kind, key);
+        self.follow_push_service(kind, key);
+        match kind {
+            Kind::Webhook => self.follow_webhook(owner, key),
+            Kind::ObjectStore => self.follow_object_store(key),
+            Kind::IdentityProvider => self.prune_links(owner),
+            Kind::User => self.follow_user(owner, key),
+            _ => {}
         }
-        billed.insert(tenant);
+        self.follow_crm(owner, kind, key);
+        self.follow_chat(owner, kind, key);
     }
 
-    /// Releases the numbers, handsets and records of a tenant that is being removed.
-    pub(super) fn release_holdings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let numbers: Vec<String> = self.all_of::<Number>(tenant).map(|one| one.number.clone()).collect();
-        for number in &numbers {
-            self.tenants.did_added_at.remove(number);
-            self.tenants.address_registrations.remove(&(tenant, number.clone()));
-            self.number_released(step, tenant, number);
-        }
-        self.emergency_calls.remove_tenant(tenant);
-        let macs: Vec<String> = self.all_of::<Device>(tenant).map(|one| one.mac.clone()).collect();
-        macs.iter().for_each(|mac| self.redirect_handset(mac));
-        self.remove_business(step, tenant);
+    /// Removes the rows of a tenant that is being removed.
+    pub(crate) fn remove_integrations(&mut self, tenant: TenantId) {
+        self.forget_tenant_errors(tenant);
+        self.remove_transcripts(tenant);
+        self.remove_webhook_rows(tenant);
+        self.prune_links(tenant);
+        self.prune_links(TenantId::PROVIDER);
+        self.remove_crm_rows(tenant);
+        self.remove_sms_of(tenant);
+        self.remove_line_tests(&|link| link.owner == tenant);
+        self.remove_chat(tenant);
     }
 }

@@ -4,35 +4,26 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
-use crate::config::{Kind, Reference, ResourceTable};
+use crate::config::*;
 use crate::ids::{FileHash, TenantId};
 use crate::tables::State;
 
 /// The derived indexes of the configuration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConfigIndex {
-    /// Derived: the owner and key of the resource that holds each cluster-wide unique value, by resource type.
+    /// The tenants by name.
+    pub by_name: OrdMap<String, TenantId>,
+    /// The tokens by the SHA-256 of their secrets.
+    pub tokens: OrdMap<([u8; 32], TenantId, String), ()>,
+    /// The owner and key of the resource that holds each cluster-wide unique value, by resource type.
     pub claims: OrdMap<(Kind, String), (TenantId, String)>,
-    /// Derived: the references between resources, as (owner, target, referrer).
+    /// The references between resources, as (owner, target, referrer).
     pub references: OrdMap<(TenantId, Reference, Reference), ()>,
-    /// Derived: the customers of each reseller, by the reseller's name.
+    /// The customers of each reseller, by the reseller's name.
     pub customers: OrdMap<(String, TenantId), ()>,
 }
 
 impl State {
-    /// Looks up a tenant's resource by its key.
-    pub fn find<T: ResourceTable>(&self, tenant: TenantId, key: &str) -> Option<&T> {
-        // Most tables are empty in most clusters, and a lookup allocates its key.
-        let rows = Some(T::rows(&self.config)).filter(|rows| !rows.is_empty())?;
-        rows.get(&(tenant, key.to_owned())).map(|one| &**one)
-    }
-
-    /// A tenant's resources of one type, in key order.
-    pub fn all_of<T: ResourceTable>(&self, tenant: TenantId) -> impl Iterator<Item = &T> {
-        let rows = T::rows(&self.config).range((tenant, String::new())..);
-        rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
-    }
-
     /// The hashes of all files that resources refer to. The nodes or an object store must keep these files.
     pub fn files(&self) -> impl Iterator<Item = FileHash> {
         self.movable_files().map(|(hash, _)| hash).chain(self.unmovable_files())
@@ -44,12 +35,52 @@ impl State {
         objects
             .chain(self.config.rate_tables.values().map(|table| table.file))
             .chain(self.config.system_prompts.values().map(|prompt| prompt.hash))
-            .chain(self.integrations.transcripts.values().filter_map(|transcript| transcript.file))
+            .chain(self.speech.transcripts.values().filter_map(|transcript| transcript.file))
             .chain(self.config.invoices.values().map(|invoice| invoice.document))
             .chain(self.config.invoices.values().filter_map(|invoice| invoice.pdf))
             .chain(
                 self.commerce.ports.values().flat_map(|port| &port.documents).map(|document| document.file),
             )
+    }
+}
+
+macro_rules! all_resources {
+    ($($number:tt $list:ident $type:ident,)*) => {
+        impl Common {
+            pub(crate) fn rebuild_references(&mut self) {
+                self.index = ConfigIndex::default();
+                self.index.by_name = self.config.tenants.keys().map(|(id, name)| (name.clone(), *id)).collect();
+                $(
+                    for ((tenant, _), one) in &self.config.$list.clone() {
+                        self.index_references(*tenant, &**one);
+                    }
+                )*
+            }
+
+            /// Whether a reference resolves to a resource that the tenant owns or can use.
+            pub(crate) fn has(&self, tenant: TenantId, reference: &Reference) -> bool {
+                match reference.kind {
+                    $(Kind::$type => self.find::<$type>(reference.kind.owner(tenant), &reference.key).is_some(),)*
+                }
+            }
+        }
+    };
+}
+
+crate::for_each_resource!(all_resources);
+
+impl Common {
+    /// Looks up a tenant's resource by its key.
+    pub fn find<T: ResourceTable>(&self, tenant: TenantId, key: &str) -> Option<&T> {
+        // Most tables are empty in most clusters, and a lookup allocates its key.
+        let rows = Some(T::rows(&self.config)).filter(|rows| !rows.is_empty())?;
+        rows.get(&(tenant, key.to_owned())).map(|one| &**one)
+    }
+
+    /// A tenant's resources of one type, in key order.
+    pub fn all_of<T: ResourceTable>(&self, tenant: TenantId) -> impl Iterator<Item = &T> {
+        let rows = T::rows(&self.config).range((tenant, String::new())..);
+        rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
     }
 
     /// The tenant's resources that refer to `to`.
@@ -68,7 +99,7 @@ impl State {
     pub(crate) fn put_resource<T: ResourceTable>(&mut self, tenant: TenantId, now: T) -> Option<Arc<T>> {
         let former = self.take_resource::<T>(tenant, now.key());
         if T::IS_TENANT {
-            self.tenants.by_name.insert(now.key().to_owned(), tenant);
+            self.index.by_name.insert(now.key().to_owned(), tenant);
         }
         self.index_references(tenant, &now);
         T::rows_mut(&mut self.config).insert((tenant, now.key().to_owned()), Arc::new(now));
@@ -78,7 +109,7 @@ impl State {
     pub(crate) fn take_resource<T: ResourceTable>(&mut self, tenant: TenantId, key: &str) -> Option<Arc<T>> {
         let former = T::rows_mut(&mut self.config).remove(&(tenant, key.to_owned()))?;
         if T::IS_TENANT {
-            self.tenants.by_name.remove(key);
+            self.index.by_name.remove(key);
         }
         if let Some(claim) = former.claim() {
             self.index.claims.remove(&(T::KIND, claim.to_owned()));
@@ -87,7 +118,7 @@ impl State {
             self.index.customers.remove(&(reseller.to_owned(), tenant));
         }
         if let Some(hash) = former.secret_hash() {
-            self.tenants.tokens.remove(&(hash, tenant, key.to_owned()));
+            self.index.tokens.remove(&(hash, tenant, key.to_owned()));
         }
         for to in former.refers_to() {
             let by = Reference { kind: T::KIND, key: key.to_owned() };
@@ -104,7 +135,7 @@ impl State {
             self.index.customers.insert((reseller.to_owned(), tenant), ());
         }
         if let Some(hash) = one.secret_hash() {
-            self.tenants.tokens.insert((hash, tenant, one.key().to_owned()), ());
+            self.index.tokens.insert((hash, tenant, one.key().to_owned()), ());
         }
         for to in one.refers_to() {
             let by = Reference { kind: T::KIND, key: one.key().to_owned() };

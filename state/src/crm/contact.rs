@@ -133,7 +133,7 @@ impl Resource for Contact {
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
-        let book = state.integrations.crm.books.get(&tenant).map(|book| &book.of_contact);
+        let book = state.crms.books.get(&tenant).map(|book| &book.of_contact);
         if book.is_none_or(|book| book.len() < CONTACTS_PER_TENANT_MAX || book.contains_key(&self.id)) {
             return Ok(());
         }
@@ -145,7 +145,7 @@ impl Resource for Contact {
 
 /// The numbers of one phone book.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct NumberIndex {
+pub struct NumberIndex {
     of_contact: OrdMap<String, Vec<String>>,
     /// Pairs of a number and a contact's ID.
     by_number: OrdSet<(String, String)>,
@@ -166,7 +166,7 @@ fn spellings(number: &str, rules: Option<&DialRules>) -> Vec<String> {
 impl State {
     /// The contact with this number. Of several, the first by ID.
     pub fn contact_with_number(&self, tenant: TenantId, number: &str) -> Option<&Contact> {
-        let book = self.integrations.crm.books.get(&tenant)?;
+        let book = self.crms.books.get(&tenant)?;
         let rules = self.tenant(tenant)?.dial_rules.as_ref();
         spellings(number, rules).into_iter().find_map(|spelling| {
             let (found, id) = book.by_number.range((spelling.clone(), String::new())..).next()?;
@@ -175,7 +175,7 @@ impl State {
     }
 
     pub(super) fn index_contact(&mut self, tenant: TenantId, id: &str) {
-        let mut book = self.integrations.crm.books.remove(&tenant).unwrap_or_default();
+        let mut book = self.crms.books.remove(&tenant).unwrap_or_default();
         for number in book.of_contact.remove(id).unwrap_or_default() {
             book.by_number.remove(&(number, id.to_owned()));
         }
@@ -185,13 +185,13 @@ impl State {
             book.of_contact.insert(id.to_owned(), numbers);
         }
         if !book.of_contact.is_empty() {
-            self.integrations.crm.books.insert(tenant, book);
+            self.crms.books.insert(tenant, book);
         }
     }
 
     pub(crate) fn rebuild_phone_books(&mut self) {
-        self.integrations.crm.books.clear();
-        let contacts = self.config.contacts.clone();
+        self.crms.books.clear();
+        let contacts = self.config().contacts.clone();
         contacts.keys().for_each(|(tenant, id)| self.index_contact(*tenant, id));
     }
 }
@@ -215,7 +215,7 @@ mod tests {
 
     #[test]
     fn a_caller_is_found_by_any_spelling_until_the_contact_changes() {
-        let (mut state, acme) = (State { apply_version: 4, ..started() }, TenantId(1));
+        let (mut state, acme) = (started().at_version(4), TenantId(1));
         let rules =
             serde_json::from_str(r#"{"country": "44", "international": "00", "national": "0"}"#).unwrap();
         let tenant = Tenant { dial_rules: Some(rules), ..state.tenant(acme).unwrap().clone() };

@@ -2,8 +2,9 @@
 
 use tandem_encoding::Record;
 
-use super::Crm;
+use super::{Crm, Crms};
 use crate::calls::{CallDirection, Cdr};
+use crate::config::Common;
 use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -32,18 +33,14 @@ pub enum CallStage {
 }
 
 impl State {
-    pub(super) fn logs_calls_to(&self, tenant: TenantId, crm: &str) -> bool {
-        self.find::<Crm>(tenant, crm).is_some_and(|crm| crm.log_calls)
-    }
-
     /// Extends the cursors of the tenant's CRMs over the CDR with this sequence number.
     pub(crate) fn queue_for_crms(&mut self, cdr: &Cdr, sequence: u64) {
-        if self.config.crms.is_empty() || cdr.direction == CallDirection::Internal {
+        if self.config().crms.is_empty() || cdr.direction == CallDirection::Internal {
             return;
         }
         let crms = self.all_of::<Crm>(cdr.tenant).filter(|crm| crm.log_calls);
         for crm in crms.map(|crm| crm.name.clone()).collect::<Vec<String>>() {
-            let cursor = self.integrations.crm.cursors.entry((cdr.tenant, crm));
+            let cursor = self.crms.cursors.entry((cdr.tenant, crm));
             cursor.or_insert(LogCursor { next: sequence, until: 0 }).until = sequence.saturating_add(1);
         }
     }
@@ -55,15 +52,15 @@ impl State {
         next: u64,
         call: Option<CallId>,
     ) -> Outcome {
-        let (tables, key) = (&mut self.integrations.crm, (tenant, crm.to_owned()));
+        let key = (tenant, crm.to_owned());
         if let Some(call) = call {
-            tables.announced.remove(&(tenant, crm.to_owned(), call));
+            self.crms.announced.remove(&(tenant, crm.to_owned(), call));
         }
-        let Some(cursor) = tables.cursors.get_mut(&key) else { return Ok(Reply::Done) };
+        let Some(cursor) = self.crms.cursors.get_mut(&key) else { return Ok(Reply::Done) };
         cursor.next = cursor.next.max(next);
         if cursor.next >= cursor.until {
-            tables.cursors.remove(&key);
-            self.forget_announced(tenant, crm, |state, call| !state.calls.active.contains_key(&call));
+            self.crms.cursors.remove(&key);
+            self.crms.forget_announced(tenant, crm, |call| !self.calls.active.contains_key(&call));
         }
         Ok(Reply::Done)
     }
@@ -71,11 +68,11 @@ impl State {
     pub(super) fn note_announced(&mut self, key: (TenantId, String, CallId), stage: CallStage) -> Outcome {
         let (tenant, crm, call) = &key;
         let is_unlogged = self.calls.active.get(call).is_some_and(|call| call.tenant == *tenant)
-            || self.integrations.crm.cursors.contains_key(&(*tenant, crm.clone()));
+            || self.crms.cursors.contains_key(&(*tenant, crm.clone()));
         if !is_unlogged || !self.logs_calls_to(*tenant, crm) {
             return Ok(Reply::Done);
         }
-        let announced = &mut self.integrations.crm.announced;
+        let announced = &mut self.crms.announced;
         if announced.len() >= ANNOUNCED_MAX && !announced.contains_key(&key) {
             let limit = u32::try_from(ANNOUNCED_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "calls announced to CRMs".to_owned(), limit });
@@ -86,15 +83,23 @@ impl State {
     }
 
     pub(super) fn end_crm_log(&mut self, tenant: TenantId, crm: &str) {
-        self.integrations.crm.cursors.remove(&(tenant, crm.to_owned()));
-        self.forget_announced(tenant, crm, |_, _| true);
+        self.crms.cursors.remove(&(tenant, crm.to_owned()));
+        self.crms.forget_announced(tenant, crm, |_| true);
     }
+}
 
-    fn forget_announced(&mut self, tenant: TenantId, crm: &str, is_over: fn(&State, CallId) -> bool) {
-        let rows = self.integrations.crm.announced.range((tenant, crm.to_owned(), CallId(0))..);
+impl Common {
+    pub(super) fn logs_calls_to(&self, tenant: TenantId, crm: &str) -> bool {
+        self.find::<Crm>(tenant, crm).is_some_and(|crm| crm.log_calls)
+    }
+}
+
+impl Crms {
+    fn forget_announced(&mut self, tenant: TenantId, crm: &str, is_over: impl Fn(CallId) -> bool) {
+        let rows = self.announced.range((tenant, crm.to_owned(), CallId(0))..);
         let rows = rows.map(|(key, _)| key).take_while(|(of, name, _)| *of == tenant && name == crm);
-        for key in rows.filter(|(.., call)| is_over(self, *call)).cloned().collect::<Vec<_>>() {
-            self.integrations.crm.announced.remove(&key);
+        for key in rows.filter(|(.., call)| is_over(*call)).cloned().collect::<Vec<_>>() {
+            self.announced.remove(&key);
         }
     }
 }
@@ -131,10 +136,10 @@ mod tests {
             (missed_call(5), Some((4, 5))),
             (put(Crm { log_calls: false, ..crm }), None),
         ];
-        let mut state = State { apply_version: 4, ..started() };
+        let mut state = started().at_version(4);
         for ((command, expected), seq) in script.into_iter().zip(90..) {
             run(&mut state, propose(1, seq, command));
-            let cursor = state.integrations.crm.cursors.values().next();
+            let cursor = state.crms.cursors.values().next();
             assert_eq!(cursor.map(|cursor| (cursor.next, cursor.until)), expected, "{seq}");
         }
     }

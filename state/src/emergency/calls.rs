@@ -129,10 +129,6 @@ impl RecentCalls {
         self.0.values()
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&(TenantId, CallId), &EmergencyCall)> {
-        self.0.iter()
-    }
-
     pub fn get(&self, tenant: TenantId, id: CallId) -> Option<&EmergencyCall> {
         self.0.get(&(tenant, id))
     }
@@ -191,7 +187,7 @@ impl RecentCalls {
 
 pub(crate) fn apply_report(state: &mut State, step: &mut ApplyStep<'_>, call: &EmergencyCall) -> Outcome {
     state.tenant(call.tenant).ok_or_else(|| Refusal::NoTenant(call.tenant.to_string()))?;
-    if let Some(event) = state.emergency_calls.record(call, step.origin.node, step.now) {
+    if let Some(event) = state.emergency.calls.record(call, step.origin.node, step.now) {
         step.event(Some(call.tenant), event);
     }
     Ok(Reply::Done)

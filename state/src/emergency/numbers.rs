@@ -1,7 +1,7 @@
 //! The emergency numbers of a tenant.
 
 use super::SINCE;
-use crate::config::{DialRules, Number};
+use crate::config::{Common, DialRules, Number};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -68,10 +68,10 @@ pub fn of_rules(rules: &DialRules) -> impl Iterator<Item = &str> {
 
 /// The number for the carrier, if `dialled` is an emergency number of the tenant. A listed number always is one. A
 /// country's default, or a number behind an outside-line prefix, is one unless it is an internal number.
-pub fn resolve<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Option<&'a str> {
-    let rules = state.tenant(tenant)?.dial_rules.as_ref()?;
+pub fn resolve<'a>(common: &Common, tenant: TenantId, dialled: &'a str) -> Option<&'a str> {
+    let rules = common.tenant(tenant)?.dial_rules.as_ref()?;
     let is_listed = rules.emergency.iter().any(|number| number == dialled);
-    if state.apply_version < SINCE {
+    if common.apply_version < SINCE {
         return is_listed.then_some(dialled);
     }
     let is_known = |number: &str| of_rules(rules).any(|known| known == number);
@@ -82,11 +82,11 @@ pub fn resolve<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Option<
     }
     let number =
         Some(dialled).filter(|dialled| is_known(dialled)).or_else(|| bare.find(|bare| is_known(bare)))?;
-    (!is_internal(state, tenant, dialled)).then_some(number)
+    (!is_internal(common, tenant, dialled)).then_some(number)
 }
 
-fn is_internal(state: &State, tenant: TenantId, number: &str) -> bool {
-    state.extension(tenant, number).is_some() || state.find::<Number>(tenant, number).is_some()
+fn is_internal(common: &Common, tenant: TenantId, number: &str) -> bool {
+    common.extension(tenant, number).is_some() || common.find::<Number>(tenant, number).is_some()
 }
 
 /// The internal numbers that are emergency numbers too, each with whether a call to it is an emergency call.

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use imbl::OrdMap;
 use serde_json::{Value, json};
 use tandem_encoding::Record;
 
@@ -20,8 +19,6 @@ use crate::tables::State;
 
 /// The most DIDs that an alert names.
 const NAMED_MAX: usize = 10;
-
-pub(crate) type AddressRegistrations = OrdMap<(TenantId, String), AddressRegistration>;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub enum RegistrationStage {
@@ -98,14 +95,14 @@ impl<'a> DidAddress<'a> {
     pub fn of(state: &'a State, tenant: TenantId, number: &str) -> Option<DidAddress<'a>> {
         let did = state.find::<Number>(tenant, number)?;
         let address = wanted(did, &by_callback(state, tenant, Some(number)))?;
-        let row = state.tenants.address_registrations.get(&(tenant, number.to_owned()));
+        let row = state.emergency.addresses.get(&(tenant, number.to_owned()));
         Some(DidAddress { state, tenant, number: &did.number, address, row })
     }
 
     /// A tenant's DIDs whose address is not registered.
     pub fn unregistered(state: &'a State, tenant: TenantId) -> impl Iterator<Item = DidAddress<'a>> {
         let locations = by_callback(state, tenant, None);
-        let rows = state.tenants.address_registrations.range((tenant, String::new())..);
+        let rows = state.emergency.addresses.range((tenant, String::new())..);
         let mut rows = rows.map(|(_, row)| row).peekable();
         // Both tables have the same order, and each row has a DID (invariant 15). So one pass needs no look-ups.
         state.all_of::<Number>(tenant).filter_map(move |did| {
@@ -139,13 +136,13 @@ impl<'a> DidAddress<'a> {
             return None;
         }
         let state: &'a State = self.state;
-        let held = state.commerce.numbers.get(self.number)?;
+        let held = state.numbers.held.get(self.number)?;
         state.find::<NumberSupplier>(TenantId::PROVIDER, &held.supplier).filter(|one| one.has_api())
     }
 
     /// Whether the DID is older than this table. Its supplier can then have a newer address than Tandem.
     pub fn is_untracked(&self) -> bool {
-        self.row.is_none() && !self.state.tenants.did_added_at.contains_key(self.number)
+        self.row.is_none() && !self.state.numbers.added_at.contains_key(self.number)
     }
 
     fn to_json(self) -> Value {
@@ -215,7 +212,7 @@ pub(crate) fn apply_report(
         step.effects.push(Publication::Audit(format!("confirm emergency address of number {name}")));
     }
     let row = AddressRegistration { since: step.now, ..report.clone() };
-    state.tenants.address_registrations.insert((report.tenant, report.number.clone()), row);
+    state.emergency.addresses.insert((report.tenant, report.number.clone()), row);
     Ok(Reply::Done)
 }
 

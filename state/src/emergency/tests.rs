@@ -32,7 +32,7 @@ fn location(name: &str, callback: &str, networks: &[&str]) -> ConfigChange {
 impl Office {
     /// A British tenant with the DID [`LONDON`] for its extension 102.
     fn new(rules: Value) -> Office {
-        let mut office = Office(State { apply_version: SINCE, ..started() });
+        let mut office = Office(started().at_version(SINCE));
         let tenant = Tenant { dial_rules: serde_json::from_value(rules).unwrap(), ..tenant("acme") };
         office.configure(vec![ConfigChange::tenant(tenant), did(LONDON, "102")]);
         office
@@ -168,10 +168,10 @@ fn a_call_is_one_event_and_its_callback_and_alert_last_an_hour() {
     let mut office = Office::british();
     assert_eq!([office.report(1_000, 7, None), office.report(2_000, 7, Some(Cause::Unreachable))], [1, 0]);
     office.run(3_600_000, Command::Tick);
-    assert_eq!(office.0.emergency_calls.called_back_at(ACME, LONDON), ["101"]);
+    assert_eq!(office.0.emergency.calls.called_back_at(ACME, LONDON), ["101"]);
     assert_eq!(office.alerts(), [AlertKind::EmergencyCallFailed]);
     office.run(3_601_000, Command::Tick);
-    assert!(office.0.emergency_calls.called_back_at(ACME, LONDON).is_empty() && office.alerts().is_empty());
+    assert!(office.0.emergency.calls.called_back_at(ACME, LONDON).is_empty() && office.alerts().is_empty());
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn a_flood_is_an_alert_and_takes_only_the_tenants_share() {
     assert_eq!(office.alerts(), []);
     assert!((10..300).all(|id| office.report(1_000, id, None) == 1), "none is refused");
     assert_eq!(office.alerts(), [AlertKind::EmergencyCallFlood]);
-    assert_eq!(office.0.emergency_calls.all().count(), calls::PER_TENANT_MAX);
+    assert_eq!(office.0.emergency.calls.all().count(), calls::PER_TENANT_MAX);
 }
 
 #[test]

@@ -9,7 +9,7 @@ use super::IdentityProvider;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{check_non_blank_len, invalid};
 use crate::commerce::recipients::needs_confirmation;
-use crate::config::{ConfigChange, Kind, User, display_name};
+use crate::config::{Common, ConfigChange, Kind, User, display_name};
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -59,16 +59,10 @@ impl IdentityProvider {
 }
 
 impl State {
-    /// The user with this address and the user's owner, if an identity provider of `owner` may log that user in.
-    pub fn user_in_reach(&self, owner: TenantId, email: &str) -> Option<(TenantId, &User)> {
-        let (of, key) = self.index.claims.get(&(Kind::User, email.to_owned()))?;
-        Some((*of, self.find::<User>(*of, key)?)).filter(|_| owner == *of || owner == TenantId::PROVIDER)
-    }
-
     /// The address of the user who is linked to a subject.
     pub fn linked_user(&self, owner: TenantId, provider: &IdentityProvider, subject: &str) -> Option<&str> {
         let row = (owner, provider.subject_scope(), LinkEnd::Subject(subject.to_owned()));
-        self.integrations.identities.get(&row).map(String::as_str)
+        self.identities.links.get(&row).map(String::as_str)
     }
 
     /// The address and the subject of each linked user, in the order of the addresses.
@@ -79,7 +73,7 @@ impl State {
     ) -> impl Iterator<Item = (&str, &str)> + use<'_> {
         let first = (owner, provider.subject_scope(), LinkEnd::User(String::new()));
         let end = (owner, provider.subject_scope(), LinkEnd::Subject(String::new()));
-        self.integrations.identities.range(first..end).filter_map(|((.., end), subject)| match end {
+        self.identities.links.range(first..end).filter_map(|((.., end), subject)| match end {
             LinkEnd::User(email) => Some((email.as_str(), subject.as_str())),
             LinkEnd::Subject(_) => None,
         })
@@ -121,7 +115,7 @@ impl State {
         if self.user_in_reach(*owner, email).is_some() {
             return Ok(());
         }
-        let is_free = !self.index.claims.contains_key(&(Kind::User, email.clone()));
+        let is_free = !self.index().claims.contains_key(&(Kind::User, email.clone()));
         if self.find::<User>(*owner, email).is_some() {
             return Err(invalid("email", "is not confirmed yet; open your invitation first"));
         }
@@ -145,7 +139,7 @@ impl State {
             [(LinkEnd::User(email.to_owned()), subject), (LinkEnd::Subject(subject.to_owned()), email)];
         for (end, other) in ends {
             let known =
-                self.integrations.identities.insert((owner, provider.subject_scope(), end), other.to_owned());
+                self.identities.links.insert((owner, provider.subject_scope(), end), other.to_owned());
             if known.is_some_and(|known| known != other) {
                 return Err(invalid(
                     "email",
@@ -157,7 +151,7 @@ impl State {
     }
 
     fn unlink_user(&mut self, owner: TenantId, scope: String, email: &str) -> bool {
-        let links = &mut self.integrations.identities;
+        let links = &mut self.identities.links;
         let subject = links.remove(&(owner, scope.clone(), LinkEnd::User(email.to_owned())));
         subject.is_some_and(|subject| links.remove(&(owner, scope, LinkEnd::Subject(subject))).is_some())
     }
@@ -167,24 +161,20 @@ impl State {
         // An unconfirmed user can have the address of another owner's user, whose links stay.
         let is_in_use = self.find::<User>(owner, email).is_some()
             || self.user_in_reach(TenantId::PROVIDER, email).is_some();
-        if self.integrations.identities.is_empty() || is_in_use {
+        if self.identities.links.is_empty() || is_in_use {
             return;
         }
         for of in [owner, TenantId::PROVIDER] {
-            for scope in self.subject_scopes(of) {
+            for scope in subject_scopes(&self.common, of) {
                 self.unlink_user(of, scope, email);
             }
         }
     }
 
-    fn subject_scopes(&self, owner: TenantId) -> Vec<String> {
-        self.all_of::<IdentityProvider>(owner).map(IdentityProvider::subject_scope).collect()
-    }
-
     /// Removes an owner's links whose identity provider or user is gone.
     pub(crate) fn prune_links(&mut self, owner: TenantId) {
-        let scopes = self.subject_scopes(owner);
-        let rows = self.integrations.identities.range((owner, String::new(), LinkEnd::User(String::new()))..);
+        let scopes = subject_scopes(&self.common, owner);
+        let rows = self.identities.links.range((owner, String::new(), LinkEnd::User(String::new()))..);
         let stale =
             rows.take_while(|((of, ..), _)| *of == owner).filter_map(|((_, scope, end), _)| match end {
                 LinkEnd::User(email)
@@ -198,4 +188,16 @@ impl State {
             self.unlink_user(owner, scope, &email);
         }
     }
+}
+
+impl Common {
+    /// The user with this address and the user's owner, if an identity provider of `owner` may log that user in.
+    pub fn user_in_reach(&self, owner: TenantId, email: &str) -> Option<(TenantId, &User)> {
+        let (of, key) = self.index().claims.get(&(Kind::User, email.to_owned()))?;
+        Some((*of, self.find::<User>(*of, key)?)).filter(|_| owner == *of || owner == TenantId::PROVIDER)
+    }
+}
+
+fn subject_scopes(common: &Common, owner: TenantId) -> Vec<String> {
+    common.all_of::<IdentityProvider>(owner).map(IdentityProvider::subject_scope).collect()
 }

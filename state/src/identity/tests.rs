@@ -27,7 +27,7 @@ fn apply(state: &mut State, command: Command) -> bool {
 
 /// Ann is Acme's user. Acme, Globex and the provider each have an identity provider, and Globex's creates users.
 fn configured() -> State {
-    let mut state = State { apply_version: 4, ..started() };
+    let mut state = started().at_version(4);
     let changes = [
         ConfigChange::put("acme", User { email: ANN.into(), ..User::default() }),
         ConfigChange::put("acme", provider()),
@@ -49,7 +49,7 @@ fn link(state: &mut State, owner: TenantId, email: &str, subject: Option<&str>) 
 
 #[test]
 fn an_unconfirmed_user_neither_logs_in_nor_affects_the_links_of_the_address() {
-    let mut state = State { apply_version: 5, ..configured() };
+    let mut state = configured().at_version(5);
     assert!(link(&mut state, TenantId::PROVIDER, ANN, Some("1")));
     let unconfirmed = User { email: ANN.into(), unconfirmed: true, ..User::default() };
     assert!(apply(&mut state, configure(vec![ConfigChange::put("globex", unconfirmed)])));
@@ -60,7 +60,7 @@ fn an_unconfirmed_user_neither_logs_in_nor_affects_the_links_of_the_address() {
 
 #[test]
 fn on_probation_an_identity_provider_creates_no_user() {
-    let mut state = State { apply_version: 5, ..configured() };
+    let mut state = configured().at_version(5);
     let probation = crate::commerce::Probation { until: None, daily_spend: Default::default(), numbers: 0 };
     state.commerce.customers.entry(GLOBEX).or_default().probation = Some(probation);
     assert!(!link(&mut state, GLOBEX, "sam@acme.example", Some("1")));
@@ -108,7 +108,7 @@ fn links_go_with_their_user_their_issuer_and_their_tenant() {
             link(&mut state, ACME, ANN, Some("1")) && link(&mut state, TenantId::PROVIDER, ANN, Some("1"))
         );
         assert!(apply(&mut state, configure(vec![change])));
-        assert_eq!(state.integrations.identities.len(), rows_left);
+        assert_eq!(state.identities.links.len(), rows_left);
     }
 }
 

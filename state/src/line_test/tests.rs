@@ -64,29 +64,29 @@ fn start(run: &str) -> LineTestAction {
 
 #[test]
 fn a_link_has_a_limit_of_runs_and_keeps_those_with_results() {
-    let mut state = State { apply_version: 4, ..started() };
+    let mut state = started().at_version(4);
     assert!(apply(&mut state, 2_000, create("a", TenantId::PROVIDER)));
     assert!(apply(&mut state, 2_000, start("first")));
     let (id, run) = ("a".to_owned(), "first".to_owned());
     let measure = LineTestAction::Measure { id, run, sample: sample(1, 0), interrupted_ms: 0, is_last: true };
     assert!(apply(&mut state, 2_000, measure));
     let started = (0..STARTS_MAX).filter(|nth| apply(&mut state, 3_000, start(&nth.to_string()))).count();
-    let link = &state.integrations.line_tests["a"];
+    let link = &state.line_tests.by_id["a"];
     assert_eq!((started, link.runs.len(), link.runs[0].id.as_str()), (99, RUNS_KEPT, "first"));
 }
 
 #[test]
 fn a_link_expires_and_is_removed_later_or_with_its_reseller() {
-    let mut state = State { apply_version: 4, ..started() };
+    let mut state = started().at_version(4);
     assert!(apply(&mut state, 2_000, configure(vec![ConfigChange::tenant(tenant("partner"))])));
     assert!(apply(&mut state, 2_000, create("a", TenantId::PROVIDER)));
     assert!(!apply(&mut state, 9_000, start("late")));
     assert!(apply(&mut state, 9_001 + KEPT_MS, create("b", TenantId(2))));
-    assert_eq!(state.integrations.line_tests.keys().collect::<Vec<_>>(), ["b"]);
+    assert_eq!(state.line_tests.by_id.keys().collect::<Vec<_>>(), ["b"]);
     assert!(apply(
         &mut state,
         9_001 + KEPT_MS,
         configure(vec![ConfigChange::remove::<Tenant>("", "partner")])
     ));
-    assert!(state.integrations.line_tests.is_empty());
+    assert!(state.line_tests.by_id.is_empty());
 }

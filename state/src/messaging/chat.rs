@@ -20,6 +20,7 @@ use tandem_encoding::Record;
 
 use crate::config::{check_e164, check_name};
 use crate::ids::{ClusterTime, TenantId};
+use crate::tables::subject_tables;
 
 pub(crate) use action::is_chat;
 pub use action::{ChatAction, ChatEvent, ChatEventKind, SendChat};
@@ -36,14 +37,17 @@ pub const RATE_LIMIT: &str = "chat messages per minute";
 /// The conversations of a tenant.
 pub const CONVERSATIONS_MAX: usize = 20_000;
 
-/// The replicated tables of the chat.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ChatTables {
-    pub conversations: OrdMap<(TenantId, ConversationKey), Conversation>,
-    /// By tenant, extension and conversation.
-    pub memberships: OrdMap<(TenantId, String, ConversationKey), Membership>,
-    /// By tenant and extension.
-    pub senders: OrdMap<(TenantId, String), RateWindow>,
+subject_tables! {
+    /// The replicated tables of the chat.
+    pub struct Chat {
+        stored {
+            40 conversations: OrdMap<(TenantId, ConversationKey), Conversation>,
+            /// By tenant, extension and conversation.
+            41 memberships: OrdMap<(TenantId, String, ConversationKey), Membership>,
+            /// By tenant and extension.
+            42 senders: OrdMap<(TenantId, String), RateWindow>,
+        }
+    }
 }
 
 /// The latest minute in which an extension sent messages.

@@ -6,10 +6,9 @@ use utoipa::ToSchema;
 
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, MESSAGES_MAX, NAME_MAX, PARTY_NUMBER_MAX};
-use crate::config::{Kind, Reference, Resource, ValidationError};
+use crate::config::{Common, Kind, Reference, Resource, ValidationError};
 use crate::event::EventKind;
 use crate::ids::{CallId, ClusterTime, FileHash, TenantId};
-use crate::tables::State;
 
 /// The state machine version from which a new message has an event.
 const EVENT_SINCE: u16 = 4;
@@ -107,7 +106,7 @@ impl Resource for VoicemailMessage {
     }
 }
 
-impl State {
+impl Common {
     /// Emits `voicemail.received` for a new message, unless it is a fax.
     pub(crate) fn announce_voicemail(&self, step: &mut ApplyStep<'_>, tenant: TenantId, id: &str) {
         let message = self.find::<VoicemailMessage>(tenant, id);
@@ -123,6 +122,7 @@ mod tests {
     use super::*;
     use crate::config::ConfigChange;
     use crate::fixture::{configure, propose, run, started};
+    use crate::tables::State;
 
     fn is_announced(state: &mut State, messages: &[VoicemailMessage]) -> bool {
         let changes = messages.iter().map(|one| ConfigChange::put("acme", one.clone())).collect();
@@ -134,12 +134,12 @@ mod tests {
     fn only_a_new_voice_message_has_an_event_from_version_4() {
         let new =
             |id: &str| VoicemailMessage { id: id.into(), extension: "101".into(), ..Default::default() };
-        let mut state = State { apply_version: 4, ..started() };
+        let mut state = started().at_version(4);
         assert!(is_announced(&mut state, &[new("a")]));
         assert!(!is_announced(&mut state, &[VoicemailMessage { heard: true, ..new("a") }]));
         assert!(!is_announced(&mut state, &[VoicemailMessage { pages: 2, ..new("fax") }]));
         assert!(!is_announced(&mut state, &[new("b"), new("not an ID")]), "the command is refused");
-        assert!(!is_announced(&mut State { apply_version: 3, ..started() }, &[new("a")]));
+        assert!(!is_announced(&mut started().at_version(3), &[new("a")]));
     }
 
     #[test]

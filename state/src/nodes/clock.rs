@@ -83,7 +83,7 @@ impl ClockSteps {
 
 pub(crate) fn apply_step(state: &mut State, context: &mut ApplyStep<'_>, step: TimeStep) -> Outcome {
     let from = state.time;
-    let by_ms = state.nodes.clock.take(step, from);
+    let by_ms = state.clock.take(step, from);
     state.time = from.shifted(by_ms);
     context.now = state.time;
     if let TimeStep::Set(_) = step {

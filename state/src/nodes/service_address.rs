@@ -7,7 +7,7 @@
 use std::net::IpAddr;
 
 use crate::apply::ApplyStep;
-use crate::bounds::{ADDRESSES_MAX, invalid};
+use crate::bounds::{ADDRESSES_MAX, DISPLAY_NAME_MAX, check_len, invalid};
 use crate::event::{AddressMove, EventKind};
 use crate::ids::*;
 use crate::nodes::{NodeRecord, ServiceAddress};
@@ -164,6 +164,28 @@ impl State {
         if from != to {
             step.event(None, EventKind::AddressMoved(AddressMove { address, from, to }));
         }
+    }
+}
+
+impl State {
+    pub(crate) fn drain(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        node: NodeId,
+        on: bool,
+        reason: &str,
+    ) -> Outcome {
+        check_len("reason", reason, DISPLAY_NAME_MAX)?;
+        let record = self.nodes.records.get_mut(&node).ok_or_else(|| invalid("node", "no such node"))?;
+        record.drain_reason = if on { reason.to_owned() } else { String::new() };
+        if std::mem::replace(&mut record.draining, on) != on {
+            step.event(None, EventKind::NodeDraining(node, on));
+        }
+        match on {
+            true => self.drain_addresses(step, node),
+            false => self.return_addresses(step, node),
+        }
+        Ok(Reply::Done)
     }
 }
 

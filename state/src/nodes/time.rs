@@ -3,10 +3,9 @@
 
 use crate::apply::ApplyStep;
 use crate::bounds::EXPIRED_PER_TICK_MAX;
-use crate::event::EventKind;
+use crate::config::Common;
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::UnbindReason;
 use crate::tables::State;
 
 impl State {
@@ -20,27 +19,8 @@ impl State {
         self.extend_stream_charges(step);
         self.expire_recordings(step);
         self.expire_aging_numbers();
-        self.emergency_calls.expire(step.now);
+        self.emergency.calls.expire(step.now);
         Ok(Reply::Done)
-    }
-
-    fn expire_bindings(&mut self, step: &mut ApplyStep<'_>) {
-        for _ in 0..EXPIRED_PER_TICK_MAX {
-            let Some(((expires, tenant, number, key), ())) = self.registrations.expiries.get_min().cloned()
-            else {
-                return;
-            };
-            if expires > step.now {
-                return;
-            }
-            match self.take_binding(&(tenant, number.clone(), key.clone())) {
-                Some(binding) => {
-                    let removed = EventKind::RegistrationRemoved(Box::new(binding), UnbindReason::Expired);
-                    step.event(Some(tenant), removed);
-                }
-                None => drop(self.registrations.expiries.remove(&(expires, tenant, number, key))),
-            }
-        }
     }
 
     fn expire_keys(&mut self, step: &ApplyStep<'_>) {
@@ -53,11 +33,6 @@ impl State {
         }
     }
 
-    pub(crate) fn step_time(&mut self, to: ClusterTime) -> Outcome {
-        self.time = self.time.max(to.shifted(self.nodes.clock.offset_ms()));
-        Ok(Reply::Done)
-    }
-
     pub(crate) fn raise_apply_version(&mut self, to: u16) -> Outcome {
         if to <= self.apply_version {
             return Ok(Reply::Done);
@@ -67,6 +42,13 @@ impl State {
             return Err(Refusal::NotInForce { needs: to, current: lowest });
         }
         self.apply_version = to;
+        Ok(Reply::Done)
+    }
+}
+
+impl Common {
+    pub(crate) fn step_time(&mut self, to: ClusterTime) -> Outcome {
+        self.time = self.time.max(to.shifted(self.clock.offset_ms()));
         Ok(Reply::Done)
     }
 }
@@ -104,14 +86,14 @@ mod tests {
         assert!(
             state.registrations.bindings.is_empty()
                 && state.registrations.expiries.is_empty()
-                && state.tenants.usage.is_empty()
+                && state.registrations.per_tenant.is_empty()
         );
     }
 
     #[test]
     fn a_lost_nodes_binding_expires_one_granted_period_after_the_loss() {
         for (granted_s, is_kept) in [(60, false), (0, true)] {
-            let (mut state, mut command) = (State { apply_version: 5, ..started() }, bind("101", 1));
+            let (mut state, mut command) = (started().at_version(5), bind("101", 1));
             if let Command::Bind { binding, .. } = &mut command {
                 binding.granted_s = granted_s;
             }

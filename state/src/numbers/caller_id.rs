@@ -1,17 +1,12 @@
 //! The DID that a tenant or an extension presents. Adding a DID changes neither, so older DIDs come first.
 
-use imbl::OrdMap;
-
 use crate::config::{Number, NumberTarget};
 use crate::ids::TenantId;
 use crate::tables::State;
 
-/// The log position at which each DID was added. DIDs from before state machine version 5 have none, and are the oldest.
-pub(crate) type AddedAt = OrdMap<String, u64>;
-
 fn oldest(state: &State, tenant: TenantId, is_wanted: impl Fn(&Number) -> bool) -> Option<&str> {
     let dids = state.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+') && is_wanted(one));
-    dids.map(|did| did.number.as_str()).min_by_key(|did| state.tenants.did_added_at.get(*did))
+    dids.map(|did| did.number.as_str()).min_by_key(|did| state.numbers.added_at.get(*did))
 }
 
 /// The tenant's `main_number`, or else its oldest DID.

@@ -176,7 +176,7 @@ impl Resource for Number {
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
-        let is_claimed = state.commerce.numbers.get(&self.number).is_some_and(|held| {
+        let is_claimed = state.numbers.held.get(&self.number).is_some_and(|held| {
             held.state == NumberState::Reserved
                 || (held.state == NumberState::PortingIn && held.tenant != tenant)
         });
@@ -196,7 +196,7 @@ impl Resource for Number {
     }
 
     fn is_ordered(&self, state: &State, _: TenantId) -> bool {
-        state.commerce.numbers.get(&self.number).is_some_and(|held| held.order != 0)
+        state.numbers.held.get(&self.number).is_some_and(|held| held.order != 0)
     }
 
     fn conflicts_with(&self) -> Option<Reference> {

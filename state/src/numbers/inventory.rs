@@ -88,13 +88,13 @@ impl State {
     }
 
     pub(crate) fn held_state(&self, number: &str) -> Option<NumberState> {
-        self.commerce.numbers.get(number).map(|held| held.state)
+        self.numbers.held.get(number).map(|held| held.state)
     }
 
     /// Whether `tenant` can order a number from the provider's own stock: a free number of a range, or one that the
     /// tenant has released.
     pub fn is_in_stock_for(&self, tenant: TenantId, number: &str) -> bool {
-        match self.commerce.numbers.get(number) {
+        match self.numbers.held.get(number) {
             Some(held) => {
                 held.state == NumberState::Aging && held.tenant == tenant && !self.is_releasing(number)
             }
@@ -104,7 +104,7 @@ impl State {
 
     /// Whether the number is in the inventory, in any state.
     pub fn is_in_inventory(&self, number: &str) -> bool {
-        self.commerce.numbers.contains_key(number)
+        self.numbers.held.contains_key(number)
             || self.find_did(number).is_some()
             || self.range_of(number).is_some()
     }
@@ -116,14 +116,14 @@ impl State {
         state: NumberState,
         tenant: TenantId,
     ) -> &mut HeldNumber {
-        let held = self.commerce.numbers.entry(number.to_owned()).or_default();
-        (held.state, held.tenant, held.since) = (state, tenant, self.time);
+        let held = self.numbers.held.entry(number.to_owned()).or_default();
+        (held.state, held.tenant, held.since) = (state, tenant, self.common.time);
         held
     }
 
     /// Updates the inventory after a tenant got a DID.
     pub(crate) fn number_assigned(&mut self, tenant: TenantId, number: &str) {
-        let Some(held) = self.commerce.numbers.get(number) else { return };
+        let Some(held) = self.numbers.held.get(number) else { return };
         if matches!(held.state, NumberState::Aging | NumberState::PortedOut) {
             // A number that moves between tenants in one command still counts as ordered.
             let order = if held.since == self.time { held.order } else { 0 };
@@ -134,7 +134,7 @@ impl State {
 
     /// Starts the ageing period after a tenant lost a DID of the inventory.
     pub(crate) fn number_released(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) {
-        let (held, range) = (self.commerce.numbers.get(number), self.range_of(number));
+        let (held, range) = (self.numbers.held.get(number), self.range_of(number));
         if !held.map_or(range.is_some(), |held| held.state == NumberState::InService) {
             return;
         }
@@ -146,17 +146,17 @@ impl State {
 
     pub(crate) fn age_number(&mut self, number: &str, tenant: TenantId, until: ClusterTime) {
         self.hold_number(number, NumberState::Aging, tenant).until = Some(until);
-        self.commerce.aging.insert((until, number.to_owned()), ());
+        self.numbers.aging.insert((until, number.to_owned()), ());
     }
 
     /// Ends the ageing periods that are over.
     pub(crate) fn expire_aging_numbers(&mut self) {
-        let now = self.nodes.clock.confirmed(self.time);
+        let now = self.clock.confirmed(self.time);
         for _ in 0..EXPIRED_PER_TICK_MAX {
-            let first = self.commerce.aging.get_min().map(|(row, ())| row.clone());
+            let first = self.numbers.aging.get_min().map(|(row, ())| row.clone());
             let Some((until, number)) = first.filter(|(until, _)| *until <= now) else { return };
-            self.commerce.aging.remove(&(until, number.clone()));
-            let held = self.commerce.numbers.get(&number);
+            self.numbers.aging.remove(&(until, number.clone()));
+            let held = self.numbers.held.get(&number);
             if held.is_some_and(|held| held.state == NumberState::Aging && held.until == Some(until)) {
                 self.give_up_number(&number);
             }
@@ -165,11 +165,11 @@ impl State {
 
     /// Makes a number of a range available, or has a supplier's number released there.
     pub(crate) fn give_up_number(&mut self, number: &str) {
-        let has_supplier = self.commerce.numbers.get(number).is_some_and(|held| !held.supplier.is_empty());
+        let has_supplier = self.numbers.held.get(number).is_some_and(|held| !held.supplier.is_empty());
         if has_supplier && self.range_of(number).is_none() {
             self.queue_work(Work::Release(number.to_owned()));
         } else {
-            self.commerce.numbers.remove(number);
+            self.numbers.held.remove(number);
         }
     }
 }

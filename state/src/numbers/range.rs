@@ -8,7 +8,7 @@ use crate::billing::address::check_line;
 use crate::billing::money::Money;
 use crate::billing::rate_deck::check_currency;
 use crate::bounds::NUMBER_RANGES_MAX;
-use crate::config::{Kind, Reference, Resource, ValidationError, check_e164, check_name};
+use crate::config::{Common, Kind, Reference, Resource, ValidationError, check_e164, check_name};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -136,7 +136,7 @@ impl Resource for NumberRange {
     }
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
-        let before = state.ranges_up_to(&self.last).find(|other| other.name != self.name);
+        let before = ranges_up_to(&state.common, &self.last).find(|other| other.name != self.name);
         match before.filter(|other| other.last >= self.first) {
             Some(other) => Err(ValidationError::new("first", format!("overlaps the range {}", other.name))),
             None => Ok(()),
@@ -144,26 +144,26 @@ impl Resource for NumberRange {
     }
 }
 
-impl State {
+impl Common {
     /// The provider's range that contains a number.
     pub fn range_of(&self, number: &str) -> Option<&NumberRange> {
         let is_e164 = check_e164("number", number).is_ok();
-        self.ranges_up_to(number).next().filter(|range| is_e164 && range.contains(number))
+        ranges_up_to(self, number).next().filter(|range| is_e164 && range.contains(number))
     }
 
     /// All ranges, ordered by their first number.
     pub fn number_ranges(&self) -> impl Iterator<Item = &NumberRange> {
-        let claims = self.index.claims.range((Kind::NumberRange, String::new())..);
+        let claims = self.index().claims.range((Kind::NumberRange, String::new())..);
         let claims = claims.take_while(|((kind, _), _)| *kind == Kind::NumberRange);
         claims.filter_map(|(_, (owner, name))| self.find(*owner, name))
     }
+}
 
-    /// The ranges of numbers of this length that start at or before `number`, nearest first.
-    fn ranges_up_to<'a>(&'a self, number: &str) -> impl Iterator<Item = &'a NumberRange> + use<'a> {
-        let length = number.len();
-        let claims =
-            self.index.claims.range((Kind::NumberRange, String::new())..=(Kind::NumberRange, number.into()));
-        let claims = claims.rev().filter(move |((_, first), _)| first.len() == length);
-        claims.filter_map(|(_, (owner, name))| self.find(*owner, name))
-    }
+/// The ranges of numbers of this length that start at or before `number`, nearest first.
+fn ranges_up_to<'a>(common: &'a Common, number: &str) -> impl Iterator<Item = &'a NumberRange> + use<'a> {
+    let length = number.len();
+    let claims =
+        common.index().claims.range((Kind::NumberRange, String::new())..=(Kind::NumberRange, number.into()));
+    let claims = claims.rev().filter(move |((_, first), _)| first.len() == length);
+    claims.filter_map(|(_, (owner, name))| common.find(*owner, name))
 }

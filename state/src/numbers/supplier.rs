@@ -164,7 +164,7 @@ impl Resource for NumberSupplier {
     }
 
     fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        let (number, _) = state.commerce.numbers.iter().find(|(_, held)| held.supplier == self.name)?;
+        let (number, _) = state.numbers.held.iter().find(|(_, held)| held.supplier == self.name)?;
         Some(format!("still supplies numbers, such as {number}"))
     }
 }

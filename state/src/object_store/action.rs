@@ -8,6 +8,7 @@ use super::{FilePolicy, MovedFile, StoredBackup};
 use crate::CounterpartError;
 use crate::apply::ApplyStep;
 use crate::bounds::{MESSAGES_MAX, RECORDINGS_MAX, excerpt, invalid};
+use crate::config::Common;
 use crate::ids::{ClusterTime, FileHash};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -59,13 +60,13 @@ impl State {
     ) -> Outcome {
         match action {
             ObjectStoreAction::Upload(files) => self.announce_uploads(step, store, files),
-            ObjectStoreAction::Verified(location, objects) if self.is_store_at(store, location) => {
+            ObjectStoreAction::Verified(location, objects) if is_store_at(&self.common, store, location) => {
                 objects.iter().for_each(|(id, bytes)| self.note_verified(store, *id, *bytes));
             }
             ObjectStoreAction::Release(ids) => ids.iter().for_each(|id| self.release_object(store, *id)),
             ObjectStoreAction::Deleted(ids) => ids.iter().for_each(|id| self.forget_object(store, *id)),
             ObjectStoreAction::RequestBackup => self.request_backup(store, step.now)?,
-            ObjectStoreAction::BackedUp(location, backup) if self.is_store_at(store, location) => {
+            ObjectStoreAction::BackedUp(location, backup) if is_store_at(&self.common, store, location) => {
                 self.note_backup(store, backup);
             }
             ObjectStoreAction::BackupFailed(error) => {
@@ -77,12 +78,8 @@ impl State {
         Ok(Reply::Done)
     }
 
-    fn is_store_at(&self, store: &str, location: &str) -> bool {
-        self.object_store(store).is_some_and(|store| store.location() == location)
-    }
-
     fn object_row(&self, store: &str, id: ObjectId) -> Option<MovedFile> {
-        let row = self.integrations.moved_files.get(&id.hash);
+        let row = self.object_stores.moved_files.get(&id.hash);
         row.filter(|row| row.store == store && row.serial == id.serial).cloned()
     }
 
@@ -91,7 +88,7 @@ impl State {
         {
             return;
         }
-        let rows = &mut self.integrations.moved_files;
+        let rows = &mut self.object_stores.moved_files;
         for hash in files {
             let serial = match rows.get(hash) {
                 None if rows.len() < MOVED_MAX => step.position,
@@ -108,7 +105,7 @@ impl State {
         else {
             return;
         };
-        self.integrations.moved_files.insert(id.hash, MovedFile { bytes: Some(bytes), ..row });
+        self.object_stores.moved_files.insert(id.hash, MovedFile { bytes: Some(bytes), ..row });
         self.change_contents(store, |contents| {
             contents.files = contents.files.saturating_add(1);
             contents.bytes = contents.bytes.saturating_add(bytes);
@@ -117,13 +114,13 @@ impl State {
 
     fn release_object(&mut self, store: &str, id: ObjectId) {
         if let Some(row) = self.object_row(store, id) {
-            self.integrations.moved_files.insert(id.hash, MovedFile { is_released: true, ..row });
+            self.object_stores.moved_files.insert(id.hash, MovedFile { is_released: true, ..row });
         }
     }
 
     fn forget_object(&mut self, store: &str, id: ObjectId) {
         let Some(row) = self.object_row(store, id).filter(|row| row.is_released) else { return };
-        self.integrations.moved_files.remove(&id.hash);
+        self.object_stores.moved_files.remove(&id.hash);
         if let Some(bytes) = row.bytes {
             self.change_contents(store, |contents| {
                 contents.files = contents.files.saturating_sub(1);
@@ -156,4 +153,8 @@ impl State {
             contents.backup_error.clear();
         });
     }
+}
+
+fn is_store_at(common: &Common, store: &str, location: &str) -> bool {
+    common.object_store(store).is_some_and(|store| store.location() == location)
 }

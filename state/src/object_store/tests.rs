@@ -47,12 +47,12 @@ fn act(state: &mut State, action: ObjectStoreAction) {
 
 /// A state with a store and a recording whose upload has started.
 fn uploading() -> (State, ObjectId) {
-    let mut state = State { apply_version: 4, ..started() };
+    let mut state = started().at_version(4);
     assert_eq!(put(&mut state, store()), "");
     let recording = Recording { id: "a".into(), sound: FILE, ..Recording::default() };
     assert_eq!(refusal(&mut state, configure(vec![ConfigChange::put("acme", recording)])), "");
     act(&mut state, ObjectStoreAction::Upload(vec![FILE]));
-    let serial = state.integrations.moved_files[&FILE].serial;
+    let serial = state.object_stores.moved_files[&FILE].serial;
     (state, ObjectId { hash: FILE, serial })
 }
 
@@ -159,5 +159,5 @@ fn a_restored_state_keeps_the_files_and_writes_to_no_bucket() {
     verify(&mut state, id);
     assert_eq!(state.detach_object_stores(), ["s3"]);
     act(&mut state, ObjectStoreAction::Upload(vec![FileHash([8; 32])]));
-    assert_eq!((state.integrations.moved_files.len(), totals(&state)), (1, Some((1, 100))));
+    assert_eq!((state.object_stores.moved_files.len(), totals(&state)), (1, Some((1, 100))));
 }

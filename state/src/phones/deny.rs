@@ -8,9 +8,8 @@ use utoipa::ToSchema;
 
 use super::model::{FIRMWARE_MAX, MODEL_MAX, PhoneModel, model_name, split_vendor};
 use crate::billing::address::check_line;
-use crate::config::{Resource, ValidationError, check_name};
+use crate::config::{Common, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
-use crate::tables::State;
 
 /// A rule of the deny list. The phones that match it can neither register nor call, except to emergency numbers.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -114,10 +113,10 @@ impl Resource for DeniedPhone {
     }
 }
 
-impl State {
+impl Common {
     /// The first rule that denies the phone with this `User-Agent`.
     pub fn denial_of(&self, user_agent: &str) -> Option<&DeniedPhone> {
-        if self.config.denied_phones.is_empty() {
+        if self.config().denied_phones.is_empty() {
             return None;
         }
         let phone = PhoneModel::of(user_agent);

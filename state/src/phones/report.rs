@@ -8,10 +8,10 @@ use tandem_encoding::Record;
 use super::DialogKey;
 use crate::apply::ApplyStep;
 use crate::bounds::{CALL_ID_MAX, NAME_MAX, check_len};
+use crate::config::Common;
 use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
 
 /// The audio that a party has received, as it measures it. A value is `None` if the party does not report it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
@@ -61,7 +61,7 @@ impl PhoneReport {
     }
 }
 
-impl State {
+impl Common {
     pub(crate) fn publish_phone_report(
         &self,
         step: &mut ApplyStep<'_>,

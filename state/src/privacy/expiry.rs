@@ -8,7 +8,7 @@ use crate::archive::{ArchivePayload, ArchiveRecord, Stream, StreamHead};
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, invalid};
 use crate::calls::Cdr;
-use crate::config::CdrFeed;
+use crate::config::{CdrFeed, Common};
 use crate::event::EventId;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Reply};
@@ -76,10 +76,10 @@ impl State {
     /// Returns a test of whether a record of the stream may expire: it is old enough, and no invoice, feed, CRM or
     /// webhook still needs it.
     pub fn expiry_test(&self, stream: Stream) -> impl Fn(&ArchiveRecord) -> bool {
-        let keep_ms = self.stream_retention_ms(stream).unwrap_or(u64::MAX);
+        let keep_ms = stream_retention_ms(&self.common, stream).unwrap_or(u64::MAX);
         let unfed = self.first_unfed_cdr();
-        let unlogged = self.integrations.crm.cursors.values().map(|cursor| cursor.next).min();
-        let delivered = self.integrations.webhook_backlogs.values().map(|backlog| backlog.after).min();
+        let unlogged = self.crms.cursors.values().map(|cursor| cursor.next).min();
+        let delivered = self.webhooks.backlogs.values().map(|backlog| backlog.after).min();
         move |record: &ArchiveRecord| {
             let age_ms = record.retained_since().map_or(0, |since| self.time.since_ms(since));
             let is_overdue = age_ms > keep_ms.saturating_add(GRACE_MS);
@@ -93,10 +93,6 @@ impl State {
             };
             age_ms > keep_ms && !is_needed
         }
-    }
-
-    fn stream_retention_ms(&self, stream: Stream) -> Option<u64> {
-        self.retention_ms(RetainedData::ALL.into_iter().find(|data| data.stream() == Some(stream))?)
     }
 
     /// The lowest position of the feeds that the leader delivers.
@@ -120,14 +116,14 @@ impl State {
 
     pub(super) fn expire_records(&mut self, step: &ApplyStep<'_>, expiry: &Expiry) -> Outcome {
         let Expiry { stream, from, erasure, floor, costs } = expiry;
-        let (first, end) = (floor.head.count, self.streams.get(stream).map_or(0, |head| head.count));
+        let (first, end) = (floor.head.count, self.archive.heads.get(stream).map_or(0, |head| head.count));
         let is_current =
             *from == self.privacy.first_retained(*stream) && *erasure == self.privacy.last_erasure();
         if !is_current || first <= *from || first > end {
             return Err(invalid("floor", "does not continue the expired records"));
         }
-        let is_old =
-            self.stream_retention_ms(*stream).is_some_and(|keep| step.now.since_ms(floor.until) > keep);
+        let is_old = stream_retention_ms(&self.common, *stream)
+            .is_some_and(|keep| step.now.since_ms(floor.until) > keep);
         if !is_old || (*stream == Stream::Cdrs && first > self.first_unfed_cdr()) {
             return Err(invalid("floor", "includes records that must be kept"));
         }
@@ -146,10 +142,14 @@ impl State {
     fn skip_expired_cdrs(&mut self, first: u64) {
         let feeds = self.billing.feed_positions.iter().map(|(name, next)| (name.clone(), first.max(*next)));
         self.billing.feed_positions = feeds.collect();
-        for ((tenant, crm), cursor) in &self.integrations.crm.cursors.clone() {
+        for ((tenant, crm), cursor) in &self.crms.cursors.clone() {
             if cursor.next < first {
                 let _ = self.advance_crm_log(*tenant, crm, first, None);
             }
         }
     }
+}
+
+fn stream_retention_ms(common: &Common, stream: Stream) -> Option<u64> {
+    common.retention_ms(RetainedData::ALL.into_iter().find(|data| data.stream() == Some(stream))?)
 }

@@ -2,9 +2,9 @@
 
 use super::Person;
 use crate::apply::{ApplyStep, Publication};
-use crate::calls::{Call, Party};
+use crate::calls::Party;
 use crate::config::{
-    ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall,
+    Common, ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall,
     ScheduledTarget, StoredAudio, User, VoicemailMessage,
 };
 use crate::ids::{FileHash, TenantId};
@@ -28,7 +28,7 @@ pub struct Holdings<'a> {
 }
 
 impl Person {
-    pub(super) fn is_party(&self, party: &Party) -> bool {
+    pub(crate) fn is_party(&self, party: &Party) -> bool {
         self.is_in(&party.number)
     }
 
@@ -90,23 +90,6 @@ fn without_person(extension: &Extension) -> Extension {
 }
 
 impl State {
-    pub fn holdings(&self, person: &Person) -> Holdings<'_> {
-        let tenant = person.tenant;
-        let (messages, recordings) =
-            (self.all_of::<VoicemailMessage>(tenant), self.all_of::<Recording>(tenant));
-        let (scheduled_calls, texts) =
-            (self.all_of::<ScheduledCall>(tenant), self.all_of::<InstantMessage>(tenant));
-        Holdings {
-            extension: self.extension(tenant, person.number()),
-            users: self.users_of(person).collect(),
-            contacts: self.contacts_of(person).collect(),
-            messages: messages.filter(|one| person.has_message(one)).collect(),
-            recordings: recordings.filter(|one| person.is_recorded_in(one)).collect(),
-            scheduled_calls: scheduled_calls.filter(|one| person.is_scheduled_in(one)).collect(),
-            texts: texts.filter(|one| person.is_in(&one.from) || person.is_in(&one.to)).collect(),
-        }
-    }
-
     /// Whether an open erasure covers audio that is still in a node's spool. Audio of an active call is later data.
     pub fn is_erased_audio(&self, tenant: TenantId, audio: &StoredAudio) -> bool {
         let (call, start) = audio.call_and_start();
@@ -119,31 +102,11 @@ impl State {
             })
     }
 
-    pub(super) fn users_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a User> {
-        self.all_of::<User>(person.tenant)
-            .filter(move |user| user.extension.as_deref() == Some(person.number()))
-    }
-
-    pub(super) fn contacts_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a Contact> {
-        let all = self.all_of::<Contact>(person.tenant);
-        all.filter(move |contact| contact.numbers.iter().any(|one| person.is_in(&one.number)))
-    }
-
     pub(super) fn conversations_with<'a>(
         &'a self,
         person: &Person,
     ) -> impl Iterator<Item = (&'a ConversationKey, &'a Conversation)> {
         self.tenant_conversations(person.tenant).filter(move |(key, _)| person.is_side_of(key))
-    }
-
-    /// Whether the person is in an active call, whose CDR and recording would come after an erasure.
-    pub fn is_in_call(&self, person: &Person) -> bool {
-        let has_person = |call: &Call| {
-            let attempts = call.attempts.values().flat_map(|attempt| attempt.by.iter().chain([&attempt.to]));
-            let legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg)).map(|leg| &leg.party);
-            [&call.from, &call.to].into_iter().chain(attempts).chain(legs).any(|party| person.is_party(party))
-        };
-        self.calls.active.values().any(|call| call.tenant == person.tenant && has_person(call))
     }
 
     /// Removes all of the person's rows, or none. Returns the files that they referred to.
@@ -173,9 +136,38 @@ impl State {
         let recordings = holdings.recordings.iter().map(|one| (AudioKind::Recording, &one.id, one.sound));
         let mut files = Vec::new();
         for (kind, id, sound) in messages.chain(recordings) {
-            let transcript = self.integrations.transcripts.get(&AudioKey::new(tenant, kind, id));
+            let transcript = self.speech.transcripts.get(&AudioKey::new(tenant, kind, id));
             files.extend(transcript.and_then(|transcript| transcript.file).into_iter().chain([sound]));
         }
         files
+    }
+}
+
+impl Common {
+    pub fn holdings(&self, person: &Person) -> Holdings<'_> {
+        let tenant = person.tenant;
+        let (messages, recordings) =
+            (self.all_of::<VoicemailMessage>(tenant), self.all_of::<Recording>(tenant));
+        let (scheduled_calls, texts) =
+            (self.all_of::<ScheduledCall>(tenant), self.all_of::<InstantMessage>(tenant));
+        Holdings {
+            extension: self.extension(tenant, person.number()),
+            users: self.users_of(person).collect(),
+            contacts: self.contacts_of(person).collect(),
+            messages: messages.filter(|one| person.has_message(one)).collect(),
+            recordings: recordings.filter(|one| person.is_recorded_in(one)).collect(),
+            scheduled_calls: scheduled_calls.filter(|one| person.is_scheduled_in(one)).collect(),
+            texts: texts.filter(|one| person.is_in(&one.from) || person.is_in(&one.to)).collect(),
+        }
+    }
+
+    pub(super) fn users_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a User> {
+        self.all_of::<User>(person.tenant)
+            .filter(move |user| user.extension.as_deref() == Some(person.number()))
+    }
+
+    pub(super) fn contacts_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a Contact> {
+        let all = self.all_of::<Contact>(person.tenant);
+        all.filter(move |contact| contact.numbers.iter().any(|one| person.is_in(&one.number)))
     }
 }

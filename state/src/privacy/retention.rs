@@ -7,9 +7,8 @@ use utoipa::ToSchema;
 
 use crate::archive::Stream;
 use crate::bounds::DAY_MS;
-use crate::config::{Resource, ValidationError};
+use crate::config::{Common, Resource, ValidationError};
 use crate::ids::TenantId;
-use crate::tables::State;
 
 /// The time for which one kind of data is kept, for all tenants. Data without such a rule is kept indefinitely.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -97,11 +96,11 @@ impl Resource for Retention {
     }
 }
 
-impl State {
+impl Common {
     /// The retention time in milliseconds, or `None` if the data is kept indefinitely.
     pub fn retention_ms(&self, data: RetainedData) -> Option<u64> {
         let rule = self.find::<Retention>(TenantId::PROVIDER, data.name())?;
         // Downtime ages data only once it is confirmed.
-        Some(rule.keep.0.saturating_add(self.nodes.clock.unconfirmed_ms()))
+        Some(rule.keep.0.saturating_add(self.clock.unconfirmed_ms()))
     }
 }

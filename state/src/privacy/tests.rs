@@ -12,7 +12,7 @@ const ACME: TenantId = TenantId(1);
 const DANA: &str = "+442079460321";
 
 fn british() -> State {
-    let mut state = State { apply_version: 4, ..started() };
+    let mut state = started().at_version(4);
     let rules = serde_json::from_value(json!({"country": "44", "international": "00", "national": "0"}));
     let acme = Tenant { dial_rules: Some(rules.unwrap()), ..tenant("acme") };
     let ann = Extension { name: "Ann".into(), email: "ann@acme.example".into(), ..extension("101") };
@@ -125,7 +125,7 @@ fn an_extension_stays_without_its_person_and_the_rows_of_others_stay() {
     assert_eq!(state.extension(ACME, "101"), Some(&extension("101")));
     assert_eq!(state.all_of::<VoicemailMessage>(ACME).map(|one| one.key()).collect::<Vec<_>>(), ["c"]);
     assert_eq!(state.all_of::<Recording>(ACME).map(|one| one.key()).collect::<Vec<_>>(), ["s"]);
-    assert!(state.config.mails.is_empty());
+    assert!(state.config().mails.is_empty());
     let erasure = &state.privacy.erasures[&1];
     assert_eq!(erasure.files.len(), 3);
     for record in &mut records {
@@ -137,7 +137,7 @@ fn an_extension_stays_without_its_person_and_the_rows_of_others_stay() {
 
 #[test]
 fn a_conference_recording_goes_with_any_of_its_participants() {
-    let mut state = State { apply_version: 5, ..british() };
+    let mut state = british().at_version(5);
     let (parties, participants) = (vec![party("101")], vec!["101".to_owned(), DANA.to_owned()]);
     let recording = Recording { id: "r".into(), parties, participants, ..Default::default() };
     commit(&mut state, configure(vec![ConfigChange::put("acme", recording)]));

@@ -139,7 +139,7 @@ impl Resource for PushService {
         name: "phones",
         description: "Phones. The number of phones that the service can wake. Example: `12`.",
         count: |state, _, name| {
-            let all = state.integrations.push_bindings.values();
+            let all = state.push.bindings.values();
             let own = all.filter(|one| one.address.service == name && one.last.spec.expires > state.time);
             u32::try_from(own.count()).unwrap_or(u32::MAX)
         },

@@ -10,7 +10,7 @@ use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::lifecycle::call_info;
 use crate::calls::{Attempt, Call, StepKind};
-use crate::config::{Kind, Queue, QueueAgent, QueueStrategy, Reference};
+use crate::config::{Common, Kind, Queue, QueueAgent, QueueStrategy, Reference};
 use crate::event::{CallInfo, EventKind, QueueEvent, QueueEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
@@ -258,7 +258,7 @@ impl State {
         if let Some(Absence::Paused(why)) = absence {
             check_len("absence", why, DISPLAY_NAME_MAX)?;
         }
-        self.count_available_time(tenant, number, step.now);
+        self.queues.count_available_time(tenant, number, step.now);
         let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
         agent.missed = 0;
         if agent.absence != *absence {
@@ -305,7 +305,7 @@ impl State {
                 && let Some(queued) = &mut call.queued
             {
                 for agent in &to {
-                    self.count_available_time(tenant, agent, step.now);
+                    self.queues.count_available_time(tenant, agent, step.now);
                     self.queues.agents.entry((tenant, agent.clone())).or_default().last_offered = step.now;
                 }
                 queued.stage = QueueStage::Offered(to.clone());
@@ -385,12 +385,6 @@ impl State {
         one.cloned().into_iter().collect()
     }
 
-    /// Whether the extension is an agent of any queue.
-    pub fn is_agent(&self, tenant: TenantId, number: &str) -> bool {
-        let own = Reference { kind: Kind::Extension, key: number.to_owned() };
-        self.referring_to(tenant, &own).any(|by| by.kind == Kind::Queue)
-    }
-
     /// An agent's current state and, as far as it is known, when that state began.
     pub fn agent(&self, tenant: TenantId, number: &str) -> (AgentState, ClusterTime) {
         let row = (tenant, number.to_owned());
@@ -441,6 +435,14 @@ impl State {
         waiting.sort_unstable_by_key(|(_, queued)| queued.position);
         waiting.dedup_by_key(|(_, queued)| queued.position);
         waiting
+    }
+}
+
+impl Common {
+    /// Whether the extension is an agent of any queue.
+    pub fn is_agent(&self, tenant: TenantId, number: &str) -> bool {
+        let own = Reference { kind: Kind::Extension, key: number.to_owned() };
+        self.referring_to(tenant, &own).any(|by| by.kind == Kind::Queue)
     }
 }
 

@@ -1,5 +1,6 @@
 //! Hourly queue and agent statistics. They are counted where the queue events are emitted, so the two always agree.
 
+use super::Queues;
 use crate::event::QueueEventKind;
 use crate::ids::*;
 use crate::queues::{QueueStats, StatsSubject};
@@ -43,28 +44,33 @@ impl State {
         let queue = StatsSubject::Queue(queue.to_owned());
         let agent = |number: &String| StatsSubject::Agent(number.clone());
         match what {
-            QueueEventKind::Joined => self.update_stats(tenant, &queue, since, |all| all.offered += 1),
+            QueueEventKind::Joined => self.queues.update_stats(tenant, &queue, since, |all| all.offered += 1),
             QueueEventKind::Offered { to, .. } => {
-                to.iter().for_each(|to| self.update_stats(tenant, &agent(to), now, |all| all.offered += 1));
+                to.iter()
+                    .for_each(|to| self.queues.update_stats(tenant, &agent(to), now, |all| all.offered += 1));
             }
             QueueEventKind::Missed(by) => {
-                by.iter().for_each(|by| self.update_stats(tenant, &agent(by), now, |all| all.missed += 1));
+                by.iter()
+                    .for_each(|by| self.queues.update_stats(tenant, &agent(by), now, |all| all.missed += 1));
             }
             QueueEventKind::Answered { by, in_time } => {
                 let waited_ms = now.since_ms(since);
-                self.update_stats(tenant, &agent(by), now, |all| all.answered += 1);
-                self.update_stats(tenant, &queue, since, |all| {
+                self.queues.update_stats(tenant, &agent(by), now, |all| all.answered += 1);
+                self.queues.update_stats(tenant, &queue, since, |all| {
                     (all.answered, all.in_time) = (all.answered + 1, all.in_time + u32::from(*in_time));
                     (all.waited_ms, all.longest_ms) =
                         (all.waited_ms + waited_ms, all.longest_ms.max(waited_ms));
                 });
             }
-            QueueEventKind::Left => self.update_stats(tenant, &queue, since, |all| all.left += 1),
-            QueueEventKind::Abandoned => self.update_stats(tenant, &queue, since, |all| all.missed += 1),
+            QueueEventKind::Left => self.queues.update_stats(tenant, &queue, since, |all| all.left += 1),
+            QueueEventKind::Abandoned => {
+                self.queues.update_stats(tenant, &queue, since, |all| all.missed += 1)
+            }
             QueueEventKind::Served { by, answered, wrap_up_ms } => {
                 for of in [agent(by), queue] {
-                    self.count_span(tenant, &of, (*answered, now), |all| &mut all.talked_ms);
-                    self.count_span(tenant, &of, (now, now.plus_ms(*wrap_up_ms)), |all| &mut all.wrap_up_ms);
+                    self.queues.count_span(tenant, &of, (*answered, now), |all| &mut all.talked_ms);
+                    self.queues
+                        .count_span(tenant, &of, (now, now.plus_ms(*wrap_up_ms)), |all| &mut all.wrap_up_ms);
                 }
             }
             // The caller is counted later, on answer or on finally leaving the queue.
@@ -74,6 +80,25 @@ impl State {
         }
     }
 
+    /// The tenant's queue and agent statistics for the hours that start in this range, up to the present.
+    pub fn stats_of(
+        &self,
+        tenant: TenantId,
+        (from, until): (ClusterTime, ClusterTime),
+    ) -> Vec<(ClusterTime, StatsSubject, QueueStats)> {
+        // Include the agents' available time since they were last counted.
+        let mut now = self.queues.clone();
+        let agents =
+            self.queues.agents.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
+        agents.for_each(|((_, number), _)| now.count_available_time(tenant, number, self.time));
+        let first = (tenant, from, StatsSubject::Agent(String::new()));
+        let rows =
+            now.statistics.range(first..).take_while(|((of, hour, _), _)| *of == tenant && *hour < until);
+        rows.map(|((_, hour, subject), stats)| (*hour, subject.clone(), *stats)).collect()
+    }
+}
+
+impl Queues {
     /// Updates the row of a queue or agent for the hour that contains `at`.
     fn update_stats(
         &mut self,
@@ -83,10 +108,10 @@ impl State {
         what: impl FnOnce(&mut QueueStats),
     ) {
         let row = (tenant, hour_of(at), of.clone());
-        if !self.queues.statistics.contains_key(&row) {
+        if !self.statistics.contains_key(&row) {
             self.expire_stats(tenant, ClusterTime(at.0.saturating_sub(KEPT_MS)));
         }
-        what(self.queues.statistics.entry(row).or_default());
+        what(self.statistics.entry(row).or_default());
     }
 
     /// Adds a time span to a counter, split over the hours that it covers.
@@ -107,41 +132,20 @@ impl State {
 
     fn expire_stats(&mut self, tenant: TenantId, before: ClusterTime) {
         let first = (tenant, ClusterTime(0), StatsSubject::Agent(String::new()));
-        let old =
-            |state: &State| state.queues.statistics.range(first.clone()..).next().map(|(row, _)| row.clone());
-        while let Some(row) = old(self).filter(|(of, hour, _)| *of == tenant && *hour < before) {
-            self.queues.statistics.remove(&row);
+        let rows = self.statistics.range(first..).map(|(row, _)| row.clone());
+        for row in rows.take_while(|(of, hour, _)| *of == tenant && *hour < before).collect::<Vec<_>>() {
+            self.statistics.remove(&row);
         }
     }
 
     /// Adds the time since the last count to the agent's available time, unless the agent is paused or logged out.
     pub(crate) fn count_available_time(&mut self, tenant: TenantId, number: &str, now: ClusterTime) {
-        let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
+        let agent = self.agents.entry((tenant, number.to_owned())).or_default();
         let counted = std::mem::replace(&mut agent.counted_until, now);
         if agent.absence.is_none() && counted > ClusterTime(0) {
             let of = StatsSubject::Agent(number.to_owned());
             self.count_span(tenant, &of, (counted, now), |stats| &mut stats.available_ms);
         }
-    }
-
-    /// The tenant's queue and agent statistics for the hours that start in this range, up to the present.
-    pub fn stats_of(
-        &self,
-        tenant: TenantId,
-        (from, until): (ClusterTime, ClusterTime),
-    ) -> Vec<(ClusterTime, StatsSubject, QueueStats)> {
-        // Include the agents' available time since they were last counted.
-        let mut now = self.clone();
-        let agents =
-            self.queues.agents.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
-        agents.for_each(|((_, number), _)| now.count_available_time(tenant, number, self.time));
-        let first = (tenant, from, StatsSubject::Agent(String::new()));
-        let rows = now
-            .queues
-            .statistics
-            .range(first..)
-            .take_while(|((of, hour, _), _)| *of == tenant && *hour < until);
-        rows.map(|((_, hour, subject), stats)| (*hour, subject.clone(), *stats)).collect()
     }
 }
 

@@ -9,7 +9,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
 use crate::calls::{Call, CallPhase};
-use crate::config::{Queue, Recording, RecordingMode, RecordingQuota, Resource};
+use crate::config::{Common, Queue, Recording, RecordingMode, RecordingQuota, Resource};
 use crate::event::{EventKind, RecordingEvent, RecordingEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
@@ -46,13 +46,6 @@ impl State {
         {
             self.start_recording(step, call, &quota);
         }
-    }
-
-    /// The tenant's own quota, or else that of an add-on. Without one it cannot record calls.
-    pub fn recording_quota(&self, tenant: TenantId) -> Option<RecordingQuota> {
-        self.tenant(tenant)?
-            .recording
-            .or_else(|| self.addon_products(tenant).find_map(|addon| addon.recording))
     }
 
     fn is_always_recorded(&self, call: &Call) -> bool {
@@ -192,10 +185,10 @@ impl State {
 
     /// Runs on each tick: removes old daily totals, and recordings that are past their retention time.
     pub(crate) fn expire_recordings(&mut self, step: &ApplyStep<'_>) {
-        if self.recordings.daily_ms.is_empty() && self.config.recordings.is_empty() {
+        if self.recordings.daily_ms.is_empty() && self.config().recordings.is_empty() {
             return;
         }
-        let now = self.nodes.clock.confirmed(step.now);
+        let now = self.clock.confirmed(step.now);
         let oldest = now.0 / DAY_MS;
         let outdated = |((_, day), _): &(&(TenantId, u64), &u64)| day.saturating_add(DAYS + 1) < oldest;
         let days: Vec<(TenantId, u64)> =
@@ -204,9 +197,9 @@ impl State {
             self.recordings.daily_ms.remove(&day);
         }
         let retentions =
-            self.config.tenants.iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
+            self.config().tenants.iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
         let addons = self
-            .config
+            .config()
             .addons
             .keys()
             .filter_map(|(tenant, _)| Some((*tenant, self.recording_quota(*tenant)?.keep?)));
@@ -219,6 +212,15 @@ impl State {
                 self.take_resource::<Recording>(tenant, &id);
             }
         }
+    }
+}
+
+impl Common {
+    /// The tenant's own quota, or else that of an add-on. Without one it cannot record calls.
+    pub fn recording_quota(&self, tenant: TenantId) -> Option<RecordingQuota> {
+        self.tenant(tenant)?
+            .recording
+            .or_else(|| self.addon_products(tenant).find_map(|addon| addon.recording))
     }
 }
 

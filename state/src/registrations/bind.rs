@@ -2,6 +2,7 @@
 
 use crate::apply::ApplyStep;
 use crate::bounds::*;
+use crate::config::Common;
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -28,7 +29,7 @@ impl State {
 
         let row = (requested.tenant, requested.number.clone(), requested.key.clone());
         let former = self.registrations.bindings.get_shared(&row);
-        self.check_binding_order(former.as_deref(), requested, replaces)?;
+        check_binding_order(former.as_deref(), requested, replaces)?;
         if former.is_none() {
             self.check_binding_limits(step, requested)?;
         }
@@ -75,36 +76,8 @@ impl State {
         }
     }
 
-    pub(crate) fn check_extension_exists(&self, tenant: TenantId, number: &str) -> Result<(), Refusal> {
-        if self.tenant(tenant).is_none() {
-            return Err(Refusal::NoTenant(tenant.to_string()));
-        }
-        self.extension(tenant, number).map(drop).ok_or_else(|| Refusal::NoExtension(excerpt(number)))
-    }
-
-    /// Checks the CSeq order (RFC 3261 section 10.3) first, because a retry cannot fix it. Then checks that the
-    /// proposer saw the latest revision.
-    fn check_binding_order(
-        &self,
-        former: Option<&Binding>,
-        requested: &NewBinding,
-        replaces: Option<Revision>,
-    ) -> Result<(), Refusal> {
-        let Some(former) = former else {
-            // The binding to replace has been removed since, so the proposer must re-evaluate the request.
-            return if replaces.is_some() { Err(Refusal::NoBinding) } else { Ok(()) };
-        };
-        if former.spec.call_id == requested.call_id && requested.cseq <= former.spec.cseq {
-            return Err(Refusal::OutOfOrder);
-        }
-        if replaces != Some(former.revision) {
-            return Err(Refusal::StaleRevision { current: former.revision });
-        }
-        Ok(())
-    }
-
     fn check_binding_limits(&self, step: &mut ApplyStep<'_>, requested: &NewBinding) -> Result<(), Refusal> {
-        let used = self.tenants.usage.get(&requested.tenant).map_or(0, |usage| usage.registrations);
+        let used = self.registrations.count_of(requested.tenant);
         let limit = self.tenant(requested.tenant).and_then(|tenant| tenant.limits.registrations);
         if let Some(limit) = limit
             && used >= limit
@@ -117,6 +90,35 @@ impl State {
         }
         Ok(())
     }
+}
+
+impl Common {
+    pub(crate) fn check_extension_exists(&self, tenant: TenantId, number: &str) -> Result<(), Refusal> {
+        if self.tenant(tenant).is_none() {
+            return Err(Refusal::NoTenant(tenant.to_string()));
+        }
+        self.extension(tenant, number).map(drop).ok_or_else(|| Refusal::NoExtension(excerpt(number)))
+    }
+}
+
+/// Checks the CSeq order (RFC 3261 section 10.3) first, because a retry cannot fix it. Then checks that the
+/// proposer saw the latest revision.
+fn check_binding_order(
+    former: Option<&Binding>,
+    requested: &NewBinding,
+    replaces: Option<Revision>,
+) -> Result<(), Refusal> {
+    let Some(former) = former else {
+        // The binding to replace has been removed since, so the proposer must re-evaluate the request.
+        return if replaces.is_some() { Err(Refusal::NoBinding) } else { Ok(()) };
+    };
+    if former.spec.call_id == requested.call_id && requested.cseq <= former.spec.cseq {
+        return Err(Refusal::OutOfOrder);
+    }
+    if replaces != Some(former.revision) {
+        return Err(Refusal::StaleRevision { current: former.revision });
+    }
+    Ok(())
 }
 
 /// Whether the contact, flow or path changed. A plain refresh emits no event.
@@ -141,6 +143,27 @@ pub(crate) fn check_binding(requested: &NewBinding) -> Result<(), Refusal> {
         return Err(invalid("binding.q_milli", "is above 1000"));
     }
     Ok(())
+}
+
+impl State {
+    pub(crate) fn expire_bindings(&mut self, step: &mut ApplyStep<'_>) {
+        for _ in 0..EXPIRED_PER_TICK_MAX {
+            let Some(((expires, tenant, number, key), ())) = self.registrations.expiries.get_min().cloned()
+            else {
+                return;
+            };
+            if expires > step.now {
+                return;
+            }
+            match self.take_binding(&(tenant, number.clone(), key.clone())) {
+                Some(binding) => {
+                    let removed = EventKind::RegistrationRemoved(Box::new(binding), UnbindReason::Expired);
+                    step.event(Some(tenant), removed);
+                }
+                None => drop(self.registrations.expiries.remove(&(expires, tenant, number, key))),
+            }
+        }
+    }
 }
 
 #[cfg(test)]
@@ -180,7 +203,7 @@ mod tests {
         assert_eq!((binding.revision, binding.since), (Revision(50), ClusterTime(2000)));
         assert_eq!(applied.events[0].kind, EventKind::RegistrationAdded(Box::new(binding)));
         assert_eq!(applied.events[0].tenant, Some(TenantId(1)));
-        assert_eq!(state.tenants.usage[&TenantId(1)].registrations, 1);
+        assert_eq!(state.registrations.count_of(TenantId(1)), 1);
     }
 
     #[test]
@@ -247,7 +270,7 @@ mod tests {
         assert_eq!(applied.events[0].kind.name(), "registration.removed");
         assert!(
             state.registrations.bindings.is_empty()
-                && state.tenants.usage.is_empty()
+                && state.registrations.per_tenant.is_empty()
                 && state.registrations.expiries.is_empty()
         );
     }

@@ -22,16 +22,6 @@ impl Binding {
 }
 
 impl State {
-    /// Whether the node that serves a flow holds a lease.
-    pub fn is_flow_up(&self, flow: &Flow) -> bool {
-        !self.is_down(self.holder_of(flow))
-    }
-
-    /// The site of the node that serves a flow.
-    pub fn site_of(&self, flow: &Flow) -> Option<&str> {
-        self.nodes.records.get(&self.holder_of(flow)).map(|node| node.site.as_str())
-    }
-
     /// One binding for each phone of an extension, in key order: the newest one whose node is up, if there is any.
     pub fn phones_of(&self, tenant: TenantId, number: &str) -> Vec<&Binding> {
         let rank = |binding: &Binding| (self.is_flow_up(&binding.spec.flow), binding.revision);
@@ -99,7 +89,7 @@ mod tests {
 
     /// The node of a leg's flow after the loss of node 1, at which the leg's phone `urn:a` is connected.
     fn flow_node_after_loss(apply_version: u16, instance_at_node_2: &str) -> NodeId {
-        let mut state = State { apply_version, ..started() };
+        let mut state = started().at_version(apply_version);
         register(&mut state, 1, "urn:a");
         register(&mut state, 2, instance_at_node_2);
         run(&mut state, propose(2, 200, create_call(2)));

@@ -13,18 +13,18 @@ impl State {
         tenant: TenantId,
         is_own: &dyn Fn(&str) -> bool,
     ) {
-        for (id, sms) in &self.integrations.sms.outbound.clone() {
+        for (id, sms) in &self.sms.outbound.clone() {
             if sms.tenant != tenant || !(is_own(&sms.remote) || is_own(&sms.extension)) {
                 continue;
             }
             match sms.stage {
                 Stage::Queued => self.fail_sms(step, *id, sms, "the message was erased"),
-                Stage::Sending | Stage::Sent | Stage::Unknown => self.integrations.sms.take(*id),
+                Stage::Sending | Stage::Sent | Stage::Unknown => self.sms.take(*id),
             }
         }
-        for (key, fragments) in &self.integrations.sms.fragments.clone() {
+        for (key, fragments) in &self.sms.fragments.clone() {
             if fragments.tenant == tenant && is_own(&key.remote) {
-                self.integrations.sms.fragments.remove(key);
+                self.sms.fragments.remove(key);
             }
         }
     }

@@ -5,6 +5,7 @@ use imbl::OrdMap;
 use super::{FragmentKey, SmsGateway, Stage};
 use crate::apply::ApplyStep;
 use crate::bounds::DAY_MS;
+use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::MessageId;
 use crate::tables::State;
@@ -20,7 +21,7 @@ const BATCH_MAX: usize = 1_000;
 impl State {
     /// Whether [`SmsAction::Expire`](super::SmsAction::Expire) would change something. Scans the SMS tables.
     pub fn has_expired_sms(&self) -> bool {
-        let (tables, now) = (&self.integrations.sms, self.time);
+        let (tables, now) = (&self.sms, self.time);
         self.expired_messages().next().is_some()
             || self.expired_fragments().next().is_some()
             || tables.seen.values().any(|(at, _)| now.since_ms(*at) >= SEEN_MS)
@@ -28,19 +29,15 @@ impl State {
     }
 
     fn expired_messages(&self) -> impl Iterator<Item = MessageId> {
-        let expired = self.integrations.sms.outbound.iter().filter(|(_, sms)| {
+        let expired = self.sms.outbound.iter().filter(|(_, sms)| {
             let wait_ms = if sms.stage == Stage::Queued { QUEUED_MS } else { RECEIPT_MS };
-            self.time.since_ms(sms.created) >= wait_ms || !self.has_sms_gateway(&sms.gateway)
+            self.time.since_ms(sms.created) >= wait_ms || !has_sms_gateway(&self.common, &sms.gateway)
         });
         expired.map(|(id, _)| *id)
     }
 
-    fn has_sms_gateway(&self, name: &str) -> bool {
-        self.find::<SmsGateway>(TenantId::PROVIDER, name).is_some()
-    }
-
     fn expired_fragments(&self) -> impl Iterator<Item = &FragmentKey> {
-        let all = self.integrations.sms.fragments.iter();
+        let all = self.sms.fragments.iter();
         all.filter(|(_, fragments)| self.time.since_ms(fragments.since) >= FRAGMENT_MS).map(|(key, _)| key)
     }
 
@@ -52,23 +49,27 @@ impl State {
             // The parts are dropped if the tenant has no room for another conversation.
             let _ = self.flush_fragments(step, &key);
         }
-        forget_old(&mut self.integrations.sms.seen, step.now, SEEN_MS);
-        forget_old(&mut self.integrations.sms.early_receipts, step.now, EARLY_RECEIPT_MS);
+        forget_old(&mut self.sms.seen, step.now, SEEN_MS);
+        forget_old(&mut self.sms.early_receipts, step.now, EARLY_RECEIPT_MS);
     }
 
     /// A message without a receipt keeps its last state.
     fn expire_message(&mut self, step: &mut ApplyStep<'_>, id: MessageId) {
         let Some(sms) = self.outbound_sms(id) else { return };
         match sms.stage {
-            Stage::Queued if self.has_sms_gateway(&sms.gateway) => {
+            Stage::Queued if has_sms_gateway(&self.common, &sms.gateway) => {
                 self.fail_sms(step, id, &sms, "the gateway did not accept the message within 4 hours");
             }
             Stage::Queued => self.fail_sms(step, id, &sms, "the gateway was removed"),
             Stage::Sending => self.lose_sms(step, id, sms, "the gateway's response was lost"),
             Stage::Sent | Stage::Unknown => {}
         }
-        self.integrations.sms.take(id);
+        self.sms.take(id);
     }
+}
+
+fn has_sms_gateway(common: &Common, name: &str) -> bool {
+    common.find::<SmsGateway>(TenantId::PROVIDER, name).is_some()
 }
 
 fn forget_old<T: Clone>(

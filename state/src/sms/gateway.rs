@@ -207,7 +207,7 @@ impl Resource for SmsGateway {
         name: "queued",
         description: "Queued messages. The messages that the gateway has not accepted yet. Example: `0`.",
         count: |state, _, name| {
-            u32::try_from(state.integrations.sms.queued(name, TenantId(0)).count()).unwrap_or(u32::MAX)
+            u32::try_from(state.sms.queued(name, TenantId(0)).count()).unwrap_or(u32::MAX)
         },
     }];
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
@@ -258,7 +258,7 @@ impl State {
     /// The gateway for a message. One that names the DID's supplier wins, then the longest sender prefix, then the
     /// longest destination prefix, then the first name.
     pub fn sms_gateway_for(&self, did: &str, remote: &str) -> Option<&SmsGateway> {
-        let supplier = self.commerce.numbers.get(did).map_or("", |held| &held.supplier);
+        let supplier = self.numbers.held.get(did).map_or("", |held| &held.supplier);
         let rank = |gateway: &SmsGateway| {
             let lengths = (longest(&gateway.senders, did)?, longest(&gateway.prefixes, remote)?);
             let is_named = !gateway.supplier.is_empty();

@@ -91,7 +91,7 @@ impl State {
     /// Notes an arrival, and tells whether it repeats an earlier one. Within one SMPP session, equal PDUs are separate
     /// messages: a person can write "yes" twice. In the next session, the SMSC repeats one whose response was lost.
     fn is_repeated(&mut self, sms: &InboundSms, now: ClusterTime) -> bool {
-        let (seen, key) = (&mut self.integrations.sms.seen, (sms.gateway.clone(), sms.fingerprint.clone()));
+        let (seen, key) = (&mut self.sms.seen, (sms.gateway.clone(), sms.fingerprint.clone()));
         let earlier = seen.get(&key).copied();
         if earlier.is_some() || seen.len() < ROWS_MAX {
             seen.insert(key, (now, sms.session));
@@ -112,20 +112,20 @@ impl State {
             return Err(invalid("text", "is too long for a part"));
         }
         let key = FragmentKey { did: sms.did.clone(), remote: sms.remote.clone(), reference, total };
-        let known = self.integrations.sms.fragments.get(&key);
+        let known = self.sms.fragments.get(&key);
         // Another text in the same place means that the sender has reused the reference.
         if known.and_then(|known| known.parts.get(&number)).is_some_and(|text| *text != sms.text) {
             self.flush_fragments(step, &key)?;
         }
         self.check_room_for(&key)?;
         let new = || Fragments { tenant, since: step.now, parts: BTreeMap::new() };
-        let fragments = self.integrations.sms.fragments.entry(key.clone()).or_insert_with(new);
+        let fragments = self.sms.fragments.entry(key.clone()).or_insert_with(new);
         fragments.parts.insert(number, sms.text.clone());
         if fragments.parts.len() == usize::from(total) { self.flush_fragments(step, &key) } else { Ok(()) }
     }
 
     fn check_room_for(&self, key: &FragmentKey) -> Result<(), Refusal> {
-        let table = &self.integrations.sms.fragments;
+        let table = &self.sms.fragments;
         let first = FragmentKey { did: key.did.clone(), remote: String::new(), reference: 0, total: 0 };
         let of_did = table.range(first..).take_while(|(other, _)| other.did == key.did).count();
         if table.contains_key(key)
@@ -142,7 +142,7 @@ impl State {
         step: &mut ApplyStep<'_>,
         key: &FragmentKey,
     ) -> Result<(), Refusal> {
-        let fragments = self.integrations.sms.fragments.remove(key);
+        let fragments = self.sms.fragments.remove(key);
         let Some(fragments) = fragments.filter(|one| self.sms_recipient(&key.did) == Some(one.tenant)) else {
             return Ok(());
         };

@@ -9,7 +9,7 @@ use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::{EntryKind, WHOLE_TENANT};
 use crate::bounds::{RATES_MAX, excerpt, invalid};
-use crate::config::{Rate, RateDeck, ValidationError, check_e164};
+use crate::config::{Common, Rate, RateDeck, ValidationError, check_e164};
 use crate::ids::TenantId;
 use crate::messaging::chat::MessageId;
 use crate::outcome::Refusal;
@@ -56,17 +56,6 @@ fn best_rate(deck: &RateDeck, number: &str) -> Option<(usize, Money)> {
 }
 
 impl State {
-    /// A deck's price for one part. As for calls, its own rate beats a marked-up one with an equally long prefix.
-    pub fn sms_price(&self, deck: &str, number: &str) -> Option<Money> {
-        let deck = self.find::<RateDeck>(TenantId::PROVIDER, deck)?;
-        let marked_up = deck.markup.as_ref().and_then(|markup| {
-            let (length, per_minute) = best_rate(self.find(TenantId::PROVIDER, &markup.on)?, number)?;
-            Some((length, markup.applied(Rate { per_minute, ..Rate::default() }).per_minute))
-        });
-        let both = marked_up.into_iter().chain(best_rate(deck, number));
-        both.max_by_key(|(length, _)| *length).map(|(_, price)| price)
-    }
-
     /// The amounts that the tenant and its reseller owe for a message, if their credit and spend limits allow them.
     pub(super) fn sms_charges(&self, sms: &OutboundSms) -> Result<Vec<(TenantId, Money)>, Refusal> {
         let mut charges = Vec::new();
@@ -107,6 +96,19 @@ impl State {
             self.book(step, payer, EntryKind::Sms, cost.negated(), &reason);
         }
         refunds
+    }
+}
+
+impl Common {
+    /// A deck's price for one part. As for calls, its own rate beats a marked-up one with an equally long prefix.
+    pub fn sms_price(&self, deck: &str, number: &str) -> Option<Money> {
+        let deck = self.find::<RateDeck>(TenantId::PROVIDER, deck)?;
+        let marked_up = deck.markup.as_ref().and_then(|markup| {
+            let (length, per_minute) = best_rate(self.find(TenantId::PROVIDER, &markup.on)?, number)?;
+            Some((length, markup.applied(Rate { per_minute, ..Rate::default() }).per_minute))
+        });
+        let both = marked_up.into_iter().chain(best_rate(deck, number));
+        both.max_by_key(|(length, _)| *length).map(|(_, price)| price)
     }
 }
 

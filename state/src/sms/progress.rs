@@ -79,9 +79,7 @@ impl State {
         let sms = self.outbound_sms(id).filter(is_allowed);
         let sms = sms.ok_or_else(|| Refusal::Conflict("the SMS is not in the expected state".to_owned()))?;
         match progress {
-            Progress::Claimed => {
-                self.integrations.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms })
-            }
+            Progress::Claimed => self.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms }),
             Progress::Accepted { reference, is_last } => {
                 self.accept_submission(step, id, sms, reference, *is_last)
             }
@@ -89,7 +87,7 @@ impl State {
                 if sms.stage == Stage::Unknown {
                     self.publish_sms(step, id, &sms, sms.details(DeliveryState::Queued, ""));
                 }
-                self.integrations.sms.put(id, OutboundSms { stage: Stage::Queued, ..sms });
+                self.sms.put(id, OutboundSms { stage: Stage::Queued, ..sms });
             }
             Progress::Refused(why) => self.fail_sms(step, id, &sms, why),
             Progress::Lost(why) => self.lose_sms(step, id, sms, why),
@@ -98,7 +96,7 @@ impl State {
     }
 
     pub(super) fn outbound_sms(&self, id: MessageId) -> Option<OutboundSms> {
-        self.integrations.sms.outbound.get(&id).map(|sms| OutboundSms::clone(sms))
+        self.sms.outbound.get(&id).map(|sms| OutboundSms::clone(sms))
     }
 
     fn accept_submission(
@@ -116,15 +114,15 @@ impl State {
             (sms.stage, sms.text) = (Stage::Sent, String::new());
             self.publish_sms(step, id, &sms, sms.details(DeliveryState::Sent, ""));
         }
-        let tables = &mut self.integrations.sms;
+        let tables = &mut self.sms;
         let early = tables.early_receipts.remove(&(sms.gateway.clone(), reference.to_owned()));
         tables.put(id, sms);
         if let Some((_, result)) = early {
             self.settle_submission(step, id, reference, &result);
         }
         // A full table keeps no further message for its receipts.
-        if is_sent && self.integrations.sms.outbound.len() > ROWS_MAX {
-            self.integrations.sms.take(id);
+        if is_sent && self.sms.outbound.len() > ROWS_MAX {
+            self.sms.take(id);
         }
     }
 
@@ -137,7 +135,7 @@ impl State {
         {
             self.accept_submission(step, *id, sms, reference, true);
         }
-        let tables = &mut self.integrations.sms;
+        let tables = &mut self.sms;
         let next = tables.references.range((gateway.clone(), reference.to_owned(), FIRST_ID)..).next();
         let known = next.filter(|((of, known, _), ())| of == gateway && known == reference);
         match known.map(|((.., id), ())| *id) {
@@ -171,17 +169,17 @@ impl State {
                 let same = sms.accepted.iter_mut().filter(|one| one.reference == reference);
                 same.for_each(|one| one.is_delivered = true);
                 if sms.stage == Stage::Sent && sms.accepted.iter().all(|one| one.is_delivered) {
-                    self.integrations.sms.take(id);
+                    self.sms.take(id);
                     self.publish_sms(step, id, &sms, sms.details(DeliveryState::Delivered, ""));
                 } else {
-                    self.integrations.sms.put(id, sms);
+                    self.sms.put(id, sms);
                 }
             }
         }
     }
 
     pub(super) fn fail_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms, why: &str) {
-        self.integrations.sms.take(id);
+        self.sms.take(id);
         let bookings = self.refund_sms(step, id, sms);
         let details = sms.details(DeliveryState::Failed, truncate(why, ERROR_BYTES_MAX));
         self.publish_sms(step, id, sms, SmsDetails { bookings, ..details });
@@ -189,7 +187,7 @@ impl State {
 
     pub(super) fn lose_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: OutboundSms, why: &str) {
         self.publish_sms(step, id, &sms, sms.details(DeliveryState::Unknown, truncate(why, ERROR_BYTES_MAX)));
-        self.integrations.sms.put(id, OutboundSms { stage: Stage::Unknown, ..sms });
+        self.sms.put(id, OutboundSms { stage: Stage::Unknown, ..sms });
     }
 
     /// Archives and announces a new state. The tenant's event does not show its reseller's price.

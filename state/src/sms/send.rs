@@ -7,7 +7,7 @@ use super::{
 use crate::apply::ApplyStep;
 use crate::bounds::{DAY_MS, invalid};
 use crate::commerce::Standing;
-use crate::config::{Number, RateDeck, check_e164};
+use crate::config::{Common, Number, RateDeck, check_e164};
 use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::messaging::chat::{ConversationKey, DeliveryState, MessageId, NewMessage, SmsDetails};
@@ -16,19 +16,6 @@ use crate::outcome::Refusal;
 use crate::tables::State;
 
 impl State {
-    /// The extensions that read and send a DID's SMS.
-    pub fn sms_members(&self, tenant: TenantId, did: &str) -> Vec<String> {
-        let settings = self.find::<Number>(tenant, did).and_then(|number| number.sms.as_ref());
-        settings.map(|sms| sms.extensions.clone()).unwrap_or_default()
-    }
-
-    /// The DIDs from which an extension can send, in order of their numbers.
-    pub fn sms_numbers_of(&self, tenant: TenantId, extension: &str) -> Vec<String> {
-        let is_listed =
-            |did: &&Number| did.sms.iter().flat_map(|sms| &sms.extensions).any(|one| one == extension);
-        self.all_of::<Number>(tenant).filter(is_listed).map(|did| did.number.clone()).collect()
-    }
-
     /// Charges and queues a message. `extension` is empty for a program. A refusal may leave changes to undo.
     pub(crate) fn send_sms(
         &mut self,
@@ -116,12 +103,12 @@ impl State {
         let probation = self.customer(sms.tenant).probation.map(|_| PROBATION_PARTS_PER_DAY);
         let limit = self.known_tenant(sms.tenant)?.limits.sms_per_day.into_iter().chain(probation).min();
         let today = sms.created.0 / DAY_MS;
-        let known = self.integrations.sms.daily_parts.get(&sms.tenant).filter(|(day, _)| *day == today);
+        let known = self.sms.daily_parts.get(&sms.tenant).filter(|(day, _)| *day == today);
         let parts = known.map_or(0, |(_, parts)| *parts).saturating_add(sms.parts);
         if let Some(limit) = limit.filter(|limit| parts > *limit) {
             return Err(Refusal::LimitReached { name: "SMS parts per day".to_owned(), limit });
         }
-        self.integrations.sms.daily_parts.insert(sms.tenant, (today, parts));
+        self.sms.daily_parts.insert(sms.tenant, (today, parts));
         Ok(())
     }
 
@@ -140,7 +127,7 @@ impl State {
         let gateway = self.sms_gateway_for(&sms.did, &sms.remote);
         let unreachable = || invalid("to", "is reached by no SMS gateway from this DID; ask your provider");
         sms.gateway = gateway.ok_or_else(unreachable)?.name.clone();
-        let tables = &self.integrations.sms;
+        let tables = &self.sms;
         let own = tables.queued(&sms.gateway, sms.tenant).take_while(|(tenant, _)| *tenant == sms.tenant);
         if own.count() >= QUEUED_PER_TENANT_MAX as usize || tables.queue.len() >= ROWS_MAX {
             return Err(Refusal::LimitReached {
@@ -149,7 +136,7 @@ impl State {
             });
         }
         let id = self.record_sms(step, &sms, DeliveryState::Queued)?;
-        self.integrations.sms.put(id, sms);
+        self.sms.put(id, sms);
         Ok(id)
     }
 
@@ -158,20 +145,35 @@ impl State {
         &mut self,
         step: &mut ApplyStep<'_>,
         sms: &OutboundSms,
-        state: DeliveryState,
+        delivery: DeliveryState,
     ) -> Result<MessageId, Refusal> {
         let message = NewMessage {
             tenant: sms.tenant,
             conversation: &ConversationKey::sms(&sms.did, &sms.remote),
             from: &sms.extension,
             text: &sms.text,
-            sms: Some(SmsDetails { bookings: sms.charges.clone(), ..sms.details(state, "") }),
+            sms: Some(SmsDetails { bookings: sms.charges.clone(), ..sms.details(delivery, "") }),
             original: None,
         };
         let id = self.post_chat(step, message)?;
         self.charge_sms(step, id, sms);
-        sms.announce(step, id, sms.details(state, ""));
+        sms.announce(step, id, sms.details(delivery, ""));
         Ok(id)
+    }
+}
+
+impl Common {
+    /// The extensions that read and send a DID's SMS.
+    pub fn sms_members(&self, tenant: TenantId, did: &str) -> Vec<String> {
+        let settings = self.find::<Number>(tenant, did).and_then(|number| number.sms.as_ref());
+        settings.map(|sms| sms.extensions.clone()).unwrap_or_default()
+    }
+
+    /// The DIDs from which an extension can send, in order of their numbers.
+    pub fn sms_numbers_of(&self, tenant: TenantId, extension: &str) -> Vec<String> {
+        let is_listed =
+            |did: &&Number| did.sms.iter().flat_map(|sms| &sms.extensions).any(|one| one == extension);
+        self.all_of::<Number>(tenant).filter(is_listed).map(|did| did.number.clone()).collect()
     }
 }
 

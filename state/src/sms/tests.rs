@@ -28,7 +28,7 @@ struct World {
 
 impl World {
     fn new() -> World {
-        let state = State { apply_version: NEWEST_APPLY_VERSION, ..with_account("1.00") };
+        let state = with_account("1.00").at_version(NEWEST_APPLY_VERSION);
         let mut world = World { state, seq: 100, events: Vec::new(), booked: Money(0) };
         let prices = json!([{"prefix": "+4", "per_part": "0.10"}, {"prefix": "+44", "per_part": "0.04"}]);
         world.put::<RateDeck>("", json!({"name": "retail", "currency": "GBP", "sms": prices}));
@@ -56,7 +56,7 @@ impl World {
         }
         let restored =
             State::decode_snapshot(&self.state.encode_snapshot(), ApplyVersion(NEWEST_APPLY_VERSION));
-        assert_eq!(restored.unwrap().integrations.sms, self.state.integrations.sms);
+        assert_eq!(restored.unwrap().sms, self.state.sms);
         applied.outcomes[0].clone()
     }
 
@@ -161,7 +161,7 @@ fn receipts_in_any_order_give_one_final_state() {
     world.receipt("b", ReceiptResult::Failed("late".into()));
     assert_eq!(world.names(), ["sms.queued", "sms.sent", "sms.delivered"]);
     assert_eq!((world.balance(ACME), world.booked), ("0.88".into(), Money(120_000)));
-    assert!(world.state.integrations.sms.outbound.is_empty());
+    assert!(world.state.sms.outbound.is_empty());
 }
 
 #[test]
@@ -197,7 +197,7 @@ fn only_the_holder_of_the_claim_can_requeue_a_message() {
     assert!(world.report(id, 8, Progress::Deferred).is_err());
     world.report(id, 7, Progress::Lost("the leader changed".into())).unwrap();
     assert!(world.report(id, 8, Progress::Claimed).is_err());
-    assert_eq!(world.state.integrations.sms.queued("carrier", TenantId(0)).count(), 0);
+    assert_eq!(world.state.sms.queued("carrier", TenantId(0)).count(), 0);
     world.report(id, 7, Progress::Deferred).unwrap();
     world.report(id, 8, Progress::Claimed).unwrap();
     assert_eq!(world.names(), ["sms.queued", "sms.unknown", "sms.queued"]);
@@ -238,7 +238,7 @@ fn refused_messages_change_nothing() {
             "{to}: {refusal}"
         );
     }
-    assert_eq!((world.balance(ACME), &world.state.integrations.sms), ("1.00".into(), &SmsTables::default()));
+    assert_eq!((world.balance(ACME), &world.state.sms), ("1.00".into(), &Sms::default()));
 }
 
 #[test]
@@ -282,7 +282,7 @@ fn a_hosted_did_needs_no_gateway() {
     assert_eq!(world.balance(ACME), "1.00");
     world.send_as("101", "+442079460200", "other").unwrap();
     assert_eq!((world.balance(ACME), world.texts()), ("0.96".into(), vec!["", "own", "", "other"]));
-    assert!(world.state.integrations.sms.outbound.is_empty());
+    assert!(world.state.sms.outbound.is_empty());
 }
 
 #[test]
@@ -315,7 +315,7 @@ fn parts_are_joined_across_sessions_and_a_repetition_is_dropped() {
     world.receive(3, &units("yes"), None);
     world.receive(3, &units("yes"), None);
     assert_eq!(world.texts(), ["ab😀cd", "yes", "yes"]);
-    assert!(world.state.integrations.sms.fragments.is_empty());
+    assert!(world.state.sms.fragments.is_empty());
 }
 
 #[test]

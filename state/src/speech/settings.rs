@@ -7,9 +7,8 @@ use utoipa::ToSchema;
 
 use super::SpeechService;
 use crate::billing::address::check_line;
-use crate::config::{Kind, Reference, ValidationError};
+use crate::config::{Common, Kind, Reference, ValidationError};
 use crate::ids::TenantId;
-use crate::tables::State;
 
 /// A tenant's consent to send audio and text to one of the provider's speech services.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -55,7 +54,7 @@ impl SpeechSettings {
     }
 }
 
-impl State {
+impl Common {
     /// A tenant's settings and service, or `None` if it has not opted in.
     pub fn speech_of(&self, tenant: TenantId) -> Option<(&SpeechSettings, &SpeechService)> {
         let settings = self.tenant(tenant)?.speech.as_deref()?;

@@ -5,9 +5,8 @@ use tandem_callflow::Language;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Resource, ValidationError, check_name};
+use crate::config::{Common, Resource, ValidationError, check_name};
 use crate::ids::{FileHash, TenantId};
-use crate::tables::State;
 
 /// A recording that replaces a built-in prompt of one language, for all tenants.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -48,10 +47,10 @@ impl Resource for SystemPrompt {
     }
 }
 
-impl State {
+impl Common {
     /// The file that the provider has uploaded for a prompt of a language.
     pub fn system_prompt(&self, language: Language, prompt: &str) -> Option<FileHash> {
-        if self.config.system_prompts.is_empty() {
+        if self.config().system_prompts.is_empty() {
             return None;
         }
         self.find::<SystemPrompt>(TenantId::PROVIDER, &SystemPrompt::name_of(language, prompt))

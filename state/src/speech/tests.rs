@@ -24,7 +24,7 @@ fn opt_in(state: &mut State, voicemail: bool) {
 }
 
 fn with_service() -> State {
-    let mut state = State { apply_version: 4, ..started() };
+    let mut state = started().at_version(4);
     let service =
         SpeechService { name: "local".into(), url: "http://speech.example/v1".into(), ..Default::default() };
     change(&mut state, ConfigChange::put("", service));
@@ -40,7 +40,7 @@ fn key(id: &str) -> AudioKey {
 }
 
 fn waiting(state: &State) -> Vec<&str> {
-    state.integrations.pending_transcripts.keys().map(|key| key.id.as_str()).collect()
+    state.speech.pending.keys().map(|key| key.id.as_str()).collect()
 }
 
 fn act(state: &mut State, action: SpeechAction) -> bool {
@@ -73,11 +73,11 @@ fn a_transcript_and_its_file_go_with_the_audio() {
     let result =
         Transcript { text: "é".repeat(300), file: Some(FileHash([7; 32])), ..Transcript::default() };
     assert!(act(&mut state, SpeechAction::Finish(key("a"), result.clone())));
-    assert_eq!(state.integrations.transcripts[&key("a")].text.len(), 400);
+    assert_eq!(state.speech.transcripts[&key("a")].text.len(), 400);
     assert!(state.files().any(|file| Some(file) == result.file));
     change(&mut state, ConfigChange::remove::<VoicemailMessage>("acme", "a"));
     assert!(act(&mut state, SpeechAction::Finish(key("a"), result)));
-    assert!(state.integrations.transcripts.is_empty());
+    assert!(state.speech.transcripts.is_empty());
     assert_eq!(state.files().count(), 0);
 }
 
@@ -100,7 +100,7 @@ fn a_full_queue_is_reported_at_the_message() {
         assert!(accepts(&mut state, configure(changes.to_vec())));
     }
     change(&mut state, ConfigChange::put("acme", message("late")));
-    assert!(state.integrations.transcripts[&key("late")].error.starts_with("too many"));
+    assert!(state.speech.transcripts[&key("late")].error.starts_with("too many"));
     change(&mut state, ConfigChange::remove::<Tenant>("", "acme"));
-    assert!(waiting(&state).is_empty() && state.integrations.transcripts.is_empty());
+    assert!(waiting(&state).is_empty() && state.speech.transcripts.is_empty());
 }

@@ -6,7 +6,7 @@ use crate::CounterpartError;
 use crate::apply::ApplyStep;
 use crate::bounds::{excerpt, invalid, truncate};
 use crate::commerce::Allowance;
-use crate::config::{Kind, Recording, VoicemailMessage};
+use crate::config::{Common, Kind, Recording, VoicemailMessage};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -99,22 +99,10 @@ pub enum SpeechAction {
 }
 
 impl State {
-    /// The file of transcribable audio. A fax is none.
-    pub fn audio_of(&self, key: &AudioKey) -> Option<FileHash> {
-        match key.kind {
-            AudioKind::Voicemail => {
-                let message =
-                    self.find::<VoicemailMessage>(key.tenant, &key.id).filter(|one| one.pages == 0)?;
-                Some(message.sound)
-            }
-            AudioKind::Recording => self.find::<Recording>(key.tenant, &key.id).map(|one| one.sound),
-        }
-    }
-
     /// Whether the e-mail for this voicemail message still waits for the transcript.
     pub fn mail_awaits_transcript(&self, tenant: TenantId, message: &str) -> bool {
         let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
-        let waiting = self.integrations.pending_transcripts.get(&key).zip(self.speech_of(tenant));
+        let waiting = self.speech.pending.get(&key).zip(self.speech_of(tenant));
         waiting.is_some_and(|(pending, (_, service))| self.time.since_ms(pending.since) < service.mail_wait.0)
     }
 
@@ -130,52 +118,42 @@ impl State {
         if self.audio_of(key).is_none() {
             return Err(Refusal::NoSuch(format!("audio {}", excerpt(&key.id))));
         }
-        if !self.may_transcribe(key, true) {
+        if !may_transcribe(&self.common, key, true) {
             return Err(invalid("speech", "is off: select a speech service that has a transcription model"));
         }
         self.enqueue_transcript(key, true).map_err(|why| invalid("transcript", why))
     }
 
     fn finish_transcript(&mut self, step: &mut ApplyStep<'_>, key: &AudioKey, result: &Transcript) {
-        if self.audio_of(key) != Some(result.sound)
-            || self.integrations.pending_transcripts.remove(key).is_none()
-        {
+        if self.audio_of(key) != Some(result.sound) || self.speech.pending.remove(key).is_none() {
             return;
         }
         let (text, error) = (Transcript::stored(&result.text), CounterpartError::stored(&result.error));
         let stored = Transcript { text: text.to_owned(), error: error.to_owned(), ..*result };
-        self.integrations.transcripts.insert(key.clone(), stored);
+        self.speech.transcripts.insert(key.clone(), stored);
         if error.is_empty() {
             step.event(Some(key.tenant), EventKind::TranscriptReady(Box::new(key.clone())));
         }
     }
 
-    fn may_transcribe(&self, key: &AudioKey, is_requested: bool) -> bool {
-        self.speech_of(key.tenant).is_some_and(|(settings, service)| {
-            let is_wanted =
-                if key.kind == AudioKind::Voicemail { settings.voicemail } else { settings.recordings };
-            service.transcribes() && (is_requested || is_wanted)
-        })
-    }
-
     fn pending_of(&self, tenant: TenantId) -> impl Iterator<Item = (&AudioKey, &PendingTranscript)> {
-        let rows = self.integrations.pending_transcripts.range(AudioKey::first(tenant)..);
+        let rows = self.speech.pending.range(AudioKey::first(tenant)..);
         rows.take_while(move |(key, _)| key.tenant == tenant)
     }
 
     /// Fails if the queue is full, or the tenant has reached its daily limit.
     fn enqueue_transcript(&mut self, key: &AudioKey, is_requested: bool) -> Result<(), &'static str> {
-        let queue = &self.integrations.pending_transcripts;
+        let queue = &self.speech.pending;
         if queue.contains_key(key) {
             return Ok(());
         }
         if queue.len() >= QUEUE_MAX || self.pending_of(key.tenant).count() >= TENANT_QUEUE_MAX {
             return Err(QUEUE_FULL);
         }
-        Allowance::Speech.take(self, key.tenant).map_err(|_| LIMIT_REACHED)?;
-        self.integrations.transcripts.remove(key);
+        Allowance::Speech.take(&self.common, &mut self.commerce, key.tenant).map_err(|_| LIMIT_REACHED)?;
+        self.speech.transcripts.remove(key);
         let pending = PendingTranscript { since: self.time, is_requested };
-        self.integrations.pending_transcripts.insert(key.clone(), pending);
+        self.speech.pending.insert(key.clone(), pending);
         Ok(())
     }
 
@@ -184,53 +162,73 @@ impl State {
         match kind {
             Kind::VoicemailMessage => self.follow_audio(&AudioKey::new(owner, AudioKind::Voicemail, id)),
             Kind::Recording => self.follow_audio(&AudioKey::new(owner, AudioKind::Recording, id)),
-            Kind::Tenant => self.drop_unwanted(self.unwanted(self.pending_of(owner))),
-            Kind::SpeechService => {
-                self.drop_unwanted(self.unwanted(self.integrations.pending_transcripts.iter()))
-            }
+            Kind::Tenant => self.drop_unwanted(unwanted(&self.common, self.pending_of(owner))),
+            Kind::SpeechService => self.drop_unwanted(unwanted(&self.common, self.speech.pending.iter())),
             _ => {}
         }
     }
 
     fn follow_audio(&mut self, key: &AudioKey) {
         let Some(sound) = self.audio_of(key) else {
-            self.integrations.transcripts.remove(key);
-            self.integrations.pending_transcripts.remove(key);
+            self.speech.transcripts.remove(key);
+            self.speech.pending.remove(key);
             return;
         };
-        let is_new = match self.integrations.transcripts.get(key) {
+        let is_new = match self.speech.transcripts.get(key) {
             Some(known) => known.sound != sound,
             // Listening to an old message must not send it to the service.
             None => !self.find::<VoicemailMessage>(key.tenant, &key.id).is_some_and(|one| one.heard),
         };
         if is_new
-            && self.may_transcribe(key, false)
+            && may_transcribe(&self.common, key, false)
             && let Err(why) = self.enqueue_transcript(key, false)
         {
             let failed = Transcript { sound, error: why.to_owned(), ..Transcript::default() };
-            self.integrations.transcripts.insert(key.clone(), failed);
+            self.speech.transcripts.insert(key.clone(), failed);
         }
-    }
-
-    fn unwanted<'a>(
-        &self,
-        rows: impl Iterator<Item = (&'a AudioKey, &'a PendingTranscript)>,
-    ) -> Vec<AudioKey> {
-        let rows = rows.filter(|(key, pending)| !self.may_transcribe(key, pending.is_requested));
-        rows.map(|(key, _)| key.clone()).collect()
     }
 
     fn drop_unwanted(&mut self, keys: Vec<AudioKey>) {
         for key in keys {
-            self.integrations.pending_transcripts.remove(&key);
+            self.speech.pending.remove(&key);
         }
     }
 
     pub(crate) fn remove_transcripts(&mut self, tenant: TenantId) {
         self.drop_unwanted(self.pending_of(tenant).map(|(key, _)| key.clone()).collect());
-        let rows = self.integrations.transcripts.range(AudioKey::first(tenant)..).map(|(key, _)| key.clone());
+        let rows = self.speech.transcripts.range(AudioKey::first(tenant)..).map(|(key, _)| key.clone());
         for key in rows.take_while(|key| key.tenant == tenant).collect::<Vec<_>>() {
-            self.integrations.transcripts.remove(&key);
+            self.speech.transcripts.remove(&key);
         }
     }
+}
+
+impl Common {
+    /// The file of transcribable audio. A fax is none.
+    pub fn audio_of(&self, key: &AudioKey) -> Option<FileHash> {
+        match key.kind {
+            AudioKind::Voicemail => {
+                let message =
+                    self.find::<VoicemailMessage>(key.tenant, &key.id).filter(|one| one.pages == 0)?;
+                Some(message.sound)
+            }
+            AudioKind::Recording => self.find::<Recording>(key.tenant, &key.id).map(|one| one.sound),
+        }
+    }
+}
+
+fn may_transcribe(common: &Common, key: &AudioKey, is_requested: bool) -> bool {
+    common.speech_of(key.tenant).is_some_and(|(settings, service)| {
+        let is_wanted =
+            if key.kind == AudioKind::Voicemail { settings.voicemail } else { settings.recordings };
+        service.transcribes() && (is_requested || is_wanted)
+    })
+}
+
+fn unwanted<'a>(
+    common: &Common,
+    rows: impl Iterator<Item = (&'a AudioKey, &'a PendingTranscript)>,
+) -> Vec<AudioKey> {
+    let rows = rows.filter(|(key, pending)| !may_transcribe(common, key, pending.is_requested));
+    rows.map(|(key, _)| key.clone()).collect()
 }

@@ -11,7 +11,7 @@ use crate::billing::reservation::RESERVATION_S;
 use crate::billing::{Charge, ResellerCharge};
 use crate::bounds::truncate_party;
 use crate::calls::{Attempt, AttemptEnd, Call, Cause, Cdr, Party};
-use crate::config::{Rate, RateDeck};
+use crate::config::{Common, Rate, RateDeck};
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
 use crate::outcome::Refusal;
@@ -49,45 +49,10 @@ impl StreamKey {
 }
 
 impl State {
-    /// The charge for a stream under the payer's rate deck, without a reservation. It is zero if the deck has no price.
-    pub fn stream_rate(&self, payer: TenantId) -> Charge {
-        let deck = |name: &str| self.find::<RateDeck>(TenantId::PROVIDER, name);
-        let own = self.tenant(payer).and_then(|config| deck(&config.account.as_ref()?.rate_deck));
-        let marked_up = |own: &RateDeck| {
-            let markup = own.markup.as_ref()?;
-            let base = Rate { per_minute: deck(&markup.on)?.stream_per_minute?, ..Rate::default() };
-            Some(markup.applied(base).per_minute)
-        };
-        let per_minute = own.and_then(|own| own.stream_per_minute.or_else(|| marked_up(own)));
-        Charge {
-            deck: own.map(|own| own.name.clone()).unwrap_or_default(),
-            prefix: String::new(),
-            tariff: Tariff { per_minute: per_minute.unwrap_or_default(), ..Tariff::default() },
-            paid_s: 0,
-            class: NumberClass::Stream,
-            since: ClusterTime(0),
-            price_steps: Vec::new(),
-            free_s: 0,
-            reseller_charge: None,
-        }
-    }
-
-    /// `None` if neither the tenant nor its reseller pays for streams.
-    fn stream_charge(&self, tenant: TenantId) -> Option<Charge> {
-        self.tenant(tenant)?.account.as_ref()?;
-        let resold =
-            |reseller| Box::new(ResellerCharge { reseller, charge: self.stream_rate(reseller), cost: None });
-        let charge =
-            Charge { reseller_charge: self.reseller(tenant).map(resold), ..self.stream_rate(tenant) };
-        let has_price = |charge: &Charge| charge.tariff.per_minute > Money(0);
-        let is_paid = has_price(&charge) || charge.reseller_charges().any(|level| has_price(&level.charge));
-        is_paid.then_some(charge)
-    }
-
     /// Adds the stream's attempt with its first reservation.
     pub(super) fn begin_stream_charge(&mut self, key: StreamKey, now: ClusterTime) -> Result<(), Refusal> {
         let tenant = self.calls.active.get(&key.call).ok_or(Refusal::NoCall)?.tenant;
-        let Some((charge, stream)) = self.stream_charge(tenant).zip(self.integrations.streams.get(&key))
+        let Some((charge, stream)) = stream_charge(&self.common, tenant).zip(self.streams.active.get(&key))
         else {
             return Ok(());
         };
@@ -148,11 +113,48 @@ impl State {
             let left_ms = attempt.answer?.plus_ms(paid_ms).since_ms(step.now);
             (left_ms <= LEAD_MS).then(|| (*key, attempt.clone(), left_ms == 0))
         };
-        let due: Vec<_> = self.integrations.streams.keys().filter_map(due).collect();
+        let due: Vec<_> = self.streams.active.keys().filter_map(due).collect();
         for (key, attempt, is_over) in due {
             if let (Err(refusal), true) = (self.reserve_for_stream(key, &attempt), is_over) {
                 self.refuse_stream(step, key, &refusal);
             }
         }
     }
+}
+
+impl Common {
+    /// The charge for a stream under the payer's rate deck, without a reservation. It is zero if the deck has no price.
+    pub fn stream_rate(&self, payer: TenantId) -> Charge {
+        let deck = |name: &str| self.find::<RateDeck>(TenantId::PROVIDER, name);
+        let own = self.tenant(payer).and_then(|config| deck(&config.account.as_ref()?.rate_deck));
+        let marked_up = |own: &RateDeck| {
+            let markup = own.markup.as_ref()?;
+            let base = Rate { per_minute: deck(&markup.on)?.stream_per_minute?, ..Rate::default() };
+            Some(markup.applied(base).per_minute)
+        };
+        let per_minute = own.and_then(|own| own.stream_per_minute.or_else(|| marked_up(own)));
+        Charge {
+            deck: own.map(|own| own.name.clone()).unwrap_or_default(),
+            prefix: String::new(),
+            tariff: Tariff { per_minute: per_minute.unwrap_or_default(), ..Tariff::default() },
+            paid_s: 0,
+            class: NumberClass::Stream,
+            since: ClusterTime(0),
+            price_steps: Vec::new(),
+            free_s: 0,
+            reseller_charge: None,
+        }
+    }
+}
+
+/// `None` if neither the tenant nor its reseller pays for streams.
+fn stream_charge(common: &Common, tenant: TenantId) -> Option<Charge> {
+    common.tenant(tenant)?.account.as_ref()?;
+    let resold =
+        |reseller| Box::new(ResellerCharge { reseller, charge: common.stream_rate(reseller), cost: None });
+    let charge =
+        Charge { reseller_charge: common.reseller(tenant).map(resold), ..common.stream_rate(tenant) };
+    let has_price = |charge: &Charge| charge.tariff.per_minute > Money(0);
+    let is_paid = has_price(&charge) || charge.reseller_charges().any(|level| has_price(&level.charge));
+    is_paid.then_some(charge)
 }

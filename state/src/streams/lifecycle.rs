@@ -12,7 +12,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{excerpt, invalid};
 use crate::calls::lifecycle::call_info;
 use crate::calls::{Call, StepKind};
-use crate::config::{Callflow, StreamToken, ValidationError};
+use crate::config::{Callflow, Common, StreamToken, ValidationError};
 use crate::event::EventKind;
 use crate::ids::CallId;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -72,7 +72,7 @@ impl State {
         step.effects.push(Publication::Audit(action));
         if let Err(refusal) = self.start_stream(step, key) {
             // A refusal is not rolled back, and the call's next checkpoint would start the stream.
-            self.integrations.streams.remove(&key);
+            self.streams.active.remove(&key);
             step.effects.pop();
             return Err(Refusal::PaymentRequired(credit_error(&refusal).into()));
         }
@@ -136,7 +136,7 @@ impl State {
             StreamKey { call: id, number },
             CallStream { settings, flow, step, start: None, epoch, resumed: None, end: None },
         );
-        self.integrations.streams.insert(key, Arc::new(stream));
+        self.streams.active.insert(key, Arc::new(stream));
         Ok(key)
     }
 
@@ -166,7 +166,7 @@ impl State {
     pub(super) fn refuse_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, refusal: &Refusal) {
         let error = credit_error(refusal);
         let tenant = self.calls.active.get(&key.call).map(|call| call.tenant);
-        if let Some((tenant, stream)) = tenant.zip(self.integrations.streams.get(&key).cloned()) {
+        if let Some((tenant, stream)) = tenant.zip(self.streams.active.get(&key).cloned()) {
             self.note_error(&Counterpart::of::<Callflow>(tenant, &stream.flow), error, step.now);
         }
         self.end_stream(step, key, StreamCause::Refused, error);
@@ -190,23 +190,25 @@ impl State {
             if is_open {
                 self.emit_stream_event(step, key, StreamEventKind::Stopped(StreamCause::Completed));
             }
-            self.integrations.streams.remove(&key);
+            self.streams.active.remove(&key);
         }
     }
 
     fn open_stream_mut(&mut self, key: StreamKey) -> Option<&mut CallStream> {
-        self.integrations.streams.get_mut(&key).filter(|stream| stream.end.is_none()).map(Arc::make_mut)
+        self.streams.active.get_mut(&key).filter(|stream| stream.end.is_none()).map(Arc::make_mut)
     }
 
     fn emit_stream_event(&self, step: &mut ApplyStep<'_>, key: StreamKey, kind: StreamEventKind) {
-        let both = self.calls.active.get(&key.call).zip(self.integrations.streams.get(&key));
+        let both = self.calls.active.get(&key.call).zip(self.streams.active.get(&key));
         let Some((call, stream)) = both else { return };
         let is_of_step =
             call.streaming_step().is_some_and(|(flow, id)| flow == stream.flow && id == stream.step);
         let event = StreamEvent { call: call_info(call), number: key.number, kind, is_of_step };
         step.event(Some(call.tenant), EventKind::Stream(Box::new(event)));
     }
+}
 
+impl Common {
     /// Refuses a paid feature whose kind of step the active state machine version lacks.
     pub(crate) fn check_features_in_force(&self, features: &[String]) -> Result<(), ValidationError> {
         match features.iter().find(|kind| tandem_callflow::Step::kind_since(kind) > self.apply_version) {

@@ -68,7 +68,7 @@ fn causes(state: &State) -> Vec<Option<StreamCause>> {
 /// Ends the call. Returns the costs of its streams.
 fn hang_up(state: &mut State, at_ms: u64) -> Vec<String> {
     let applied = run_at(state, at_ms, propose(1, 9_000, end_call(1, CallChange::default())));
-    assert!(state.integrations.streams.is_empty());
+    assert!(state.streams.active.is_empty());
     cdrs(&applied).iter().filter(|cdr| cdr.is_stream()).map(|cdr| cdr.cost.unwrap().to_string()).collect()
 }
 

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 
 use crate::bounds::NAME_MAX;
 use crate::config::{
-    Digests, KeyLayout, Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError,
+    Common, Digests, KeyLayout, Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError,
 };
 use crate::emergency::location::{Location, complete_name};
 use crate::ids::{ClusterTime, TenantId};
@@ -217,7 +217,7 @@ fn normalize_mac(given: &str) -> String {
     given.chars().filter(|c| !matches!(c, ':' | '-')).map(|c| c.to_ascii_lowercase()).collect()
 }
 
-impl State {
+impl Common {
     /// The tenant's devices whose SIP credentials change with `domain`, updated. Digests depend on the realm, so a new
     /// domain rotates them as a new secret does.
     pub fn devices_for_domain(&self, tenant: TenantId, domain: &str, edge: &dyn ResourceEnv) -> Vec<Device> {

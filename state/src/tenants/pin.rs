@@ -1,17 +1,16 @@
 //! PIN lockout for extensions and conference rooms. Failures are counted cluster-wide, across all phones and nodes.
 
 use crate::apply::ApplyStep;
-use crate::config::Conference;
+use crate::config::{Common, Conference};
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::outcome::Refusal;
-use crate::tables::State;
 use crate::tenants::PinFailures;
 
 /// Calls without the correct PIN after which an extension's PIN is locked. Each call allows three entries.
 const TRIES_MAX: u32 = 5;
 
-impl State {
+impl Common {
     /// Whether the PIN of extension `whose` is locked for calls from extension `from`.
     pub fn is_pin_locked(&self, tenant: TenantId, owner: &str, from: &str) -> bool {
         let own = self.extension(tenant, owner);
@@ -30,7 +29,7 @@ impl State {
         if self.is_pin_locked(tenant, owner, from) {
             return Err(step.limit_hit(tenant, &format!("tries of the PIN of {owner}"), TRIES_MAX));
         }
-        self.update_pin_failures(tenant, owner, from, |failures| failures.incremented(step.now));
+        update_pin_failures(self, tenant, owner, from, |failures| failures.incremented(step.now));
         Ok(())
     }
 
@@ -56,21 +55,21 @@ impl State {
 
     /// Resets the failure count after a correct PIN.
     pub(crate) fn reset_pin_failures(&mut self, tenant: TenantId, owner: &str, from: &str) {
-        self.update_pin_failures(tenant, owner, from, |_| PinFailures::default());
+        update_pin_failures(self, tenant, owner, from, |_| PinFailures::default());
     }
+}
 
-    fn update_pin_failures(
-        &mut self,
-        tenant: TenantId,
-        owner: &str,
-        from: &str,
-        change: impl FnOnce(PinFailures) -> PinFailures,
-    ) {
-        let Some(mut own) = self.extension(tenant, owner).cloned() else { return };
-        let failures = if owner == from { &mut own.pin_failures } else { &mut own.remote_pin_failures };
-        *failures = change(*failures);
-        self.put_resource(tenant, own);
-    }
+fn update_pin_failures(
+    common: &mut Common,
+    tenant: TenantId,
+    owner: &str,
+    from: &str,
+    change: impl FnOnce(PinFailures) -> PinFailures,
+) {
+    let Some(mut own) = common.extension(tenant, owner).cloned() else { return };
+    let failures = if owner == from { &mut own.pin_failures } else { &mut own.remote_pin_failures };
+    *failures = change(*failures);
+    common.put_resource(tenant, own);
 }
 
 #[cfg(test)]
@@ -81,6 +80,7 @@ mod tests {
     use crate::{CallChange, Command, NewCall, Program, StepKind};
 
     use super::*;
+    use crate::tables::State;
 
     fn program(id: &str) -> Program {
         let kind = StepKind::Named(tandem_callflow::StepState::Dial(Default::default()));

@@ -179,12 +179,12 @@ impl Resource for Tenant {
         StatField {
             name: "calls",
             description: "Active calls. The number of calls that the tenant currently has. Example: `12`.",
-            count: |state, tenant, _| state.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls),
+            count: |state, tenant, _| state.calls.count_of(tenant),
         },
         StatField {
             name: "registrations",
             description: "Registrations. The number of contacts that are currently registered. Example: `85`.",
-            count: |state, tenant, _| state.tenants.usage.get(&tenant).map_or(0, |usage| usage.registrations),
+            count: |state, tenant, _| state.registrations.count_of(tenant),
         },
     ];
     const IS_TENANT: bool = true;

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 
 use crate::bounds::{DISPLAY_NAME_MAX, NAME_MAX, USERS_MAX};
 use crate::config::{
-    Kind, PlainPassword, Reference, Resource, ResourceEnv, Secret, StatField, Token, ValidationError,
+    Common, Kind, PlainPassword, Reference, Resource, ResourceEnv, Secret, StatField, Token, ValidationError,
     check_email,
 };
 use crate::ids::TenantId;
@@ -288,7 +288,7 @@ fn is_derived_from_email(password: &str, address: &str) -> bool {
     [address, user, host, host.split('.').next().unwrap_or_default()].map(plain).contains(&password)
 }
 
-impl State {
+impl Common {
     /// The tenant of a session's browser phone. For the provider's users, it is the user's `tenant`.
     pub fn browser_phone_tenant(&self, owner: TenantId, session: &Token) -> Option<TenantId> {
         if owner != TenantId::PROVIDER {

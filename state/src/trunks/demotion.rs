@@ -4,7 +4,7 @@
 use crate::apply::ApplyStep;
 use crate::bounds::excerpt;
 use crate::calls::{Attempt, Call};
-use crate::config::{QualityThresholds, Trunk};
+use crate::config::{Common, QualityThresholds, Trunk};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -132,11 +132,6 @@ impl State {
         }
     }
 
-    /// Whether the active state machine version has [`Command::SetTrunkRegistration`](crate::Command).
-    pub fn replicates_trunk_registration(&self) -> bool {
-        self.apply_version >= TRUNK_REGISTRATION_SINCE
-    }
-
     /// The SIP status with which a trunk's registration last failed, if the trunk registers and has not since
     /// succeeded.
     pub fn registration_failure(&self, trunk: &str) -> Option<u16> {
@@ -172,6 +167,13 @@ impl State {
     /// Drops the health record of a removed trunk.
     pub(crate) fn remove_trunk_health(&mut self, trunk: &str) {
         self.trunks.health.remove(trunk);
+    }
+}
+
+impl Common {
+    /// Whether the active state machine version has [`Command::SetTrunkRegistration`](crate::Command).
+    pub fn replicates_trunk_registration(&self) -> bool {
+        self.apply_version >= TRUNK_REGISTRATION_SINCE
     }
 }
 

@@ -127,12 +127,12 @@ impl State {
         name: &str,
     ) -> impl Iterator<Item = (u64, &Backlog)> + use<'_> {
         let rows = (owner, name.to_owned(), 0)..=(owner, name.to_owned(), u64::MAX);
-        self.integrations.webhook_backlogs.range(rows).map(|((.., range), backlog)| (*range, backlog))
+        self.webhooks.backlogs.range(rows).map(|((.., range), backlog)| (*range, backlog))
     }
 
     /// Adds an event to the backlog of each webhook that subscribes to it.
     pub(crate) fn queue_for_webhooks(&mut self, event: &Event) {
-        if self.config.webhooks.is_empty() {
+        if self.config().webhooks.is_empty() {
             return;
         }
         let tenant = event.tenant.filter(|tenant| *tenant != TenantId::PROVIDER);
@@ -142,7 +142,7 @@ impl State {
             rows.extend(subscribed.map(|webhook| (owner, webhook.name.clone(), Backlog::LIVE)));
         }
         for row in rows {
-            let backlog = self.integrations.webhook_backlogs.entry(row);
+            let backlog = self.webhooks.backlogs.entry(row);
             let backlog = backlog.or_insert_with(|| Backlog::of(event.id, event.id));
             (backlog.last, backlog.count) = (event.id, backlog.count.saturating_add(1));
         }
@@ -175,12 +175,12 @@ impl State {
             return self.end_backoff(owner, name);
         }
         self.discard_backlogs(owner, name);
-        self.integrations.webhook_logs.remove(&(owner, name.to_owned()));
+        self.webhooks.logs.remove(&(owner, name.to_owned()));
     }
 
     pub(crate) fn remove_webhook_rows(&mut self, owner: TenantId) {
-        let backlogs = self.integrations.webhook_backlogs.range((owner, String::new(), 0)..);
-        let logs = self.integrations.webhook_logs.range((owner, String::new())..);
+        let backlogs = self.webhooks.backlogs.range((owner, String::new(), 0)..);
+        let logs = self.webhooks.logs.range((owner, String::new())..);
         let backlogs = backlogs.map(|((of, name, _), _)| (of, name)).take_while(|(of, _)| **of == owner);
         let logs = logs.map(|((of, name), _)| (of, name)).take_while(|(of, _)| **of == owner);
         let names: Vec<String> = backlogs.chain(logs).map(|(_, name)| name.clone()).collect();
@@ -194,15 +194,15 @@ impl State {
 
     fn store_backlog(&mut self, row: BacklogKey, backlog: Backlog) {
         if backlog.after < backlog.last {
-            self.integrations.webhook_backlogs.insert(row, backlog);
+            self.webhooks.backlogs.insert(row, backlog);
         } else {
-            self.integrations.webhook_backlogs.remove(&row);
+            self.webhooks.backlogs.remove(&row);
         }
     }
 
     fn note_progress(&mut self, owner: TenantId, name: &str, progress: &Progress, now: ClusterTime) {
         let row = (owner, name.to_owned(), progress.range);
-        let known = self.integrations.webhook_backlogs.get(&row).filter(|known| known.after == progress.from);
+        let known = self.webhooks.backlogs.get(&row).filter(|known| known.after == progress.from);
         let Some(mut backlog) = known.cloned() else { return };
         backlog.advance(progress.to, progress.delivered.len());
         if let Some(failed) = &progress.failed {
@@ -239,7 +239,7 @@ impl State {
     fn discard_backlogs(&mut self, owner: TenantId, name: &str) {
         for (row, backlog) in self.copied_backlogs(owner, name) {
             self.log_deliveries(owner, name, backlog.failing.map(skipped));
-            self.integrations.webhook_backlogs.remove(&row);
+            self.webhooks.backlogs.remove(&row);
         }
     }
 

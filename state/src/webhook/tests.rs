@@ -29,7 +29,7 @@ fn apply(state: &mut State, command: Command) -> Applied {
 
 /// Acme, Globex and the provider each subscribe to `call.*`.
 fn subscribed() -> State {
-    let mut state = State { apply_version: 4, ..started() };
+    let mut state = started().at_version(4);
     let webhooks = ["acme", "globex", ""].map(|owner| ConfigChange::put(owner, webhook(&["call.*"])));
     assert!(apply(&mut state, configure(globex().into_iter().chain(webhooks).collect())).outcomes[0].is_ok());
     state
@@ -46,7 +46,7 @@ fn change(state: &mut State, change: WebhookChange) -> bool {
 }
 
 fn live(state: &State) -> Option<Backlog> {
-    state.integrations.webhook_backlogs.get(&(ACME, "crm".into(), Backlog::LIVE)).cloned()
+    state.webhooks.backlogs.get(&(ACME, "crm".into(), Backlog::LIVE)).cloned()
 }
 
 fn delivery(event: EventId) -> Delivery {
@@ -57,9 +57,9 @@ fn delivery(event: EventId) -> Delivery {
 fn only_matching_events_of_the_owner_open_a_backlog() {
     let mut state = subscribed();
     apply(&mut state, bind("101", 1));
-    assert!(state.integrations.webhook_backlogs.is_empty());
+    assert!(state.webhooks.backlogs.is_empty());
     let (first, last) = (acme_event(&mut state), acme_event(&mut state));
-    let owners: Vec<_> = state.integrations.webhook_backlogs.keys().map(|(owner, ..)| *owner).collect();
+    let owners: Vec<_> = state.webhooks.backlogs.keys().map(|(owner, ..)| *owner).collect();
     assert_eq!(owners, [TenantId::PROVIDER, ACME]);
     assert_eq!(
         live(&state),
@@ -109,7 +109,7 @@ fn the_log_and_the_replays_are_bounded_and_go_with_their_tenant() {
     assert_eq!(state.deliveries_of(ACME, "crm").count(), DELIVERIES_KEPT);
     assert_eq!((0..30).filter(|_| change(&mut state, WebhookChange::Replay(event, event))).count(), 20);
     apply(&mut state, configure(vec![ConfigChange::remove::<Tenant>("acme", "acme")]));
-    assert_eq!((state.backlogs_of(ACME, "crm").count(), state.integrations.webhook_logs.len()), (0, 0));
+    assert_eq!((state.backlogs_of(ACME, "crm").count(), state.webhooks.logs.len()), (0, 0));
 }
 
 #[test]

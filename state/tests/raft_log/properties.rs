@@ -69,7 +69,7 @@ proptest! {
 
     #[test]
     fn no_account_is_overdrawn_and_its_ledger_and_cdrs_match_its_balance(log in log()) {
-        let mut state = State { apply_version: NEWEST_APPLY_VERSION, ..State::default() };
+        let mut state = State::default().at_version(NEWEST_APPLY_VERSION);
         let log = with_accounts(log);
         let applied: Vec<Applied> =
             log.iter().zip(1..).map(|(entry, position)| state.apply_unchecked(position, entry)).collect();
@@ -98,7 +98,7 @@ proptest! {
 
     #[test]
     fn daily_spend_never_exceeds_the_limit(log in log()) {
-        let mut state = State { apply_version: NEWEST_APPLY_VERSION, ..State::default() };
+        let mut state = State::default().at_version(NEWEST_APPLY_VERSION);
         let mut log = with_accounts(log);
         let changes = log.iter_mut().flat_map(|entry| &mut entry.proposals).filter_map(|proposal| {
             if let Command::Configure { changes } = &mut proposal.command { Some(changes) } else { None }
@@ -111,7 +111,7 @@ proptest! {
         for (entry, position) in log.iter().zip(1..) {
             state.apply_unchecked(position, entry);
             for (tenant, account) in &state.billing.accounts {
-                let reserved = state.tenants.usage.get(tenant).map_or(0, |usage| usage.reserved.0);
+                let reserved = state.billing.reserved_by(*tenant).credit.0;
                 prop_assert!(account.day.spent.0 + reserved <= DAILY.0);
             }
         }
@@ -139,7 +139,7 @@ proptest! {
             }
             prop_assert_eq!((&state.calls.active, &state.registrations.bindings),
                 (&before.calls.active, &before.registrations.bindings));
-            prop_assert_eq!((&state.tenants.by_name, &state.config), (&before.tenants.by_name, &before.config));
+            prop_assert_eq!((&state.index().by_name, state.config()), (&before.index().by_name, before.config()));
         }
     }
 
@@ -152,7 +152,7 @@ proptest! {
             prop_assert_eq!(record.seq, head.count);
             *head = head.after(bytes);
         }
-        prop_assert_eq!(heads, state.streams.iter().map(|(stream, head)| (*stream, *head)).collect());
+        prop_assert_eq!(heads, state.archive.heads.iter().map(|(stream, head)| (*stream, *head)).collect());
     }
 
     #[test]

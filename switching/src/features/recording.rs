@@ -134,7 +134,7 @@ mod tests {
     #[test]
     fn a_conference_recording_lists_a_participant_who_was_there_for_one_chunk() {
         use tandem_state::{CallId, ClusterTime, LegId, NodeId, ParticipantRecord};
-        let mut view = State { apply_version: 5, ..crate::fixture::state() };
+        let mut view = crate::fixture::state().at_version(5);
         let row = |id| (TenantId(1), "board".to_owned(), ClusterTime(0), CallId(id));
         let record = |view: &State| {
             let metadata = StoredAudio::Call(Recording { call: CallId(101), ..Recording::default() });

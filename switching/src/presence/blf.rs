@@ -43,13 +43,13 @@ pub struct BusyExtensions {
 impl BusyExtensions {
     /// Advances to a new view. Returns the subscriptions, as tenant and ID, that may need a NOTIFY.
     pub fn follow(&mut self, now: &Arc<State>) -> BTreeSet<(TenantId, String)> {
-        if now.config.watches.is_empty() {
+        if now.config().watches.is_empty() {
             *self = BusyExtensions::default();
             return BTreeSet::new();
         }
         let before = self.before.replace(Arc::clone(now)).unwrap_or_default();
         let busy = self.changed(&before, now).into_iter().map(|extension_key| (extension_key, false));
-        let messages = mwi::changed(&before.config.messages, &now.config.messages)
+        let messages = mwi::changed(&before.config().messages, &now.config().messages)
             .into_iter()
             .map(|extension_key| (extension_key, true));
         let affected = busy.chain(messages).flat_map(|(extension_key, messages)| {
@@ -100,13 +100,13 @@ impl BusyExtensions {
                 DiffItem::Update { .. } => None,
             });
         changed.extend(bound);
-        if !before.config.extensions.ptr_eq(&now.config.extensions) {
+        if !before.config().extensions.ptr_eq(&now.config().extensions) {
             let quiet = |one: &Extension| one.is_dnd(now.time, "");
             // A calendar event has already ended when its time is cleared.
             let differ = |old: &Extension, new: &Extension| {
                 quiet(old) != quiet(new) || old.busy_until != new.busy_until
             };
-            let items = before.config.extensions.diff(&now.config.extensions);
+            let items = before.config().extensions.diff(&now.config().extensions);
             changed.extend(items.filter_map(|item| match item {
                 DiffItem::Update { old: (_, old), new: (row, new) } if differ(old, new) => Some(row.clone()),
                 _ => None,
@@ -143,9 +143,10 @@ fn changed_feature_codes(before: &State, now: &State) -> Vec<(TenantId, String)>
             | DiffItem::Update { new: (key, value), .. } => (key, value),
         }
     }
-    let extensions = before.config.extensions.diff(&now.config.extensions).map(|item| row(item).0.clone());
+    let extensions =
+        before.config().extensions.diff(&now.config().extensions).map(|item| row(item).0.clone());
     let agents = before.queues.agents.diff(&now.queues.agents).map(|item| row(item).0.clone());
-    let woken = before.config.appointments.diff(&now.config.appointments).map(row);
+    let woken = before.config().appointments.diff(&now.config().appointments).map(row);
     let woken = woken.map(|((tenant, _), one)| (*tenant, one.calls.clone()));
     let affected = extensions.chain(agents).chain(woken).flat_map(|extension_key| {
         let is_lit = |state, subscription: &Subscription| {
@@ -170,7 +171,7 @@ fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)>
     });
     let subscriptions = changed.flatten().flat_map(|(tenant, slot)| {
         let rows =
-            now.config.watches.range((tenant, String::new())..).take_while(move |(row, _)| row.0 == tenant);
+            now.config().watches.range((tenant, String::new())..).take_while(move |(row, _)| row.0 == tenant);
         rows.filter(move |(_, subscription)| subscription.code == slot).map(|(row, _)| row.clone())
     });
     subscriptions.collect()
@@ -188,7 +189,7 @@ fn orphaned_subscriptions(before: &State, now: &State) -> Vec<(TenantId, String)
             .is_some_and(|binding| lost.contains(&now.holder_of(&binding.spec.flow)))
     };
     let subscriptions =
-        now.config.watches.iter().filter(|((tenant, _), subscription)| is_available(*tenant, subscription));
+        now.config().watches.iter().filter(|((tenant, _), subscription)| is_available(*tenant, subscription));
     subscriptions.map(|(row, _)| row.clone()).collect()
 }
 

@@ -35,7 +35,7 @@ pub struct OutdatedPhone {
 
 impl PhoneSettings {
     pub fn of(state: &State) -> PhoneSettings {
-        let config = &state.config;
+        let config = state.config();
         PhoneSettings {
             devices: config.devices.clone(),
             extensions: config.extensions.clone(),
@@ -45,9 +45,9 @@ impl PhoneSettings {
 
     /// Whether none of the tables has been written since. It takes constant time.
     pub fn is_current(&self, state: &State) -> bool {
-        self.devices.ptr_eq(&state.config.devices)
-            && self.extensions.ptr_eq(&state.config.extensions)
-            && self.tenants.ptr_eq(&state.config.tenants)
+        self.devices.ptr_eq(&state.config().devices)
+            && self.extensions.ptr_eq(&state.config().extensions)
+            && self.tenants.ptr_eq(&state.config().tenants)
     }
 
     /// The phones whose device, labels or time zone differ in `now`.

@@ -31,7 +31,7 @@ const TYPING_RETENTION_MS: u64 = 60_000;
 /// after its transaction has ended.
 pub fn due<'a>(state: &'a State, before: &Rows<InstantMessage>) -> Vec<(TenantId, &'a InstantMessage)> {
     let mut has_advanced: BTreeMap<(TenantId, String), bool> = BTreeMap::new();
-    for item in before.diff(&state.config.texts) {
+    for item in before.diff(&state.config().texts) {
         let (tenant, to, is_removed) = match item {
             DiffItem::Add((tenant, _), text) => (*tenant, text.to.clone(), false),
             DiffItem::Remove((tenant, _), text) => (*tenant, text.to.clone(), true),
@@ -124,7 +124,7 @@ mod tests {
     fn an_extensions_messages_are_sent_one_at_a_time() {
         let mut state = fixture::state();
         let mut step = |stamp, change| {
-            let before = state.config.texts.clone();
+            let before = state.config().texts.clone();
             fixture::apply(&mut state, stamp, Command::Configure { changes: vec![change] });
             due(&state, &before).into_iter().map(|(_, text)| text.id.clone()).collect::<Vec<_>>().concat()
         };

@@ -50,7 +50,7 @@ impl RequestHandler {
         user: User,
         request: Request,
     ) -> Option<(User, Request)> {
-        if ctx.view.config.denied_phones.is_empty() {
+        if ctx.view.config().denied_phones.is_empty() {
             return Some((user, request));
         }
         let number = called_number(ctx, &user, &request.message);

@@ -408,7 +408,7 @@ impl RequestHandler {
     /// has the final say.
     fn is_within_limits(&mut self, ctx: &NodeContext<'_>, tenant: TenantId) -> bool {
         let Some(config) = ctx.view.tenant(tenant) else { return false };
-        let up = ctx.view.tenants.usage.get(&tenant).map_or(0, |usage| usage.calls);
+        let up = ctx.view.calls.count_of(tenant);
         if config.limits.calls.is_some_and(|max| up >= max) {
             return false;
         }

@@ -13,7 +13,7 @@ use crate::routing::{self, Target, ThisNode};
 /// Authenticates a PBX by its UDP source address and port.
 pub(crate) fn caller(view: &State, flow: &Flow) -> Option<User> {
     let claim = (Kind::Extension, flow.remote.to_string());
-    let (tenant, number) = view.index.claims.get(&claim).filter(|_| flow.transport == Transport::Udp)?;
+    let (tenant, number) = view.index().claims.get(&claim).filter(|_| flow.transport == Transport::Udp)?;
     let (config, extension) = (view.tenant(*tenant)?, view.extension(*tenant, number)?);
     let party = Party { number: extension.number.clone(), name: extension.name.clone() };
     Some(User { tenant: *tenant, domain: config.domain.clone(), party })

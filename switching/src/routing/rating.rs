@@ -323,5 +323,5 @@ fn apply_peak_hours(
 
 /// The rate deck files that a node must load.
 pub fn rate_deck_files(view: &tandem_state::State) -> impl Iterator<Item = FileHash> {
-    view.config.rate_tables.values().map(|table| table.file)
+    view.config().rate_tables.values().map(|table| table.file)
 }

@@ -99,7 +99,7 @@ fn presents_number(trunk: &Trunk, caller: Caller<'_>) -> bool {
 
 /// Reads an inbound INVITE. The result is known at once if it has no usable PASSporT, or if the carrier is trusted.
 pub(super) fn inbound(view: &State, trunk: &Trunk, invite: &Message) -> StirLine {
-    if view.config.stir_shaken.is_empty() {
+    if view.config().stir_shaken.is_empty() {
         return StirLine::default();
     }
     let received = received(view, trunk, invite);
@@ -113,7 +113,7 @@ pub(super) fn inbound(view: &State, trunk: &Trunk, invite: &Message) -> StirLine
 
 /// The caller's part after a takeover, from the call's record.
 pub(crate) fn restored(view: &State, leg: &LegRecord) -> Option<StirLine> {
-    let is_wanted = leg.direction == LegDirection::In && !view.config.stir_shaken.is_empty();
+    let is_wanted = leg.direction == LegDirection::In && !view.config().stir_shaken.is_empty();
     let call = view.calls.active.get(&leg.call).filter(|_| is_wanted)?;
     let trunk = view.find::<Trunk>(TenantId::PROVIDER, &leg.trunk)?;
     let invite = crate::call::invite_of(call).filter(|invite| invite.call_id() == leg.dialog.call_id);

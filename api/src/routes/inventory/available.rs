@@ -101,7 +101,7 @@ impl<'a> Buyer<'a> {
             |number: &&String| **number > after && number.starts_with(prefix) && number.contains(contains);
         let is_own =
             |number: &&String| self.tenant.is_some_and(|tenant| self.state.is_in_stock_for(tenant, number));
-        let aging = self.state.commerce.aging.keys().map(|(_, number)| number).filter(matches);
+        let aging = self.state.numbers.aging.keys().map(|(_, number)| number).filter(matches);
         numbers.extend(aging.filter(|number| self.is_aging(number)).filter(is_own).cloned());
         numbers.sort_unstable();
         numbers.dedup();
@@ -111,7 +111,7 @@ impl<'a> Buyer<'a> {
     }
 
     fn is_aging(&self, number: &str) -> bool {
-        self.state.commerce.numbers.get(number).is_some_and(|held| held.state == NumberState::Aging)
+        self.state.numbers.held.get(number).is_some_and(|held| held.state == NumberState::Aging)
     }
 
     /// The parts of `prefix` that have a product, in ascending order and without overlap. A search within them never

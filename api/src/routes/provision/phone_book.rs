@@ -99,7 +99,7 @@ fn authenticate<'a>(
     mac: &str,
     secret: &str,
 ) -> Result<(TenantId, &'a Device), &'static str> {
-    let (owner, _) = view.index.claims.get(&(Kind::Device, mac.to_owned())).ok_or("unknown_phone")?;
+    let (owner, _) = view.index().claims.get(&(Kind::Device, mac.to_owned())).ok_or("unknown_phone")?;
     let device = view.find::<Device>(*owner, mac).ok_or("unknown_phone")?;
     match is_device_secret(view, *owner, device, secret) {
         true => device.extension.as_ref().map(|_| (*owner, device)).ok_or("no_extension"),

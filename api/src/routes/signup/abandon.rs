@@ -14,15 +14,15 @@ pub(crate) async fn cancel_unpaid(api: &Api, session: &Session, name: &str) -> R
     let view = &*session.view;
     let Some((tenant, _)) = view.tenant_by_name(name) else { return Ok(()) };
     if view.customer(tenant).signed_up.is_none()
-        || view.payments(tenant).any(|one| one.state == PaymentState::Succeeded)
+        || view.payments_of(tenant).any(|one| one.state == PaymentState::Succeeded)
     {
         return Ok(());
     }
     let is_open =
         |one: &&Payment| one.state == PaymentState::Pending && one.request.method != PaymentMethod::SavedCard;
-    let payments: Vec<u64> = view.payments(tenant).filter(is_open).map(|one| one.id).collect();
+    let payments: Vec<u64> = view.payments_of(tenant).filter(is_open).map(|one| one.id).collect();
     let actions: Vec<TenantAction> = view
-        .orders(tenant)
+        .orders_of(tenant)
         .filter(|order| order.state == OrderState::Pending && order.awaits_payment_until.is_some())
         .map(|order| TenantAction::CancelOrder { order: order.id, undo: false })
         .chain(payments.iter().copied().map(TenantAction::CancelPayment))

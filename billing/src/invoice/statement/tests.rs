@@ -39,7 +39,7 @@ fn issuer(name: &str) -> Issuer {
 
 /// A tenant with an empty account and a plan, whose December has closed.
 fn closed(currency: &str, monthly: Money, settings: InvoiceSettings) -> (State, ClosedMonth) {
-    let mut state = State { apply_version: NEWEST_APPLY_VERSION, ..State::default() };
+    let mut state = State::default().at_version(NEWEST_APPLY_VERSION);
     let deck = RateDeck { name: "retail".into(), currency: currency.into(), ..RateDeck::default() };
     let plan = Plan { name: "office".into(), currency: currency.into(), monthly, ..Plan::default() };
     let (plans, invoices) =

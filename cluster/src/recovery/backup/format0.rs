@@ -10,7 +10,6 @@ mod snapshot;
 use std::collections::BTreeMap;
 
 use tandem_encoding::encode;
-use tandem_state::State;
 use tandem_state::archive::{ArchiveRecord, Stream, StreamHead};
 
 use self::postcard::{Input, Malformed};
@@ -71,11 +70,12 @@ impl Migration {
 
     /// Converts the snapshot to the current format. Call it after the last archive record.
     pub(super) fn state(&self, snapshot: &[u8]) -> Result<Vec<u8>, Malformed> {
-        let state = snapshot::decode(snapshot)?;
-        if !state.streams.iter().filter(|(_, head)| head.count > 0).eq(&self.old) {
+        let mut state = snapshot::decode(snapshot)?;
+        if !state.archive.heads.iter().filter(|(_, head)| head.count > 0).eq(&self.old) {
             return Err(Malformed("the archive does not match the state"));
         }
-        Ok(State { streams: self.new.clone().into(), ..state }.encode_snapshot())
+        state.archive.heads = self.new.clone().into();
+        Ok(state.encode_snapshot())
     }
 }
 
@@ -84,6 +84,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use tandem_state::State;
 
     /// Audit record 0 at position 7 and time 9: the token `t` did `x`.
     const AUDIT: [u8; 10] = [2, 0, 7, 2, 9, 1, 1, b't', 1, b'x'];
@@ -106,7 +107,7 @@ mod tests {
             let converted = snapshot::decode(&bytes).unwrap().encode_snapshot();
             let state = State::decode_snapshot(&converted, tandem_encoding::ApplyVersion(1)).unwrap();
             assert!(
-                !state.config.extensions.is_empty() && !state.nodes.records.is_empty(),
+                !state.config().extensions.is_empty() && !state.nodes.records.is_empty(),
                 "layout {layout}"
             );
         }

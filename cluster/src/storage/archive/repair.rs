@@ -9,7 +9,7 @@ use std::sync::PoisonError;
 
 use tandem_encoding::encode;
 use tandem_state::archive::{Stream, StreamHead};
-use tandem_state::privacy::PrivacyTables;
+use tandem_state::privacy::Privacy;
 
 use super::index::Index as _;
 use super::record::{StoredRecord, directory};
@@ -138,7 +138,7 @@ impl PeerRecords<'_> {
 }
 
 /// A peer may be behind with an erasure that this node has completed.
-fn without_erased(stored: StoredRecord, privacy: &PrivacyTables) -> Result<StoredRecord, ArchiveError> {
+fn without_erased(stored: StoredRecord, privacy: &Privacy) -> Result<StoredRecord, ArchiveError> {
     let (mut record, newest_first) = (stored.decode()?, Vec::from_iter(privacy.open_erasures()));
     if newest_first.iter().rev().filter(|(_, erasure)| erasure.blank(&mut record)).count() == 0 {
         return Ok(stored);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use tandem_state::State;
 use tandem_state::archive::{Archived, Stream, StreamHead};
-use tandem_state::privacy::PrivacyTables;
+use tandem_state::privacy::Privacy;
 use tokio::sync::oneshot;
 
 use super::index::{Index, IndexKey};
@@ -40,7 +40,7 @@ pub(crate) struct ArchiveShared {
     /// Held while the CDR catalogue is being changed.
     pub(super) catalog_writer: Mutex<()>,
     /// The expired records and the erasures, as of the last applied entry.
-    pub(super) privacy: ArcSwap<PrivacyTables>,
+    pub(super) privacy: ArcSwap<Privacy>,
     /// Held during a [`cleanup`](super::cleanup).
     pub(super) cleanup: Mutex<()>,
     /// Backups and repairs read-lock it, and a cleanup write-locks it to change a file.

@@ -5,7 +5,7 @@ use std::sync::{Mutex, TryLockError};
 
 use sha2::{Digest as _, Sha256};
 use tandem_state::archive::{Stream, StreamHead};
-use tandem_state::privacy::{Digest, Floor, PrivacyTables};
+use tandem_state::privacy::{Digest, Floor, Privacy};
 
 use super::ArchiveError;
 use super::record::{PerStream, STREAMS, StoredRecord, directory};
@@ -77,7 +77,7 @@ impl ArchiveShared {
     fn verify_stream(
         &self,
         stream: Stream,
-        privacy: &PrivacyTables,
+        privacy: &Privacy,
         known: Option<(Cursor, Proof)>,
     ) -> Result<(Cursor, Proof), String> {
         let edits = privacy.edits(stream);

@@ -62,7 +62,7 @@ fn an_answered_call_fails_over_within_its_site_and_a_ringing_call_ends() {
     assert_eq!(ended, [(CallId(4), Cause::NodeLost)]);
     let call = &state.calls.active[&CallId(1)];
     assert_eq!((call.owner, call.epoch, call.legs.len()), (NodeId(2), CallEpoch(2), 2));
-    assert_eq!(state.tenants.usage[&TenantId(1)].calls, 1);
+    assert_eq!(state.calls.count_of(TenantId(1)), 1);
 }
 
 #[test]

@@ -25,7 +25,7 @@ fn a_created_call_is_in_the_table_with_its_legs_and_announced() {
     assert_eq!((call.phase, call.start, call.answer), (CallPhase::Trying, ClusterTime(9000), None));
     assert_eq!(call.legs.iter().collect::<Vec<_>>(), [&LegId(7)]);
     assert_eq!(state.calls.legs[&LegId(7)], leg(7, 1));
-    assert_eq!(state.tenants.usage[&TenantId(1)].calls, 1);
+    assert_eq!(state.calls.count_of(TenantId(1)), 1);
 }
 
 #[test]
@@ -148,7 +148,9 @@ fn an_ended_call_leaves_no_rows() {
     assert_eq!(applied.outcomes, [Ok(Reply::Ended(1))]);
     let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
     assert_eq!(names, ["call.ringing", "call.ended"]);
-    assert!(state.calls.active.is_empty() && state.calls.legs.is_empty() && state.tenants.usage.is_empty());
+    assert!(
+        state.calls.active.is_empty() && state.calls.legs.is_empty() && state.calls.per_tenant.is_empty()
+    );
     assert_eq!(outcome(&mut state, 92, end_call(1, CallChange::default())), Err(Refusal::NoCall));
 }
 

@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::excerpt;
-use crate::config::{Product, ProductKind, Resource, ValidationError, check_name};
+use crate::config::{Common, Product, ProductKind, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -53,7 +53,7 @@ impl Resource for Addon {
     }
 }
 
-impl State {
+impl Common {
     /// Validates that a product exists, and has this kind and the tenant's currency.
     pub(crate) fn check_product(
         &self,

@@ -9,7 +9,8 @@ use crate::billing::address::check_line;
 use crate::bounds::HANDSETS_MAX;
 use crate::commerce::Work;
 use crate::config::{
-    Device, Kind, LiveField, Product, ProductKind, RedirectService, Reference, Resource, ValidationError,
+    Common, Device, Kind, LiveField, Product, ProductKind, RedirectService, Reference, Resource,
+    ValidationError,
 };
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
@@ -40,8 +41,8 @@ pub struct Handset {
     pub redirected: Option<ClusterTime>,
 }
 
-fn stored<'a>(state: &'a State, mac: &str) -> Option<&'a Handset> {
-    state.find(TenantId::PROVIDER, mac)
+fn stored<'a>(common: &'a Common, mac: &str) -> Option<&'a Handset> {
+    common.find(TenantId::PROVIDER, mac)
 }
 
 impl Resource for Handset {
@@ -108,6 +109,16 @@ impl Resource for Handset {
 }
 
 impl State {
+    /// Has the redirect service updated after an ordered handset's device was added, removed or given a new secret.
+    pub(crate) fn redirect_handset(&mut self, mac: &str) {
+        let known = stored(&self.common, mac).filter(|one| one.order.is_some() || one.redirected.is_some());
+        if known.is_some_and(|one| self.redirect_service_of(one).is_some()) {
+            self.queue_work(Work::Redirect(mac.to_owned()));
+        }
+    }
+}
+
+impl Common {
     /// The handsets of a product that can be ordered.
     pub fn handsets_in_stock<'a>(&'a self, product: &str) -> impl Iterator<Item = &'a Handset> + use<'a> {
         let own = Reference { kind: Kind::Product, key: product.to_owned() };
@@ -116,7 +127,8 @@ impl State {
     }
 
     pub(crate) fn handset_holder(&self, handset: &Handset) -> Option<TenantId> {
-        let owner = || self.index.claims.get(&(Kind::Device, handset.mac.clone())).map(|(tenant, _)| *tenant);
+        let owner =
+            || self.index().claims.get(&(Kind::Device, handset.mac.clone())).map(|(tenant, _)| *tenant);
         handset.order.map(|(tenant, _)| tenant).or_else(owner)
     }
 
@@ -131,13 +143,5 @@ impl State {
         let product = self.find::<Product>(TenantId::PROVIDER, &handset.product)?;
         self.all_of::<RedirectService>(TenantId::PROVIDER)
             .find(|service| service.kind.vendor() == product.vendor)
-    }
-
-    /// Has the redirect service updated after an ordered handset's device was added, removed or given a new secret.
-    pub(crate) fn redirect_handset(&mut self, mac: &str) {
-        let known = stored(self, mac).filter(|one| one.order.is_some() || one.redirected.is_some());
-        if known.is_some_and(|one| self.redirect_service_of(one).is_some()) {
-            self.queue_work(Work::Redirect(mac.to_owned()));
-        }
     }
 }

@@ -173,7 +173,7 @@ impl Product {
     fn user(&self, state: &State) -> Option<String> {
         let own = Reference { kind: Kind::Product, key: self.name.clone() };
         let referrer = state.referring_to(TenantId::PROVIDER, &own).next();
-        let subscriber = || state.config.addons.keys().find(|(_, name)| *name == self.name);
+        let subscriber = || state.config().addons.keys().find(|(_, name)| *name == self.name);
         let tenant = subscriber().map(|(tenant, _)| *tenant);
         let tenant = tenant.or_else(|| state.reseller_with_price(ResaleItem::Product, &self.name));
         let referrer = referrer.map(|by| format!("{} {}", by.kind.noun(), by.key));

@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 
 use super::product::check_prices;
 use crate::billing::money::Money;
-use crate::config::{Plan, Product, Resource, ValidationError, check_name};
+use crate::config::{Common, Plan, Product, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -87,10 +87,10 @@ impl Resource for ResalePrice {
     }
 }
 
-impl State {
+impl Common {
     /// A reseller that has its own price for a product or plan.
     pub(crate) fn reseller_with_price(&self, kind: ResaleItem, name: &str) -> Option<TenantId> {
-        let mut prices = self.config.prices.iter();
+        let mut prices = self.config().prices.iter();
         prices.find(|(_, price)| price.kind == kind && price.name == name).map(|((tenant, _), _)| *tenant)
     }
 }

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use super::*;
 use crate::apply::ApplyStep;
-use crate::billing::EntryKind;
 use crate::bounds::{ACTION_MAX, invalid, truncate};
 use crate::commerce::{CommerceEvent, Topic, Work};
 use crate::config::{Addon, ConfigChange, Number, Plan};
@@ -34,7 +33,7 @@ impl State {
     /// Starts the orders that waited for a payment, as far as the credit allows.
     pub(crate) fn resume_orders(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         let waiting: Vec<Order> =
-            self.orders(tenant).filter(|one| one.awaits_payment_until.is_some()).cloned().collect();
+            self.orders_of(tenant).filter(|one| one.awaits_payment_until.is_some()).cloned().collect();
         for order in waiting {
             if self.check_may_order(tenant).and_then(|()| self.reserve_money(tenant, &order)).is_ok() {
                 let id = order.id;
@@ -106,26 +105,6 @@ impl State {
         }
     }
 
-    /// Books an amount for the tenant, and one for its reseller.
-    pub(crate) fn book_one_time_fee(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        (own, resold): (Money, Option<(TenantId, Money)>),
-        reason: &str,
-    ) {
-        self.book(step, tenant, EntryKind::Order, own, reason);
-        if let Some((reseller, amount)) = resold {
-            self.book(
-                step,
-                reseller,
-                EntryKind::Order,
-                amount,
-                &format!("{}: {reason}", self.tenant_name(tenant)),
-            );
-        }
-    }
-
     fn close_order(
         &mut self,
         step: &mut ApplyStep<'_>,
@@ -178,14 +157,14 @@ impl State {
     fn give_back(&mut self, tenant: TenantId, order: u64, item: &OrderItem) {
         self.update_handset(&item.mac, |handset| handset.order = None);
         let number = item.line.number.as_str();
-        let held = self.commerce.numbers.get(number);
+        let held = self.numbers.held.get(number);
         let Some(held) = held.filter(|held| held.order == order && held.state == NumberState::Reserved)
         else {
             return;
         };
         match (item.delivery, held.until) {
             (Delivery::Queued | Delivery::Sent, _) => {}
-            (Delivery::Failed, _) => drop(self.commerce.numbers.remove(number)),
+            (Delivery::Failed, _) => drop(self.numbers.held.remove(number)),
             (Delivery::Delivered, Some(until)) => self.age_number(number, tenant, until),
             (Delivery::Delivered, None) => self.give_up_number(number),
         }
@@ -244,7 +223,7 @@ impl State {
     ) -> Result<(), Refusal> {
         let (name, mut changes) = (self.tenant_name(tenant), Vec::new());
         for OrderItem { line, mac, .. } in &order.items {
-            let is_held = self.commerce.numbers.get(&line.number).is_some_and(|held| held.order == order.id);
+            let is_held = self.numbers.held.get(&line.number).is_some_and(|held| held.order == order.id);
             if is_held && self.find::<Number>(tenant, &line.number).is_some() {
                 changes.push(ConfigChange::remove::<Number>(&name, &line.number));
             }
@@ -283,7 +262,7 @@ impl State {
             DeliveryReport::Pending(note) => truncate(note, ACTION_MAX).clone_into(&mut item.note),
             DeliveryReport::Delivered(reference) => {
                 (item.delivery, item.note) = (Delivery::Delivered, String::new());
-                let held = self.commerce.numbers.get_mut(&item.line.number);
+                let held = self.numbers.held.get_mut(&item.line.number);
                 held.into_iter()
                     .for_each(|held| truncate(reference, ACTION_MAX).clone_into(&mut held.supplier_ref));
             }

@@ -6,7 +6,7 @@ use super::*;
 use crate::apply::ApplyStep;
 use crate::bounds::{ACTION_MAX, ORDER_ITEMS_MAX, PENDING_MAX, excerpt, invalid};
 use crate::commerce::{CommerceEvent, Standing, field_refusal, make_room};
-use crate::config::{Addon, Handset, Number, NumberSupplier, Plan, Product, ProductKind, check_e164};
+use crate::config::{Addon, Common, Handset, Number, NumberSupplier, Plan, Product, ProductKind, check_e164};
 use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
 
@@ -27,7 +27,7 @@ impl State {
         if !(1..=ORDER_ITEMS_MAX).contains(&lines.len()) {
             return Err(invalid("items", format!("must be 1 to {ORDER_ITEMS_MAX}")));
         }
-        if self.orders(tenant).filter(|order| order.state == OrderState::Pending).count()
+        if self.orders_of(tenant).filter(|order| order.state == OrderState::Pending).count()
             >= PENDING_MAX as usize
         {
             return Err(Refusal::LimitReached { name: "pending orders".to_owned(), limit: PENDING_MAX });
@@ -92,65 +92,26 @@ impl State {
             sent: None,
         };
         if !line.plan.is_empty() {
-            let plan = self.ordered_plan(order, line)?;
+            let plan = ordered_plan(&self.common, order, line)?;
             return Ok(OrderItem {
                 title: plan.label().into(),
                 monthly: self.plan_price(tenant, plan).0,
                 ..item
             });
         }
-        let product = self.ordered_product(tenant, &order.currency, line)?.clone();
+        let product = ordered_product(&self.common, tenant, &order.currency, line)?.clone();
         let price = self.price(tenant, &product);
         (item.title, item.setup, item.monthly) = (product.label().to_owned(), price.setup, price.monthly);
         item.reseller_setup = order.reseller.map_or(Money(0), |_| product.wholesale().setup);
         item.kind = match product.kind {
             ProductKind::Number => self.reserve_number(tenant, order.id, line, &mut item)?,
-            ProductKind::Hardware => self.reserve_handset((tenant, order.id), &product, line, &mut item)?,
+            ProductKind::Hardware => {
+                reserve_handset(&mut self.common, (tenant, order.id), &product, line, &mut item)?
+            }
             ProductKind::Addon => self.check_addon(tenant, order, &product)?,
         };
         item.line.product = product.name;
         Ok(item)
-    }
-
-    fn ordered_plan(&self, order: &Order, line: &OrderLine) -> Result<&Plan, Refusal> {
-        if !line.product.is_empty()
-            || !line.number.is_empty()
-            || order.items.iter().any(|i| i.kind == ItemKind::Plan)
-        {
-            return Err(invalid("plan", "needs an item of its own, and an order can have only one"));
-        }
-        let plan = self.find::<Plan>(TenantId::PROVIDER, &line.plan);
-        let plan = plan.filter(|plan| plan.public && plan.currency == order.currency);
-        plan.ok_or_else(|| invalid("plan", format!("{} is not on sale", excerpt(&line.plan))))
-    }
-
-    fn ordered_product<'a>(
-        &'a self,
-        tenant: TenantId,
-        currency: &'a str,
-        line: &OrderLine,
-    ) -> Result<&'a Product, Refusal> {
-        let (best, number) = (self.number_product(currency, &line.number), excerpt(&line.number));
-        let product = match line.product.as_str() {
-            "" if number.is_empty() => Err(invalid("product", "is missing")),
-            "" => best.ok_or_else(|| invalid("number", format!("{number} has no price in {currency}"))),
-            name => (self.find::<Product>(TenantId::PROVIDER, name).filter(|product| !product.hidden))
-                .ok_or_else(|| invalid("product", format!("{} is not on sale", excerpt(name)))),
-        }?;
-        self.check_product(tenant, &product.name, product.kind).map_err(field_refusal)?;
-        if product.kind != ProductKind::Number {
-            return if number.is_empty() {
-                Ok(product)
-            } else {
-                Err(invalid("number", "needs a number product"))
-            };
-        }
-        check_e164("number", &line.number).map_err(field_refusal)?;
-        match best {
-            Some(best) if best.matched_length(&number) == product.matched_length(&number) => Ok(product),
-            Some(best) => Err(invalid("product", format!("for {number} is {}", best.name))),
-            None => Err(invalid("number", format!("{number} does not match the product's prefixes"))),
-        }
     }
 
     fn reserve_number(
@@ -186,28 +147,9 @@ impl State {
         Ok(ItemKind::Number)
     }
 
-    fn reserve_handset(
-        &mut self,
-        order: (TenantId, u64),
-        product: &Product,
-        line: &OrderLine,
-        item: &mut OrderItem,
-    ) -> Result<ItemKind, Refusal> {
-        let is_free = |device: &&Device| {
-            let handset = self.find::<Handset>(TenantId::PROVIDER, &device.mac);
-            handset.is_some_and(|one| one.product == product.name && self.handset_holder(one).is_none())
-        };
-        let device = line.devices.iter().find(is_free);
-        let device =
-            device.ok_or_else(|| Refusal::Conflict(format!("{} is out of stock", product.label())))?;
-        self.update_handset(&device.mac, |handset| handset.order = Some(order));
-        item.line.to = device.extension.clone().map(NumberTarget::Extension);
-        (item.mac, item.line.devices) = (device.mac.clone(), vec![device.clone()]);
-        Ok(ItemKind::Hardware)
-    }
-
     fn check_addon(&self, tenant: TenantId, order: &Order, product: &Product) -> Result<ItemKind, Refusal> {
-        let pending = self.orders(tenant).filter(|other| other.state == OrderState::Pending).chain([order]);
+        let pending =
+            self.orders_of(tenant).filter(|other| other.state == OrderState::Pending).chain([order]);
         let is_ordered = pending.flat_map(|one| &one.items).any(|item| item.line.product == product.name);
         if is_ordered || self.find::<Addon>(tenant, &product.name).is_some() {
             return Err(Refusal::Conflict(format!("the account already has {}", product.label())));
@@ -219,7 +161,7 @@ impl State {
         let Some(probation) = self.customer(tenant).probation else { return Ok(()) };
         let numbers = |one: &Order| one.items.iter().filter(|item| item.kind == ItemKind::Number).count();
         let pending: usize =
-            self.orders(tenant).filter(|one| one.state == OrderState::Pending).map(numbers).sum();
+            self.orders_of(tenant).filter(|one| one.state == OrderState::Pending).map(numbers).sum();
         let held = self.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+')).count();
         if numbers(order) > 0 && held + pending + numbers(order) > probation.numbers as usize {
             return Err(Refusal::LimitReached {
@@ -266,4 +208,64 @@ impl State {
             self.commerce.holds.insert(payer, sum);
         }
     }
+}
+
+fn ordered_plan<'a>(common: &'a Common, order: &Order, line: &OrderLine) -> Result<&'a Plan, Refusal> {
+    if !line.product.is_empty()
+        || !line.number.is_empty()
+        || order.items.iter().any(|i| i.kind == ItemKind::Plan)
+    {
+        return Err(invalid("plan", "needs an item of its own, and an order can have only one"));
+    }
+    let plan = common.find::<Plan>(TenantId::PROVIDER, &line.plan);
+    let plan = plan.filter(|plan| plan.public && plan.currency == order.currency);
+    plan.ok_or_else(|| invalid("plan", format!("{} is not on sale", excerpt(&line.plan))))
+}
+
+fn ordered_product<'a>(
+    common: &'a Common,
+    tenant: TenantId,
+    currency: &'a str,
+    line: &OrderLine,
+) -> Result<&'a Product, Refusal> {
+    let (best, number) = (common.number_product(currency, &line.number), excerpt(&line.number));
+    let product = match line.product.as_str() {
+        "" if number.is_empty() => Err(invalid("product", "is missing")),
+        "" => best.ok_or_else(|| invalid("number", format!("{number} has no price in {currency}"))),
+        name => (common.find::<Product>(TenantId::PROVIDER, name).filter(|product| !product.hidden))
+            .ok_or_else(|| invalid("product", format!("{} is not on sale", excerpt(name)))),
+    }?;
+    common.check_product(tenant, &product.name, product.kind).map_err(field_refusal)?;
+    if product.kind != ProductKind::Number {
+        return if number.is_empty() {
+            Ok(product)
+        } else {
+            Err(invalid("number", "needs a number product"))
+        };
+    }
+    check_e164("number", &line.number).map_err(field_refusal)?;
+    match best {
+        Some(best) if best.matched_length(&number) == product.matched_length(&number) => Ok(product),
+        Some(best) => Err(invalid("product", format!("for {number} is {}", best.name))),
+        None => Err(invalid("number", format!("{number} does not match the product's prefixes"))),
+    }
+}
+
+fn reserve_handset(
+    common: &mut Common,
+    order: (TenantId, u64),
+    product: &Product,
+    line: &OrderLine,
+    item: &mut OrderItem,
+) -> Result<ItemKind, Refusal> {
+    let is_free = |device: &&Device| {
+        let handset = common.find::<Handset>(TenantId::PROVIDER, &device.mac);
+        handset.is_some_and(|one| one.product == product.name && common.handset_holder(one).is_none())
+    };
+    let device = line.devices.iter().find(is_free);
+    let device = device.ok_or_else(|| Refusal::Conflict(format!("{} is out of stock", product.label())))?;
+    common.update_handset(&device.mac, |handset| handset.order = Some(order));
+    item.line.to = device.extension.clone().map(NumberTarget::Extension);
+    (item.mac, item.line.devices) = (device.mac.clone(), vec![device.clone()]);
+    Ok(ItemKind::Hardware)
 }

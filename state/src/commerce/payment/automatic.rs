@@ -24,15 +24,15 @@ impl State {
         }
         let balance = self.billing.accounts.get(&tenant)?.balance;
         let top_up = customer.auto_top_up.filter(|settings| balance < settings.below);
-        let mut unpaid = self.receivables(tenant).filter(|(_, one)| one.attempts < COLLECTIONS_MAX);
+        let mut unpaid = self.receivables_of(tenant).filter(|(_, one)| one.attempts < COLLECTIONS_MAX);
         let unpaid = unpaid.next().filter(|_| !customer.pays_manually);
         if top_up.is_none() && unpaid.is_none() {
             return None;
         }
         let gateway = self.gateway_for(tenant).filter(|gateway| gateway.name == customer.gateway)?;
         let config = self.tenant(tenant).filter(|config| config.account.is_some())?;
-        let today = || self.payments(tenant).rev().take_while(|one| now.since_ms(one.created) < DAY_MS);
-        let pending = || self.payments(tenant).filter(|one| one.state == PaymentState::Pending);
+        let today = || self.payments_of(tenant).rev().take_while(|one| now.since_ms(one.created) < DAY_MS);
+        let pending = || self.payments_of(tenant).filter(|one| one.state == PaymentState::Pending);
         if pending().any(|one| one.request.method == PaymentMethod::SavedCard)
             || today().count() >= PAYMENTS_PER_DAY_MAX as usize
         {

@@ -161,10 +161,10 @@ impl State {
 
     /// Stores a payment, and books the change in its effect on the balance.
     pub(super) fn store_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, mut payment: Payment) {
-        let (id, state, amount) = (payment.id, payment.state, payment.request.amount);
+        let (id, stage, amount) = (payment.id, payment.state, payment.request.amount);
         let former = self.payment(tenant, id).map(|former| (former.state, former.credit()));
-        let is_changed = former.is_none_or(|(former, _)| former != state);
-        if state != PaymentState::Pending {
+        let is_changed = former.is_none_or(|(former, _)| former != stage);
+        if stage != PaymentState::Pending {
             (payment.checkout_url, payment.is_cancelling) = (String::new(), false);
             payment.finished = if is_changed { Some(step.now) } else { payment.finished };
         }
@@ -172,9 +172,9 @@ impl State {
         self.commerce.payments.insert((tenant, id), Arc::clone(&payment));
         let mut credited = former.map_or(Money(0), |(_, credit)| credit);
         if is_changed {
-            step.commerce_event(tenant, CommerceEvent::Payment { id, state, amount });
+            step.commerce_event(tenant, CommerceEvent::Payment { id, state: stage, amount });
         }
-        if is_changed && state == PaymentState::Succeeded && amount > Money(0) {
+        if is_changed && stage == PaymentState::Succeeded && amount > Money(0) {
             let reason = match payment.request.method {
                 PaymentMethod::BankTransfer => format!("bank transfer {id} {}", payment.request.reference),
                 _ => format!("card payment {id}"),

@@ -10,7 +10,7 @@ use crate::billing::rate_deck::check_currency;
 use crate::bounds::PARTNERS_MAX;
 use crate::commerce::catalog::product::check_prices;
 use crate::config::credentials::{check_secret, check_url, keep_secret};
-use crate::config::{Resource, ResourceEnv, Secret, ValidationError, check_name};
+use crate::config::{Common, Resource, ResourceEnv, Secret, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -122,7 +122,7 @@ impl Resource for PaymentGateway {
     }
 }
 
-impl State {
+impl Common {
     /// The gateway through which a tenant pays.
     pub fn gateway_for(&self, tenant: TenantId) -> Option<&PaymentGateway> {
         self.tenant(tenant).and_then(|config| self.gateway_of_seller(&config.reseller, &config.currency))

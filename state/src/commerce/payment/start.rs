@@ -6,7 +6,7 @@ use crate::bounds::{
     ACTION_MAX, DAY_MS, PAYMENTS_PER_DAY_MAX, URL_MAX, check_len, check_non_blank_len, excerpt, invalid,
 };
 use crate::commerce::{Work, make_room};
-use crate::config::Invoice;
+use crate::config::{Common, Invoice};
 use crate::outcome::Refusal;
 
 /// The largest payment, in millionths: above any real one in any currency, and far below an overflow.
@@ -97,22 +97,14 @@ impl State {
                 format!("{} is not an invoice of this account", excerpt(&request.invoice)),
             ));
         }
-        let reference = self.comparable_reference(&request.reference);
+        let reference = comparable_reference(&self.common, &request.reference);
         let is_entered = |one: &Payment| {
-            !one.credit().is_zero() && self.comparable_reference(&one.request.reference) == reference
+            !one.credit().is_zero() && comparable_reference(&self.common, &one.request.reference) == reference
         };
-        if !reference.is_empty() && self.payments(tenant).any(is_entered) {
+        if !reference.is_empty() && self.payments_of(tenant).any(is_entered) {
             return Err(Refusal::Exists(format!("a payment with the reference {}", request.reference)));
         }
         Ok(())
-    }
-
-    /// A bank transfer's reference without case and spacing.
-    fn comparable_reference(&self, reference: &str) -> String {
-        if self.apply_version < 4 {
-            return reference.to_owned();
-        }
-        reference.split_whitespace().collect::<String>().to_lowercase()
     }
 
     /// Chooses the gateway and the card. Returns the gateway's name.
@@ -128,7 +120,7 @@ impl State {
         if request.method != PaymentMethod::CardSetup && request.amount < gateway.minimum {
             return Err(invalid("amount", format!("must be at least {}", gateway.minimum)));
         }
-        let today = self.payments(tenant).rev().take_while(|one| step.now.since_ms(one.created) < DAY_MS);
+        let today = self.payments_of(tenant).rev().take_while(|one| step.now.since_ms(one.created) < DAY_MS);
         if today.count() >= PAYMENTS_PER_DAY_MAX as usize {
             return Err(Refusal::LimitReached {
                 name: "payments in a day".to_owned(),
@@ -139,7 +131,7 @@ impl State {
             (one.state, one.request.method) == (PaymentState::Pending, PaymentMethod::SavedCard)
                 && one.request.invoice == request.invoice
         };
-        if !request.invoice.is_empty() && self.payments(tenant).any(is_charging) {
+        if !request.invoice.is_empty() && self.payments_of(tenant).any(is_charging) {
             return Err(Refusal::Conflict("a saved card is being charged for this invoice".to_owned()));
         }
         if self.customer(tenant).gateway != gateway.name {
@@ -210,11 +202,17 @@ impl State {
             ));
         }
         let refund = self.next_commerce_id();
-        let (reference, state) = match payment.request.method {
+        let (reference, stage) = match payment.request.method {
             PaymentMethod::BankTransfer => (refund.to_string(), PaymentState::Succeeded),
             _ => (String::new(), PaymentState::Pending),
         };
-        payment.refunds.push(Refund { id: refund, reference, amount, state, reason: reason.to_owned() });
+        payment.refunds.push(Refund {
+            id: refund,
+            reference,
+            amount,
+            state: stage,
+            reason: reason.to_owned(),
+        });
         if payment.awaits_gateway() {
             self.queue_work(Work::Payment(tenant, id));
         }
@@ -264,4 +262,12 @@ impl State {
         self.update_customer(step, tenant, |customer| customer.cards.retain(|card| card.id != id));
         Ok(())
     }
+}
+
+/// A bank transfer's reference without case and spacing.
+fn comparable_reference(common: &Common, reference: &str) -> String {
+    if common.apply_version < 4 {
+        return reference.to_owned();
+    }
+    reference.split_whitespace().collect::<String>().to_lowercase()
 }

@@ -10,7 +10,7 @@ use crate::bounds::{
     ACTION_MAX, PENDING_MAX, PORT_NUMBERS_MAX, check_len, check_non_blank_len, excerpt, invalid,
 };
 use crate::commerce::{Topic, Work, field_refusal, make_room};
-use crate::config::{Number, NumberSupplier, Resource, check_e164, check_email};
+use crate::config::{Common, Number, NumberSupplier, Resource, check_e164, check_email};
 use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
 
@@ -90,7 +90,7 @@ impl State {
         }
         if port.revision == 0 {
             numbers.iter().try_for_each(|number| self.check_portable(tenant, port.direction, number))?;
-            port.supplier = self.port_supplier(port.direction, form)?;
+            port.supplier = port_supplier(&self.common, port.direction, form)?;
             let draft = |(number, _): &(String, _)| PortNumber {
                 number: number.clone(),
                 to: None,
@@ -117,14 +117,6 @@ impl State {
         Ok(())
     }
 
-    pub(super) fn check_destination(&self, tenant: TenantId, one: &PortNumber) -> Result<(), Refusal> {
-        let did = Number { to: one.to.clone().unwrap_or_default(), ..Number::default() };
-        if did.refers_to().iter().all(|to| self.has(tenant, to)) {
-            return Ok(());
-        }
-        Err(invalid("to", format!("of {} is missing, or does not exist", one.number)))
-    }
-
     pub(super) fn check_portable(
         &self,
         tenant: TenantId,
@@ -145,17 +137,6 @@ impl State {
                 Err(Refusal::Conflict(format!("{number} is not in service at this tenant")))
             }
         }
-    }
-
-    fn port_supplier(&self, direction: PortDirection, form: &PortForm) -> Result<String, Refusal> {
-        let mut all = self.all_of::<NumberSupplier>(TenantId::PROVIDER);
-        if form.supplier.is_empty() {
-            let serves = |one: &&NumberSupplier| form.numbers.iter().all(|(number, _)| one.serves(number));
-            let first = all.find(serves).filter(|_| direction == PortDirection::In);
-            return Ok(first.map_or_else(String::new, |one| one.name.clone()));
-        }
-        let named = all.find(|one| one.name == form.supplier);
-        named.map(|one| one.name.clone()).ok_or_else(|| invalid("supplier", "does not exist"))
     }
 
     pub(crate) fn add_port_document(
@@ -210,4 +191,25 @@ impl State {
         self.store_port(tenant, port);
         Ok(())
     }
+}
+
+impl Common {
+    pub(super) fn check_destination(&self, tenant: TenantId, one: &PortNumber) -> Result<(), Refusal> {
+        let did = Number { to: one.to.clone().unwrap_or_default(), ..Number::default() };
+        if did.refers_to().iter().all(|to| self.has(tenant, to)) {
+            return Ok(());
+        }
+        Err(invalid("to", format!("of {} is missing, or does not exist", one.number)))
+    }
+}
+
+fn port_supplier(common: &Common, direction: PortDirection, form: &PortForm) -> Result<String, Refusal> {
+    let mut all = common.all_of::<NumberSupplier>(TenantId::PROVIDER);
+    if form.supplier.is_empty() {
+        let serves = |one: &&NumberSupplier| form.numbers.iter().all(|(number, _)| one.serves(number));
+        let first = all.find(serves).filter(|_| direction == PortDirection::In);
+        return Ok(first.map_or_else(String::new, |one| one.name.clone()));
+    }
+    let named = all.find(|one| one.name == form.supplier);
+    named.map(|one| one.name.clone()).ok_or_else(|| invalid("supplier", "does not exist"))
 }

@@ -7,7 +7,7 @@ use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, excerpt, invalid, truncate};
 use crate::commerce::{CommerceEvent, Topic, Work};
-use crate::config::{ConfigChange, Extension, Number, NumberSupplier};
+use crate::config::{Common, ConfigChange, Extension, Number, NumberSupplier};
 use crate::numbers::inventory::{HeldNumber, NumberState};
 use crate::outcome::Refusal;
 
@@ -158,10 +158,10 @@ impl State {
                 }
             }
         }
-        for state in news {
-            step.commerce_event(tenant, CommerceEvent::Port { id: port.id, state });
+        for stage in news {
+            step.commerce_event(tenant, CommerceEvent::Port { id: port.id, state: stage });
             if port.revision > 0 {
-                self.queue_mail(tenant, Topic::PortChanged(port.id, state));
+                self.queue_mail(tenant, Topic::PortChanged(port.id, stage));
             }
         }
         if port.state() >= PortState::Completed {
@@ -181,8 +181,10 @@ impl State {
         one: &PortNumber,
     ) -> Result<(), Refusal> {
         let (config, number) = (self.known_tenant(tenant)?.clone(), one.number.as_str());
-        let mut did =
-            self.find::<Number>(tenant, number).cloned().unwrap_or_else(|| self.new_ported_did(tenant, one));
+        let mut did = self
+            .find::<Number>(tenant, number)
+            .cloned()
+            .unwrap_or_else(|| new_ported_did(&self.common, tenant, one));
         match one.state {
             PortState::Scheduled => {}
             PortState::Completed => {
@@ -206,15 +208,6 @@ impl State {
             PortState::Draft | PortState::ActionRequired | PortState::Submitted => return Ok(()),
         }
         self.change_all(step, [ConfigChange::put(config.name, did)].iter()).map(drop)
-    }
-
-    /// If its destination was deleted meanwhile, the number rings at the tenant's first extension.
-    fn new_ported_did(&self, tenant: TenantId, one: &PortNumber) -> Number {
-        let first = || {
-            self.all_of::<Extension>(tenant).next().map(|first| NumberTarget::Extension(first.number.clone()))
-        };
-        let to = one.to.clone().filter(|_| self.check_destination(tenant, one).is_ok()).or_else(first);
-        Number { number: one.number.clone(), to: to.unwrap_or_default(), ..Number::default() }
     }
 
     fn follow_port_out(
@@ -242,15 +235,24 @@ impl State {
     ) -> Result<(), Refusal> {
         let gone =
             HeldNumber { state: NumberState::PortedOut, tenant, since: step.now, ..HeldNumber::default() };
-        self.commerce.numbers.insert(number.to_owned(), gone);
+        self.numbers.held.insert(number.to_owned(), gone);
         if self.find::<Number>(tenant, number).is_some() {
             self.change_all(step, [ConfigChange::remove::<Number>(self.tenant_name(tenant), number)].iter())?;
         }
         if self.range_of(number).is_none() {
-            self.commerce.numbers.remove(number);
+            self.numbers.held.remove(number);
         }
         Ok(())
     }
+}
+
+/// If its destination was deleted meanwhile, the number rings at the tenant's first extension.
+fn new_ported_did(common: &Common, tenant: TenantId, one: &PortNumber) -> Number {
+    let first = || {
+        common.all_of::<Extension>(tenant).next().map(|first| NumberTarget::Extension(first.number.clone()))
+    };
+    let to = one.to.clone().filter(|_| common.check_destination(tenant, one).is_ok()).or_else(first);
+    Number { number: one.number.clone(), to: to.unwrap_or_default(), ..Number::default() }
 }
 
 impl PortNumber {

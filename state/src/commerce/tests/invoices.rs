@@ -8,7 +8,7 @@ fn fees(shop: &Shop, tenant: TenantId) -> Vec<String> {
 }
 
 fn open_amounts(shop: &Shop) -> Vec<String> {
-    shop.state.receivables(ACME).map(|(_, one)| one.open.to_string()).collect()
+    shop.state.receivables_of(ACME).map(|(_, one)| one.open.to_string()).collect()
 }
 
 /// An account with 10.00 of credit has had a month of fees of 15.00.
@@ -139,14 +139,14 @@ fn an_invoice_is_collected_from_the_saved_card_and_a_chargeback_reopens_it() {
     let (mut shop, invoice) = in_debt();
     super::payments::save_card(&mut shop);
     shop.wait(1);
-    let payment = shop.state.payments(ACME).next_back().unwrap().clone();
+    let payment = shop.state.payments_of(ACME).next_back().unwrap().clone();
     assert_eq!((payment.request.amount, &payment.request.invoice), (money("5"), &invoice));
     shop.act(ACME, report(payment.id, paid())).unwrap();
     assert_eq!(open_amounts(&shop).len(), 0);
     let disputes = vec![Dispute { reference: "dp_1".into(), amount: money("5"), is_reinstated: false }];
     shop.act(ACME, report(payment.id, GatewayReport { disputes, ..GatewayReport::default() })).unwrap();
     shop.wait(DAY_MS);
-    assert_eq!((open_amounts(&shop), shop.state.payments(ACME).count()), (vec!["5.00".to_owned()], 2));
+    assert_eq!((open_amounts(&shop), shop.state.payments_of(ACME).count()), (vec!["5.00".to_owned()], 2));
 }
 
 /// An account has ordered a number for 2.00, and leaves 5.00 of its invoice of 15.00 unpaid.

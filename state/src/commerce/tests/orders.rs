@@ -35,10 +35,10 @@ fn a_refused_order_changes_nothing() {
         (vec![handset(), handset()], "out of stock"),
         (vec![product("ivr"), product("ivr")], "already has"),
     ] {
-        let before = (shop.state.commerce.clone(), shop.state.config.clone());
+        let before = (shop.state.commerce.clone(), shop.state.config().clone());
         let refusal = shop.order(ACME, &lines).unwrap_err().to_string();
         assert!(refusal.contains(message), "{refusal}");
-        assert!(before == (shop.state.commerce.clone(), shop.state.config.clone()), "{message}");
+        assert!(before == (shop.state.commerce.clone(), shop.state.config().clone()), "{message}");
     }
 }
 
@@ -97,7 +97,7 @@ fn staff_can_take_back_a_completed_order() {
         shop.act(ACME, TenantAction::CancelOrder { order: id, undo: true }).unwrap();
     }
     assert_eq!((shop.balance(ACME), shop.number_state(OWN)), ("10.00".into(), Some(NumberState::Aging)));
-    assert_eq!((shop.state.handsets_in_stock("t54w").count(), shop.state.config.addons.len()), (1, 0));
+    assert_eq!((shop.state.handsets_in_stock("t54w").count(), shop.state.config().addons.len()), (1, 0));
 }
 
 #[test]

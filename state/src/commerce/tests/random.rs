@@ -7,7 +7,7 @@ const NUMBERS: [&str; 4] = [OWN, "+442079460101", SUPPLIED, "+441614960001"];
 /// One step, which may be refused. It concerns the tenant's latest record.
 fn step(shop: &mut Shop, (kind, tenant, pick): (u8, u32, usize)) -> Result<u64, Refusal> {
     let (tenant, did) = (TenantId(tenant), NUMBERS[pick]);
-    let order = shop.state.orders(tenant).next_back().map_or(0, |one| one.id);
+    let order = shop.state.orders_of(tenant).next_back().map_or(0, |one| one.id);
     let port = shop.state.port_orders(tenant).next_back().map_or(0, |one| one.id);
     let item = u32::from(pick == 0);
     let states = [PortState::Scheduled, PortState::Completed, PortState::Rejected, PortState::ActionRequired];
@@ -58,7 +58,7 @@ proptest! {
             prop_assert_eq!(shop.state.check_invariants(), Ok(()));
         }
         for tenant in [ACME, PARTNER, RESOLD] {
-            let metered = shop.state.meters(tenant).filter(|(key, meter)| key.1 == tenant && meter.quantity > 0);
+            let metered = shop.state.meters_of(tenant).filter(|(key, meter)| key.1 == tenant && meter.quantity > 0);
             let priced = shop.state.all_of::<Number>(tenant).filter(|one| one.product.is_some());
             prop_assert!(metered.map(|(key, _)| &key.2.number).eq(priced.map(|one| &one.number)));
         }

@@ -114,5 +114,5 @@ fn an_external_caller_triggers_dial_out_to_extensions_only() {
     let Command::CreateCall { node_epoch, call, invite } = join(1, 1, false) else { unreachable!() };
     let call = NewCall { from: party("+441"), ..call };
     run(&mut state, propose(1, 52, Command::CreateCall { node_epoch, call, invite }));
-    assert!(state.config.appointments.values().map(|one| one.calls.as_str()).eq(["102"]));
+    assert!(state.config().appointments.values().map(|one| one.calls.as_str()).eq(["102"]));
 }

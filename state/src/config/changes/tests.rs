@@ -74,7 +74,7 @@ fn the_first_refusal_undoes_everything() {
     let applied = run(&mut state, propose(1, 90, configure(changes)));
     assert_eq!(applied.outcomes, [Err(Refusal::NoTenant("nobody".into()))]);
     assert_eq!((applied.events.len(), applied.archive.len()), (0, 0));
-    assert_eq!((&state.config, &state.tenants.by_name), (&before.config, &before.tenants.by_name));
+    assert_eq!((&state.config, &state.index.by_name), (&before.config, &before.index.by_name));
     assert_eq!(
         (&state.registrations.bindings, &state.index.claims),
         (&before.registrations.bindings, &before.index.claims)
@@ -155,7 +155,7 @@ fn removing_a_tenant_removes_its_resources_and_is_refused_during_calls() {
     let applied = run(&mut state, propose(1, 92, configure(vec![remove_tenant("acme")])));
     let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
     assert_eq!(names, ["registration.removed", "tenant.removed"]);
-    assert!(state.tenants.by_name.is_empty() && state.config.is_empty() && state.index.claims.is_empty());
+    assert!(state.index.by_name.is_empty() && state.config.is_empty() && state.index.claims.is_empty());
     assert!(state.registrations.bindings.is_empty());
     assert_eq!(outcome(&mut state, 93, vec![remove_tenant("acme")]), Err(Refusal::NoTenant("acme".into())));
 }
@@ -164,7 +164,7 @@ fn removing_a_tenant_removes_its_resources_and_is_refused_during_calls() {
 fn a_tenant_id_is_never_used_again() {
     let mut state = started();
     outcome(&mut state, 90, vec![remove_tenant("acme"), ConfigChange::tenant(tenant("acme"))]).unwrap();
-    assert_eq!(state.tenants.by_name.values().collect::<Vec<_>>(), [&TenantId(2)]);
+    assert_eq!(state.index.by_name.values().collect::<Vec<_>>(), [&TenantId(2)]);
 }
 
 #[test]

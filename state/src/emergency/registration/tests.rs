@@ -30,7 +30,7 @@ fn location(name: &str) -> ConfigChange {
 impl Office {
     /// A tenant whose DID [`FIRST`] has an address, and whose DID [`SECOND`] has none.
     fn new() -> Office {
-        let mut office = Office(State { apply_version: SINCE, ..started() });
+        let mut office = Office(started().at_version(SINCE));
         office.change(did(FIRST, Some("London")));
         office.change(did(SECOND, None));
         office
@@ -123,6 +123,6 @@ fn a_registration_is_in_snapshots_and_goes_with_its_did_or_tenant() {
         let read = State::decode_snapshot(&office.0.encode_snapshot(), tandem_encoding::ApplyVersion(SINCE));
         assert_eq!(read.as_ref(), Ok(&office.0));
         office.change(removal);
-        assert!(office.0.tenants.address_registrations.is_empty());
+        assert!(office.0.emergency.addresses.is_empty());
     }
 }

@@ -1,34 +1,13 @@
 //! The members of conversations, and the removal of rows whose extension, group, DID or tenant is gone.
 
 use super::{ChatGroup, Conversation, ConversationKey, Membership};
-use crate::config::{Kind, Reference};
+use crate::config::{Common, Kind, Reference};
 use crate::ids::TenantId;
 use crate::tables::State;
 
 impl State {
     pub fn conversation(&self, tenant: TenantId, key: &ConversationKey) -> Option<&Conversation> {
         self.chat.conversations.get(&(tenant, key.clone()))
-    }
-
-    /// The extensions that receive a conversation's next message. There are none if it cannot have messages.
-    pub fn chat_members(&self, tenant: TenantId, key: &ConversationKey) -> Vec<String> {
-        let exists = |number: &str| self.extension(tenant, number).is_some();
-        match key {
-            ConversationKey::Direct(one, other) if one > other || !exists(one) || !exists(other) => {
-                Vec::new()
-            }
-            ConversationKey::Direct(one, other) if one == other => vec![one.clone()],
-            ConversationKey::Direct(one, other) => vec![one.clone(), other.clone()],
-            ConversationKey::Group(name) => {
-                self.find::<ChatGroup>(tenant, name).map(|group| group.members.clone()).unwrap_or_default()
-            }
-            ConversationKey::Sms { did, .. } => self.sms_members(tenant, did),
-        }
-    }
-
-    /// Whether an extension can write to a conversation.
-    pub fn is_chat_member(&self, tenant: TenantId, extension: &str, key: &ConversationKey) -> bool {
-        self.chat_members(tenant, key).iter().any(|member| member == extension)
     }
 
     /// A conversation in which an extension can read messages. A direct one outlasts the other extension.
@@ -112,5 +91,28 @@ impl State {
         for member in closed.into_iter().flat_map(|conversation| conversation.members) {
             self.chat.memberships.remove(&(tenant, member, key.clone()));
         }
+    }
+}
+
+impl Common {
+    /// The extensions that receive a conversation's next message. There are none if it cannot have messages.
+    pub fn chat_members(&self, tenant: TenantId, key: &ConversationKey) -> Vec<String> {
+        let exists = |number: &str| self.extension(tenant, number).is_some();
+        match key {
+            ConversationKey::Direct(one, other) if one > other || !exists(one) || !exists(other) => {
+                Vec::new()
+            }
+            ConversationKey::Direct(one, other) if one == other => vec![one.clone()],
+            ConversationKey::Direct(one, other) => vec![one.clone(), other.clone()],
+            ConversationKey::Group(name) => {
+                self.find::<ChatGroup>(tenant, name).map(|group| group.members.clone()).unwrap_or_default()
+            }
+            ConversationKey::Sms { did, .. } => self.sms_members(tenant, did),
+        }
+    }
+
+    /// Whether an extension can write to a conversation.
+    pub fn is_chat_member(&self, tenant: TenantId, extension: &str, key: &ConversationKey) -> bool {
+        self.chat_members(tenant, key).iter().any(|member| member == extension)
     }
 }

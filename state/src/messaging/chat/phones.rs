@@ -4,7 +4,7 @@ use tandem_encoding::Record;
 
 use super::{ConversationKey, NewMessage};
 use crate::bounds::{INSTANT_MESSAGE_BYTES_MAX, INSTANT_MESSAGES_MAX, excerpt, invalid, truncate};
-use crate::config::{InstantMessage, Kind, Reference, Resource as _};
+use crate::config::{Common, InstantMessage, Kind, Reference, Resource as _};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -26,14 +26,6 @@ pub struct PhoneBody {
 }
 
 impl State {
-    /// The messages that no phone of an extension has accepted yet, oldest first.
-    pub fn waiting_for_phones(&self, tenant: TenantId, number: &str) -> Vec<&InstantMessage> {
-        let own = Reference { kind: Kind::Extension, key: number.to_owned() };
-        let texts = self.referring_to(tenant, &own).filter(|by| by.kind == Kind::InstantMessage);
-        let texts = texts.filter_map(|by| self.find::<InstantMessage>(tenant, &by.key));
-        texts.filter(|text| text.to == number).collect()
-    }
-
     /// `seq` is the message's sequence number in the archive, which makes the IDs unique.
     pub(super) fn queue_for_phones(
         &mut self,
@@ -42,7 +34,7 @@ impl State {
         seq: u64,
         now: ClusterTime,
     ) {
-        let Some((from, PhoneBody { content_type, body })) = self.phone_form(new) else { return };
+        let Some((from, PhoneBody { content_type, body })) = phone_form(&self.common, new) else { return };
         let is_direct = matches!(new.conversation, ConversationKey::Direct(..));
         let is_to_self = is_direct && members.len() == 1;
         for (index, to) in members.iter().enumerate().filter(|(_, to)| is_to_self || *to != new.from) {
@@ -56,25 +48,6 @@ impl State {
                 relayed: !is_direct,
             };
             self.queue_text(new.tenant, text);
-        }
-    }
-
-    /// The sender that phones see and reply to, and the body. Phones get no copy of an outbound SMS.
-    fn phone_form(&self, new: &NewMessage<'_>) -> Option<(String, PhoneBody)> {
-        let plain = |body: String| PhoneBody { content_type: PLAIN_TEXT.to_owned(), body };
-        match new.conversation {
-            ConversationKey::Direct(..) => Some((
-                new.from.to_owned(),
-                new.original.cloned().unwrap_or_else(|| plain(new.text.to_owned())),
-            )),
-            ConversationKey::Group(name) => {
-                let sender = self.extension(new.tenant, new.from).map(|sender| sender.name.as_str());
-                let sender = sender.filter(|name| !name.is_empty()).unwrap_or(new.from);
-                Some((name.clone(), plain(format!("{sender}: {}", new.text))))
-            }
-            ConversationKey::Sms { remote, .. } => {
-                new.is_inbound().then(|| (sip_user(remote), plain(new.text.to_owned())))
-            }
         }
     }
 
@@ -98,10 +71,38 @@ impl State {
         let limit = if is_registered { INSTANT_MESSAGES_MAX } else { OFFLINE_MAX };
         if let Some(id) = displaced {
             self.take_resource::<InstantMessage>(tenant, &id);
-        } else if self.config.texts.len() >= limit {
+        } else if self.config().texts.len() >= limit {
             return;
         }
         self.put_resource(tenant, text);
+    }
+}
+
+impl Common {
+    /// The messages that no phone of an extension has accepted yet, oldest first.
+    pub fn waiting_for_phones(&self, tenant: TenantId, number: &str) -> Vec<&InstantMessage> {
+        let own = Reference { kind: Kind::Extension, key: number.to_owned() };
+        let texts = self.referring_to(tenant, &own).filter(|by| by.kind == Kind::InstantMessage);
+        let texts = texts.filter_map(|by| self.find::<InstantMessage>(tenant, &by.key));
+        texts.filter(|text| text.to == number).collect()
+    }
+}
+
+/// The sender that phones see and reply to, and the body. Phones get no copy of an outbound SMS.
+fn phone_form(common: &Common, new: &NewMessage<'_>) -> Option<(String, PhoneBody)> {
+    let plain = |body: String| PhoneBody { content_type: PLAIN_TEXT.to_owned(), body };
+    match new.conversation {
+        ConversationKey::Direct(..) => {
+            Some((new.from.to_owned(), new.original.cloned().unwrap_or_else(|| plain(new.text.to_owned()))))
+        }
+        ConversationKey::Group(name) => {
+            let sender = common.extension(new.tenant, new.from).map(|sender| sender.name.as_str());
+            let sender = sender.filter(|name| !name.is_empty()).unwrap_or(new.from);
+            Some((name.clone(), plain(format!("{sender}: {}", new.text))))
+        }
+        ConversationKey::Sms { remote, .. } => {
+            new.is_inbound().then(|| (sip_user(remote), plain(new.text.to_owned())))
+        }
     }
 }
 

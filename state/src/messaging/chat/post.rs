@@ -6,6 +6,7 @@ use super::{
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::archive::Stream;
+use crate::config::Common;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -35,7 +36,7 @@ impl State {
         }
         self.queue_for_phones(&new, &conversation.members, seq, step.now);
         self.chat.conversations.insert((tenant, key.clone()), conversation);
-        self.publish_message(step, id, new);
+        publish_message(&self.common, step, id, new);
         Ok(id)
     }
 
@@ -61,7 +62,7 @@ impl State {
     /// The sequence number that the next record of the chat stream gets.
     fn next_chat_seq(&self, step: &ApplyStep<'_>) -> u64 {
         let pending = step.effects.iter().filter(|effect| matches!(effect, Publication::Chat(_))).count();
-        self.streams.get(&Stream::Chat).map_or(0, |head| head.count) + pending as u64
+        self.archive.heads.get(&Stream::Chat).map_or(0, |head| head.count) + pending as u64
     }
 
     /// At the limit, the SMS conversation that has been quiet the longest makes way. Outsiders can open any number of
@@ -97,24 +98,21 @@ impl State {
         }
         conversation.members = members;
     }
+}
 
-    fn publish_message(&self, step: &mut ApplyStep<'_>, id: MessageId, new: NewMessage<'_>) {
-        let NewMessage { tenant, conversation, from, text, sms, .. } = new;
-        let message = ChatMessage {
-            id,
-            tenant,
-            conversation: conversation.clone(),
-            at: step.now,
-            from: from.to_owned(),
-            from_name: self.extension(tenant, from).map(|sender| sender.name.clone()).unwrap_or_default(),
-            text: text.to_owned(),
-            sms,
-        };
-        step.effects.push(Publication::Chat(Box::new(ChatRecord::Message(message))));
-        let (kind, conversation) = (ChatEventKind::Message, conversation.clone());
-        step.chat_event(
-            tenant,
-            ChatEvent { kind, conversation, number: id.number, extension: from.to_owned() },
-        );
-    }
+fn publish_message(common: &Common, step: &mut ApplyStep<'_>, id: MessageId, new: NewMessage<'_>) {
+    let NewMessage { tenant, conversation, from, text, sms, .. } = new;
+    let message = ChatMessage {
+        id,
+        tenant,
+        conversation: conversation.clone(),
+        at: step.now,
+        from: from.to_owned(),
+        from_name: common.extension(tenant, from).map(|sender| sender.name.clone()).unwrap_or_default(),
+        text: text.to_owned(),
+        sms,
+    };
+    step.effects.push(Publication::Chat(Box::new(ChatRecord::Message(message))));
+    let (kind, conversation) = (ChatEventKind::Message, conversation.clone());
+    step.chat_event(tenant, ChatEvent { kind, conversation, number: id.number, extension: from.to_owned() });
 }

@@ -27,7 +27,7 @@ fn put_sales(members: &[&str]) -> ConfigChange {
 
 impl Office {
     fn new() -> Office {
-        let mut office = Office { state: State { apply_version: 4, ..started() }, seq: 100 };
+        let mut office = Office { state: started().at_version(4), seq: 100 };
         office.change(vec![put_extension("acme", "103"), put_sales(&["101", "102"])]);
         office
     }
@@ -154,7 +154,7 @@ fn a_removed_tenant_leaves_no_rows() {
     let mut office = Office::new();
     office.send("101", pair()).unwrap();
     office.change(vec![ConfigChange::remove::<Tenant>("acme", "acme")]);
-    assert_eq!(office.state.chat, ChatTables::default());
+    assert_eq!(office.state.chat, Chat::default());
 }
 
 #[test]

@@ -17,8 +17,8 @@ pub(super) fn running_times(state: &mut State, by_ms: i64) {
     calls(state, by_ms);
     leases_and_registrations(state, by_ms);
     state.trunks.health.shift_times(by_ms);
-    state.integrations.errors.shift_times(by_ms);
-    state.integrations.webhook_backlogs.shift_times(by_ms);
+    state.counterparts.errors.shift_times(by_ms);
+    state.webhooks.backlogs.shift_times(by_ms);
     state.commerce.work.shift_times(by_ms);
     state.config.appointments.shift_times(by_ms);
     if by_ms < 0 {
@@ -33,11 +33,11 @@ fn calls(state: &mut State, by_ms: i64) {
         state.put_call(call);
     }
     state.calls.legs.0.shift_times(by_ms);
-    state.integrations.streams.shift_times(by_ms);
+    state.streams.active.shift_times(by_ms);
     state.queues.agents.shift_times(by_ms);
     // The hour of a callback must not grow. It ends if the time has really passed.
-    state.emergency_calls.0.shift_times(by_ms.min(0));
-    state.tenants.address_registrations.shift_times(by_ms.min(0));
+    state.emergency.calls.0.shift_times(by_ms.min(0));
+    state.emergency.addresses.shift_times(by_ms.min(0));
 }
 
 fn leases_and_registrations(state: &mut State, by_ms: i64) {
@@ -73,7 +73,7 @@ fn shift_if<T: Resource>(rows: &mut Rows<T>, by_ms: i64, is_shifted: impl Fn(&T)
 }
 
 fn accounts(state: &mut State, by_ms: i64) {
-    let (now, next_cdr) = (state.time, state.streams.get(&Stream::Cdrs).map_or(0, |head| head.count));
+    let (now, next_cdr) = (state.time, state.archive.heads.get(&Stream::Cdrs).map_or(0, |head| head.count));
     let set_back = |(tenant, mut account): (_, crate::Account)| {
         account.callers.shift_times(by_ms);
         account.forwarded.shift_times(by_ms);

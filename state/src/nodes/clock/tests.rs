@@ -20,7 +20,7 @@ struct Cluster {
 
 impl Cluster {
     fn new() -> Cluster {
-        let mut cluster = Cluster { state: State { apply_version: 5, ..with_account("50.00") }, seq: 100 };
+        let mut cluster = Cluster { state: with_account("50.00").at_version(5), seq: 100 };
         cluster.run(T, renew(1, 2));
         cluster
     }
@@ -131,7 +131,7 @@ fn a_long_downtime_ends_no_month_and_ages_no_data_until_it_is_confirmed() {
 fn a_short_downtime_needs_no_confirmation() {
     let mut cluster = Cluster::new();
     cluster.step(T, TimeStep::Downtime, T + DOWNTIME_CONFIRMED_MAX_MS);
-    assert_eq!(cluster.state.nodes.clock.confirmed(cluster.state.time), ClusterTime(T + 300_000));
+    assert_eq!(cluster.state.clock.confirmed(cluster.state.time), ClusterTime(T + 300_000));
 }
 
 #[test]

@@ -97,8 +97,8 @@ fn next_with_digits(from: u64, length: u32, part: &str, at: u32) -> Option<u64> 
 impl State {
     /// A number's entry, or `None` if it is not in the inventory.
     pub fn inventory_entry(&self, number: &str) -> Option<InventoryEntry<'_>> {
-        let (held, range) = (self.commerce.numbers.get(number), self.range_of(number));
-        let owner = self.index.claims.get(&(Kind::Number, number.to_owned())).map(|(tenant, _)| *tenant);
+        let (held, range) = (self.numbers.held.get(number), self.range_of(number));
+        let owner = self.index().claims.get(&(Kind::Number, number.to_owned())).map(|(tenant, _)| *tenant);
         let state = held.map(|held| held.state).or(owner.map(|_| NumberState::InService));
         let state = state.or(range.map(|_| NumberState::Available))?;
         let tenant = owner.or(held.map(|held| held.tenant));
@@ -172,8 +172,8 @@ impl State {
         &'a self,
         from: &str,
     ) -> (impl Iterator<Item = Taken<'a>> + use<'a>, impl Iterator<Item = Taken<'a>> + use<'a>) {
-        let held = self.commerce.numbers.range((Bound::Included(from.to_owned()), Bound::Unbounded));
-        let dids = self.index.claims.range((Kind::Number, from.to_owned())..);
+        let held = self.numbers.held.range((Bound::Included(from.to_owned()), Bound::Unbounded));
+        let dids = self.index().claims.range((Kind::Number, from.to_owned())..);
         let dids = dids.map(|(claim, _)| claim).take_while(|(kind, _)| *kind == Kind::Number);
         let dids = dids.map(|(_, number)| (number.as_str(), NumberState::InService));
         (held.map(|(number, held)| (number.as_str(), held.state)), dids)

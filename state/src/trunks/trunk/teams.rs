@@ -6,7 +6,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Proxy, Trunk, TrunkPreset};
-use crate::config::{Extension, ValidationError, check_e164, check_name};
+use crate::config::{Common, Extension, ValidationError, check_e164, check_name};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -117,13 +117,13 @@ impl Extension {
     }
 }
 
-impl State {
+impl Common {
     /// A tenant's trunks to Teams.
     pub fn teams_trunks(&self, tenant: TenantId) -> impl Iterator<Item = (&Trunk, &DirectRouting)> {
         let all = self
             .all_of::<Trunk>(TenantId::PROVIDER)
             .filter_map(|trunk| Some((trunk, trunk.teams.as_deref()?)));
-        all.filter(move |(_, teams)| self.tenants.by_name.get(&teams.tenant) == Some(&tenant))
+        all.filter(move |(_, teams)| self.index().by_name.get(&teams.tenant) == Some(&tenant))
     }
 
     /// The extension that has this E.164 number in Teams.
@@ -162,7 +162,7 @@ mod tests {
     #[test]
     fn a_teams_trunk_reserves_its_sbc_name_and_its_tenant() {
         let trunk = completed(r#""preset":"teams","teams":{"fqdn":"sbc.example.com","tenant":"acme"}"#);
-        let mut state = State { apply_version: 4, ..started() };
+        let mut state = started().at_version(4);
         let mut accepts =
             |seq, change| run(&mut state, propose(1, seq, configure(vec![change]))).outcomes[0].is_ok();
         assert!(accepts(101, ConfigChange::put("", trunk.clone())));

@@ -16,7 +16,8 @@ fn two_sites() -> State {
     let west =
         NodeRecord { id: NodeId(WEST), site: "far".into(), ..state.nodes.records[&NodeId(EAST)].clone() };
     state.nodes.records.insert(west.id, west);
-    state.nodes.leases.insert(NodeId(WEST), state.nodes.leases[&NodeId(EAST)]);
+    let lease = state.nodes.leases[&NodeId(EAST)];
+    state.nodes.leases.insert(NodeId(WEST), lease);
     state
 }
 

@@ -36,13 +36,13 @@ pub(super) fn decode(snapshot: &[u8]) -> Result<State, Malformed> {
     state.calls.active = from.read::<Vec<(CallId, Call)>>()?.into_iter().collect();
     from.skip::<Vec<(LegId, SkippedLeg)>>()?;
     read_replies(&mut from, &mut state)?;
-    state.streams = from.read::<Vec<(archive::Stream, archive::StreamHead)>>()?.into_iter().collect();
+    state.archive.heads = from.read::<Vec<(archive::Stream, archive::StreamHead)>>()?.into_iter().collect();
     state.nodes.cluster_key = read_appended_tables(&mut from, layout)?;
     from.finish(state)
 }
 
 fn read_configuration(from: &mut Input<'_>, state: &mut State) -> Result<(), Malformed> {
-    let config = &mut state.config;
+    let config = &mut state.common.config;
     for _ in 0..from.read::<usize>()? {
         // The scope is `Operator` or `Tenant(id)`, which has the same bytes as an option.
         let (key, (id, hash, scope, created)): (String, (_, _, Option<TenantId>, _)) = from.read()?;
@@ -52,7 +52,7 @@ fn read_configuration(from: &mut Input<'_>, state: &mut State) -> Result<(), Mal
     for (id, tenant) in from.read::<Vec<(TenantId, Tenant)>>()? {
         config.tenants.insert((id, tenant.name.clone()), Arc::new(tenant));
     }
-    state.tenants.last_id = from.read()?;
+    state.common.last_tenant = from.read()?;
     for (row, extension) in from.read::<Vec<((TenantId, String), Extension)>>()? {
         config.extensions.insert(row, Arc::new(extension));
     }

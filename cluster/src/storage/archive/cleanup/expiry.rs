@@ -26,8 +26,9 @@ impl Archive {
     ) -> Result<Option<Expiry>, ArchiveError> {
         let mut floor = state.privacy.edits(stream).floor;
         let (from, may_expire) = (floor.head.count, state.expiry_test(stream));
-        let end =
-            end.min(from + EXPIRY_RECORDS_MAX).min(state.streams.get(&stream).map_or(0, |head| head.count));
+        let end = end
+            .min(from + EXPIRY_RECORDS_MAX)
+            .min(state.archive.heads.get(&stream).map_or(0, |head| head.count));
         let (mut cursor, mut proof, mut costs) =
             (Cursor::at(from), Proof::at(stream, floor), BTreeMap::new());
         let mut add_chunk = || {

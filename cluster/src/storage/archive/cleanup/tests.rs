@@ -64,9 +64,9 @@ impl Replica {
 
     pub(in crate::storage::archive) fn add(&mut self, payload: ArchivePayload, stream: Stream) {
         self.state.position += 1;
-        let head = self.state.streams.entry(stream).or_default();
-        let record =
-            Archived::from(ArchiveRecord { stream, seq: head.count, position: self.state.position, payload });
+        let position = self.state.position;
+        let head = self.state.archive.heads.entry(stream).or_default();
+        let record = Archived::from(ArchiveRecord { stream, seq: head.count, position, payload });
         *head = head.after(&record.bytes);
         self.store.append(&[record]).unwrap();
     }
@@ -131,14 +131,14 @@ impl Replica {
     }
 
     pub(in crate::storage::archive) fn assert_verifies(&self) {
-        let heads = STREAMS.map(|stream| self.state.streams.get(&stream).copied().unwrap_or_default());
+        let heads = STREAMS.map(|stream| self.state.archive.heads.get(&stream).copied().unwrap_or_default());
         assert_eq!(self.archive().shared.verify(), Ok(heads));
     }
 
     /// A new node that has fetched this one's records.
     pub(in crate::storage::archive) fn joined(&self) -> Replica {
         let mut new = Replica { state: self.state.clone(), ..Replica::empty() };
-        for (stream, head) in &self.state.streams {
+        for (stream, head) in &self.state.archive.heads {
             while new.store.head(*stream).count < head.count {
                 let records = self.archive().shared.stored_from(*stream, new.store.head(*stream).count, 500);
                 new.store.append_fetched(*stream, records.unwrap()).unwrap();

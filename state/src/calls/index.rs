@@ -1,0 +1,132 @@
+//! Stores calls and legs, and keeps the indexes and counters of the call tables in step.
+
+use std::sync::Arc;
+
+use super::{Call, CallDirection, Calls, LegDirection, LegRecord};
+use crate::ids::{CallId, LegId, TenantId};
+use crate::tables::{Counts, TextKey};
+use crate::trunks::Trunks;
+
+impl Calls {
+    /// The number of a tenant's active calls.
+    pub fn count_of(&self, tenant: TenantId) -> u32 {
+        self.per_tenant.count(&tenant)
+    }
+
+    /// Inserts a call, or replaces its `former` version. Only `State::put_call` also updates the other subjects.
+    pub(crate) fn put(&mut self, trunks: &mut Trunks, former: Option<&Call>, call: Call) {
+        if !former.is_some_and(|former| former.outbound_trunks().eq(call.outbound_trunks())) {
+            former
+                .into_iter()
+                .flat_map(Call::outbound_trunks)
+                .for_each(|trunk| trunks.release_channel(trunk));
+            call.outbound_trunks().for_each(|trunk| trunks.occupy_channel(trunk));
+        }
+        if !former.is_some_and(|former| calling_extensions(former).eq(calling_extensions(&call))) {
+            former.into_iter().flat_map(placed_keys).for_each(|row| self.per_extension.decrement(row));
+            placed_keys(&call).for_each(|row| self.per_extension.increment(row));
+        }
+        if former.is_none() {
+            self.per_tenant.increment(call.tenant);
+        }
+        if let Some(row) = former.and_then(monitor_key) {
+            self.monitors.remove(&row);
+        }
+        self.monitors.extend(monitor_key(&call).map(|row| (row, ())));
+        self.active.insert(call.id, call);
+    }
+
+    /// Removes a call and its legs. Only `State::take_call` also updates the other subjects.
+    pub(crate) fn take(&mut self, trunks: &mut Trunks, id: CallId) -> Option<Call> {
+        let call = self.active.remove(&id)?;
+        for leg in &call.legs {
+            self.take_leg(trunks, call.tenant, *leg);
+        }
+        call.outbound_trunks().for_each(|trunk| trunks.release_channel(trunk));
+        if let Some(row) = monitor_key(&call) {
+            self.monitors.remove(&row);
+        }
+        self.per_tenant.decrement(call.tenant);
+        placed_keys(&call).for_each(|row| self.per_extension.decrement(row));
+        Some(Arc::unwrap_or_clone(call))
+    }
+
+    /// Inserts or replaces a leg of one of the tenant's calls.
+    pub(crate) fn put_leg(&mut self, trunks: &mut Trunks, tenant: TenantId, leg: LegRecord) {
+        let is_same = |former: &LegRecord| {
+            let is_same_route = former.direction == leg.direction && former.trunk == leg.trunk;
+            is_same_route
+                && former.dialog.call_id == leg.dialog.call_id
+                && former.party.number == leg.party.number
+        };
+        let same_as_former = self.legs.get(&leg.id).map(is_same);
+        if same_as_former == Some(false) {
+            self.take_leg(trunks, tenant, leg.id);
+        }
+        if same_as_former != Some(true) {
+            self.index_leg(trunks, tenant, &leg);
+        }
+        self.legs.insert(leg.id, leg);
+    }
+
+    fn index_leg(&mut self, trunks: &mut Trunks, tenant: TenantId, leg: &LegRecord) {
+        number_key(tenant, leg).into_iter().for_each(|row| self.legs_per_number.increment(row));
+        self.by_sip_call_id.extend(call_id_key(leg).map(|row| (row, ())));
+        leg.inbound_trunk().into_iter().for_each(|trunk| trunks.occupy_channel(trunk));
+    }
+
+    pub(crate) fn take_leg(&mut self, trunks: &mut Trunks, tenant: TenantId, id: LegId) {
+        let Some(leg) = self.legs.remove(&id) else { return };
+        number_key(tenant, &leg).into_iter().for_each(|row| self.legs_per_number.decrement(row));
+        if let Some(row) = call_id_key(&leg) {
+            self.by_sip_call_id.remove(&row);
+        }
+        leg.inbound_trunk().into_iter().for_each(|trunk| trunks.release_channel(trunk));
+    }
+
+    /// Rebuilds the indexes, and the trunks' channels in use.
+    pub(crate) fn reindex(&mut self, trunks: &mut Trunks) {
+        let (active, legs) = (self.active.clone(), self.legs.clone());
+        *self = Calls { active: active.clone(), legs: legs.clone(), ..Calls::default() };
+        trunks.release_all_channels();
+        for call in active.values() {
+            self.per_tenant.increment(call.tenant);
+            placed_keys(call).for_each(|row| self.per_extension.increment(row));
+            self.monitors.extend(monitor_key(call).map(|row| (row, ())));
+            call.outbound_trunks().for_each(|trunk| trunks.occupy_channel(trunk));
+            for leg in call.legs.iter().filter_map(|leg| legs.get(leg)) {
+                self.index_leg(trunks, call.tenant, leg);
+            }
+        }
+    }
+}
+
+fn placed_keys(call: &Call) -> impl Iterator<Item = (TenantId, TextKey)> {
+    calling_extensions(call).map(|extension| (call.tenant, TextKey::from(extension)))
+}
+
+fn number_key(tenant: TenantId, leg: &LegRecord) -> Option<(TenantId, TextKey)> {
+    leg.is_own_party().then(|| (tenant, TextKey::from(leg.party.number.as_str())))
+}
+
+fn monitor_key(call: &Call) -> Option<(CallId, CallId)> {
+    let monitor = call.monitor.as_ref().filter(|monitor| !monitor.took_over);
+    monitor.map(|monitor| (monitor.call, call.id))
+}
+
+/// The extensions that a call counts against: the caller, and any extension that transferred or forwarded it to the
+/// PSTN. An inbound caller never counts, whatever its caller ID.
+fn calling_extensions(call: &Call) -> impl Iterator<Item = &str> {
+    let is_placed = call.direction != CallDirection::Inbound && !call.is_callback();
+    let open = call.attempts.values().filter(|attempt| attempt.end.is_none());
+    let forwarders = open.filter_map(|attempt| Some(attempt.by.as_ref()?.number.as_str()));
+    // If a call flow sends an extension's call to the PSTN, it still counts only once.
+    let is_forwarded_out =
+        call.direction == CallDirection::Internal && forwarders.clone().any(|by| by == call.from.number);
+    (is_placed && !is_forwarded_out).then_some(call.from.number.as_str()).into_iter().chain(forwarders)
+}
+
+/// The row of an inbound leg in the Call-ID index.
+fn call_id_key(leg: &LegRecord) -> Option<(TextKey, LegId)> {
+    (leg.direction == LegDirection::In).then(|| (TextKey::from(leg.dialog.call_id.as_str()), leg.id))
+}

@@ -1,0 +1,70 @@
+//! What a node may do now: propose commands, take calls, and serve the flows of phones.
+
+use super::{NodeRecord, Role};
+use crate::apply::ApplyStep;
+use crate::bounds;
+use crate::ids::{NodeEpoch, NodeId};
+use crate::outcome::Refusal;
+use crate::registrations::{Flow, Transport};
+use crate::tables::State;
+
+impl State {
+    /// The proposing node, if it has announced this incarnation, `epoch` is its current epoch, and its lease is active.
+    pub(crate) fn acting_node(&self, step: &ApplyStep<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
+        let node = self.announced_node(step, epoch)?;
+        if !self.nodes.leases.get(&node.id).is_some_and(|lease| lease.is_active) {
+            return Err(Refusal::NoLease { epoch });
+        }
+        Ok(node)
+    }
+
+    /// The proposing node, if it has announced this incarnation and `epoch` is its current epoch.
+    pub(crate) fn announced_node(
+        &self,
+        step: &ApplyStep<'_>,
+        epoch: NodeEpoch,
+    ) -> Result<&NodeRecord, Refusal> {
+        let node = self.proposing_node(step)?;
+        if node.epoch != epoch {
+            return Err(Refusal::StaleNodeEpoch { current: node.epoch });
+        }
+        Ok(node)
+    }
+
+    /// The proposing node, if it has announced this incarnation.
+    pub(crate) fn proposing_node(&self, step: &ApplyStep<'_>) -> Result<&NodeRecord, Refusal> {
+        let none = Refusal::StaleNodeEpoch { current: NodeEpoch(0) };
+        let node = self.nodes.records.get(&step.origin.node).ok_or(none)?;
+        if node.incarnation != step.origin.incarnation {
+            return Err(bounds::invalid("origin.incarnation", "has not been announced by NodeStarted"));
+        }
+        Ok(node)
+    }
+
+    /// Whether the node is a full node, has a lease and is not draining.
+    pub(crate) fn takes_calls(&self, node: NodeId) -> bool {
+        self.is_live(node) && self.nodes.records.get(&node).is_some_and(|record| !record.draining)
+    }
+
+    pub(crate) fn is_live(&self, node: NodeId) -> bool {
+        self.nodes.records.get(&node).is_some_and(|record| record.role == Role::Full) && !self.is_down(node)
+    }
+
+    /// The node that currently serves a flow. UDP datagrams to a service address reach the address's holder.
+    pub fn holder_of(&self, flow: &Flow) -> NodeId {
+        let address = (flow.transport == Transport::Udp)
+            .then(|| self.nodes.service_addresses.get(&flow.local.ip()))
+            .flatten();
+        address.map_or(flow.node, |address| address.holder)
+    }
+
+    /// Whether the node that serves a flow holds a lease.
+    pub fn is_flow_up(&self, flow: &Flow) -> bool {
+        !self.is_down(self.holder_of(flow))
+    }
+
+    /// The site of the node that serves a flow.
+    pub fn site_of(&self, flow: &Flow) -> Option<&str> {
+        self.nodes.records.get(&self.holder_of(flow)).map(|node| node.site.as_str())
+    }
+}
