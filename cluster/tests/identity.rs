@@ -235,7 +235,7 @@ async fn separately_forced_survivors_never_merge_and_both_report_the_fork() {
     world.propose(0, tenant("before")).await.outcome.unwrap();
     world.settle().await;
     assert_eq!(forks(world.node(1)).await, None);
-    assert_eq!(world.node(1).view().archive.recovered_at, None);
+    assert_eq!(world.node(1).view().archive.recovered_at(), None);
     let before = (1..3).map(|at| world.node(at).view().position).min().unwrap();
     for at in 0..3 {
         world.kill(at).await;
@@ -257,7 +257,7 @@ async fn separately_forced_survivors_never_merge_and_both_report_the_fork() {
         assert_eq!((status.generation, status.fork.as_deref()), (2, Some(&*forced.fork)));
         assert_eq!((status.nodes.len(), status.quorum), (1, true), "{status:#?}");
         world.propose(at, tenant(name)).await.outcome.unwrap();
-        let recovered_at = world.node(at).view().archive.recovered_at;
+        let recovered_at = world.node(at).view().archive.recovered_at();
         assert!(recovered_at.is_some_and(|position| position > before), "{recovered_at:?}");
     }
     assert!(world.node(1).view().tenant_by_name("right").is_none());

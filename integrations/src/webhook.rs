@@ -108,7 +108,7 @@ async fn exchange(
 ) -> Result<Response, RemoteError> {
     let body =
         json!({"type": message.name, "timestamp": message.at.rfc3339(), "data": message.data}).to_string();
-    let recovered_at = egress.cluster().view().archive.recovered_at;
+    let recovered_at = egress.cluster().view().archive.recovered_at();
     let (id, time) = (message.id(recovered_at), Timestamp::now().as_second().to_string());
     let secrets = webhook.secrets(egress.cluster().view().time);
     let signatures: Vec<String> =

@@ -271,7 +271,7 @@ async fn post(
 
 /// The `webhook-id`. A recovered cluster uses sequence numbers again, so its batches also name their last CDR.
 fn batch_id(view: &State, feed: &str, (from, next): (u64, u64), last_cdr: &str) -> String {
-    let suffix = view.archive.recovered_at.map(|_| format!("_{last_cdr}")).unwrap_or_default();
+    let suffix = view.archive.recovered_at().map(|_| format!("_{last_cdr}")).unwrap_or_default();
     format!("{feed}_{from}_{next}{suffix}").replace('.', "_")
 }
 

@@ -124,7 +124,7 @@ impl State {
             last_queue_position: self.queues.last_position,
             last_commerce_id: self.commerce.last_id,
             clock: self.clock,
-            recovered_at: self.archive.recovered_at,
+            recovered_at: self.archive.recovered_at(),
         };
         rows.write(|row| head.put(row))?;
         let mut tables: Vec<_> = self.subjects().flat_map(Tables::tables).collect();

@@ -64,7 +64,7 @@ impl Machine {
             machine.publish();
         }
         for stream in STREAMS {
-            let wanted = machine.state.archive.heads.get(&stream).copied().unwrap_or_default().count;
+            let wanted = machine.state.archive.heads().get(&stream).copied().unwrap_or_default().count;
             machine.archive.check_reaches(stream, wanted).map_err(io::Error::other)?;
         }
         Ok(machine)
@@ -114,7 +114,8 @@ impl Machine {
     /// Checks that the archive's count and hash chain match the state. A replica that differs stops.
     fn check_archive(&self, appended: &[Archived]) -> Result<(), ArchiveError> {
         for stream in STREAMS {
-            let (ours, wanted) = (self.archive.head(stream), self.state.archive.heads.get(&stream).copied());
+            let (ours, wanted) =
+                (self.archive.head(stream), self.state.archive.heads().get(&stream).copied());
             let differs =
                 wanted.is_some_and(|wanted| ours.count == wanted.count && ours.chain != wanted.chain);
             let behind = ours.count < wanted.unwrap_or_default().count;
@@ -131,7 +132,7 @@ impl Machine {
         let file = received.clone();
         let (_, state) = on_disk(move || file.read().map_err(io::Error::other)).await?;
         for stream in STREAMS {
-            let wanted = state.archive.heads.get(&stream).copied().unwrap_or_default();
+            let wanted = state.archive.heads().get(&stream).copied().unwrap_or_default();
             crate::storage::fetch::complete(&*self.fetch, &mut self.archive, stream, wanted)
                 .await
                 .map_err(io::Error::other)?;

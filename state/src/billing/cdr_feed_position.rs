@@ -11,7 +11,7 @@ use crate::tables::State;
 impl State {
     /// Matches the positions to the configured feeds. A new feed starts at the next CDR; a deleted feed is dropped.
     pub(crate) fn sync_feed_positions(&mut self) {
-        let next = self.archive.heads.get(&Stream::Cdrs).map_or(0, |head| head.count);
+        let next = self.archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
         let named: Vec<String> =
             self.all_of::<CdrFeed>(TenantId::PROVIDER).map(|feed| feed.key().to_owned()).collect();
         self.billing.feed_positions = named
@@ -25,7 +25,7 @@ impl State {
 
     /// Records that a feed has delivered all CDRs before `next`.
     pub(crate) fn advance_feed(&mut self, _step: &mut ApplyStep<'_>, feed: &str, next: u64) -> Outcome {
-        let cdr_count = self.archive.heads.get(&Stream::Cdrs).map_or(0, |head| head.count);
+        let cdr_count = self.archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
         if next > cdr_count {
             return Err(invalid("next", "is not made yet"));
         }

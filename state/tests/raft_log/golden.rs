@@ -63,7 +63,7 @@ fn replayed(entries: &[Batch]) -> (State, String) {
         }
         writeln!(text, "{position}   hash {}", hex(&state.hash())).unwrap();
     }
-    for (stream, head) in &state.archive.heads {
+    for (stream, head) in state.archive.heads() {
         writeln!(text, "{stream:?}: {} records, chain {}", head.count, hex(&head.chain)).unwrap();
     }
     (state, text)

@@ -152,7 +152,7 @@ proptest! {
             prop_assert_eq!(record.seq, head.count);
             *head = head.after(bytes);
         }
-        prop_assert_eq!(heads, state.archive.heads.iter().map(|(stream, head)| (*stream, *head)).collect());
+        prop_assert_eq!(heads, state.archive.heads().iter().map(|(stream, head)| (*stream, *head)).collect());
     }
 
     #[test]

@@ -5,7 +5,7 @@ use super::{
     Membership, MessageId, NewMessage, SmsDetails, SmsUpdate,
 };
 use crate::apply::{ApplyStep, Publication};
-use crate::archive::Stream;
+use crate::archive::{Archive, Stream};
 use crate::config::Common;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
@@ -20,7 +20,7 @@ impl State {
         new: NewMessage<'_>,
     ) -> Result<MessageId, Refusal> {
         let (tenant, key) = (new.tenant, new.conversation);
-        let seq = self.next_chat_seq(step);
+        let seq = next_chat_seq(&self.archive, step);
         let mut conversation = match self.conversation(tenant, key) {
             Some(known) => known.clone(),
             None => {
@@ -59,12 +59,6 @@ impl State {
         }
     }
 
-    /// The sequence number that the next record of the chat stream gets.
-    fn next_chat_seq(&self, step: &ApplyStep<'_>) -> u64 {
-        let pending = step.effects.iter().filter(|effect| matches!(effect, Publication::Chat(_))).count();
-        self.archive.heads.get(&Stream::Chat).map_or(0, |head| head.count) + pending as u64
-    }
-
     /// At the limit, the SMS conversation that has been quiet the longest makes way. Outsiders can open any number of
     /// those, and must not lock the tenant out.
     fn make_room_for_conversation(&mut self, tenant: TenantId) -> Result<(), Refusal> {
@@ -98,6 +92,12 @@ impl State {
         }
         conversation.members = members;
     }
+}
+
+/// The sequence number that the next record of the chat stream gets.
+fn next_chat_seq(archive: &Archive, step: &ApplyStep<'_>) -> u64 {
+    let pending = step.effects.iter().filter(|effect| matches!(effect, Publication::Chat(_))).count();
+    archive.heads().get(&Stream::Chat).map_or(0, |head| head.count) + pending as u64
 }
 
 fn publish_message(common: &Common, step: &mut ApplyStep<'_>, id: MessageId, new: NewMessage<'_>) {

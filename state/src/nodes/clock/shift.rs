@@ -73,7 +73,7 @@ fn shift_if<T: Resource>(rows: &mut Rows<T>, by_ms: i64, is_shifted: impl Fn(&T)
 }
 
 fn accounts(state: &mut State, by_ms: i64) {
-    let (now, next_cdr) = (state.time, state.archive.heads.get(&Stream::Cdrs).map_or(0, |head| head.count));
+    let (now, next_cdr) = (state.time, state.archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count));
     let set_back = |(tenant, mut account): (_, crate::Account)| {
         account.callers.shift_times(by_ms);
         account.forwarded.shift_times(by_ms);

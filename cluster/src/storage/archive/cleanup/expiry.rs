@@ -28,7 +28,7 @@ impl Archive {
         let (from, may_expire) = (floor.head.count, state.expiry_test(stream));
         let end = end
             .min(from + EXPIRY_RECORDS_MAX)
-            .min(state.archive.heads.get(&stream).map_or(0, |head| head.count));
+            .min(state.archive.heads().get(&stream).map_or(0, |head| head.count));
         let (mut cursor, mut proof, mut costs) =
             (Cursor::at(from), Proof::at(stream, floor), BTreeMap::new());
         let mut add_chunk = || {

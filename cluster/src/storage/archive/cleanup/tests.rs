@@ -131,14 +131,15 @@ impl Replica {
     }
 
     pub(in crate::storage::archive) fn assert_verifies(&self) {
-        let heads = STREAMS.map(|stream| self.state.archive.heads.get(&stream).copied().unwrap_or_default());
+        let heads =
+            STREAMS.map(|stream| self.state.archive.heads().get(&stream).copied().unwrap_or_default());
         assert_eq!(self.archive().shared.verify(), Ok(heads));
     }
 
     /// A new node that has fetched this one's records.
     pub(in crate::storage::archive) fn joined(&self) -> Replica {
         let mut new = Replica { state: self.state.clone(), ..Replica::empty() };
-        for (stream, head) in &self.state.archive.heads {
+        for (stream, head) in self.state.archive.heads() {
             while new.store.head(*stream).count < head.count {
                 let records = self.archive().shared.stored_from(*stream, new.store.head(*stream).count, 500);
                 new.store.append_fetched(*stream, records.unwrap()).unwrap();
