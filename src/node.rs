@@ -177,7 +177,7 @@ async fn run_until_ended(
     let serve_phones = async {
         while !cluster.announced(ANNOUNCED_WAIT).await {
             // Without a lease, the switch takes only emergency calls. A node that has never run has nothing to route by.
-            let has_run = cluster.view().nodes.records.contains_key(&cluster.node_id());
+            let has_run = cluster.view().nodes.records().contains_key(&cluster.node_id());
             if has_run && !cluster.has_quorum() {
                 tracing::warn!("no quorum has committed this node's start: it takes only emergency calls");
                 break;

@@ -146,7 +146,7 @@ async fn row_of(api: &Api, parts: &Parts) -> Option<Row> {
 async fn handle(api: &Api, row: &Row, mut request: Request, next: Next) -> Response {
     // The first request may have gone to another node.
     let _ = timeout(CATCH_UP_WAIT, catch_up(api)).await;
-    let outcome_now = || api.cluster.view().nodes.idempotency.get(row).cloned();
+    let outcome_now = || api.cluster.view().nodes.idempotency().get(row).cloned();
     let attempt = Arc::new(Attempt { earlier: outcome_now(), ..Attempt::default() });
     request.extensions_mut().insert(Arc::clone(&attempt));
     let is_dry_run =

@@ -127,7 +127,7 @@ impl PasswordLink {
         let (secret, token) = token::generate(id.clone(), view.time).map_err(|_| Problem::internal())?;
         let until = Some(view.time.plus_ms(purpose.ttl_ms()));
         let token = Token { hash: hash(&secret), user: user.email.clone(), once: true, until, ..token };
-        let node = view.nodes.records.get(&api.cluster.node_id()).ok_or_else(Problem::internal)?;
+        let node = view.nodes.records().get(&api.cluster.node_id()).ok_or_else(Problem::internal)?;
         let url = format!("{}/#reset={secret}", node.api_url);
         let brand = TokenIdentity::of(view, owner, &token).brand(view);
         let sender = brand.map_or(PRODUCT, |Brand { name, .. }| name).to_owned();

@@ -46,7 +46,7 @@ fn cors_layer(api: &Api) -> CorsLayer {
     let is_node = move |origin: &HeaderValue, _: &Parts| {
         let (view, origin) = (cluster.view(), origin.as_bytes());
         let mut pages = view.all_of::<tandem_state::config::SignupPage>(tandem_state::TenantId::PROVIDER);
-        view.nodes.records.values().any(|node| node.api_url.as_bytes() == origin)
+        view.nodes.records().values().any(|node| node.api_url.as_bytes() == origin)
             || pages.any(|page| !page.url.is_empty() && page.url.as_bytes() == origin)
     };
     CorsLayer::new()

@@ -87,7 +87,7 @@ pub(crate) fn tenant_name(state: &State, id: TenantId) -> String {
 
 /// A node's name, also after the node was removed.
 pub(crate) fn node_name(state: &State, id: NodeId) -> String {
-    state.node_name(id)
+    state.nodes.node_name(id)
 }
 
 /// Formats a principal as `node:<name>`, `token:<id>` or `user:<email>`.

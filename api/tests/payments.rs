@@ -55,7 +55,7 @@ async fn a_payment_waits_for_its_page_and_a_repeated_request_gets_the_same_one()
     let (created, return_url) = tokio::join!(pay(), open_page(&node));
     assert_eq!((created.status, created.field("checkout_url")), (201, "https://pay.example/cs_1".into()));
     assert_eq!((created.field("state"), created.field("amount")), ("pending".into(), "20.00".into()));
-    let own_url = node.cluster.view().nodes.records.values().next().unwrap().api_url.clone();
+    let own_url = node.cluster.view().nodes.records().values().next().unwrap().api_url.clone();
     assert_eq!(return_url, format!("{own_url}/t/acme/billing"));
     assert_eq!(pay().await.body, created.body);
     assert_eq!(created.body["gateway"], Value::Null, "only staff see the gateway");

@@ -94,11 +94,11 @@ async fn a_call_id_finds_an_ended_call_for_its_tenant_and_its_parties_only() {
         end: None,
     };
     // Only a node with a lease may write a CDR.
-    while node.cluster.view().is_down(own) {
+    while node.cluster.view().nodes.is_down(own) {
         let next = node.cluster.applied() + 1;
         assert!(node.cluster.wait_applied(next, std::time::Duration::from_secs(20)).await);
     }
-    let node_epoch = node.cluster.view().nodes.records[&own].epoch;
+    let node_epoch = node.cluster.view().nodes.records()[&own].epoch;
     let command = Command::RefuseCall { node_epoch, refused };
     node.cluster.propose(Principal::Node(own), None, command).await.unwrap().outcome.unwrap();
 

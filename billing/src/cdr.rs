@@ -235,7 +235,7 @@ impl CdrView {
             status: status.to_owned(),
             cause: variant_name(cdr.cause),
             trunk: cdr.trunk.clone(),
-            node: state.node_name(cdr.node),
+            node: state.nodes.node_name(cdr.node),
             epoch: cdr.epoch.0,
             quality: cdr.quality.map(QualityView::of),
             tariff: cdr.charge.as_ref().map(|charge| TariffView::of(cdr, charge)),

@@ -255,7 +255,7 @@ impl Cluster {
     /// A secret for `purpose` that only the cluster's nodes share. It is derived from the cluster key that is active at
     /// the time of the call; a later rotation does not update values derived earlier.
     pub fn derived_key(&self, purpose: &str) -> [u8; 32] {
-        self.node().secrets.derived_key(purpose, self.view().nodes.cluster_key)
+        self.node().secrets.derived_key(purpose, self.view().nodes.cluster_key())
     }
 
     /// This node's identity.

@@ -130,8 +130,8 @@ impl Node {
     /// down, so a write does not wait for a node without a lease, or without disk space.
     fn can_hold_copy(&self, id: NodeId, has_space: bool) -> bool {
         let view = self.shared.view.load();
-        if view.is_down(id) || !has_space {
-            return view.nodes.records.values().all(|record| record.role != Role::Witness);
+        if view.nodes.is_down(id) || !has_space {
+            return view.nodes.records().values().all(|record| record.role != Role::Witness);
         }
         !self.is_known_witness(id)
     }
@@ -224,9 +224,9 @@ impl Node {
     /// The other nodes in order of preference: other sites first, then this site, witnesses, and nodes without a lease.
     fn replica_nodes(&self) -> Vec<NodeId> {
         let (view, others) = (self.shared.view.load(), self.others());
-        let mut replica_nodes: Vec<_> = others.iter().filter_map(|id| view.nodes.records.get(id)).collect();
+        let mut replica_nodes: Vec<_> = others.iter().filter_map(|id| view.nodes.records().get(id)).collect();
         replica_nodes.sort_by_key(|record| {
-            (view.is_down(record.id), record.role == Role::Witness, record.site == self.record.site)
+            (view.nodes.is_down(record.id), record.role == Role::Witness, record.site == self.record.site)
         });
         replica_nodes.into_iter().map(|record| record.id).collect()
     }

@@ -263,7 +263,7 @@ impl Node {
         let known = || {
             let view = self.shared.view.load();
             view.nodes
-                .records
+                .records()
                 .get(&self.id())
                 .is_some_and(|record| record.incarnation == self.shared.incarnation)
         };
@@ -297,7 +297,7 @@ pub(crate) async fn sync_addresses(node: Arc<Node>) {
     let mut applied = node.shared.applied.subscribe();
     let mut seen = None;
     loop {
-        let nodes = node.shared.view.load().nodes.records.clone();
+        let nodes = node.shared.view.load().nodes.records().clone();
         if seen.as_ref().is_none_or(|seen: &imbl::OrdMap<NodeId, NodeRecord>| !seen.ptr_eq(&nodes)) {
             for record in nodes.values().filter(|record| record.id != node.id()) {
                 node.peers.set_address(record.id, &record.cluster_address);

@@ -122,7 +122,7 @@ impl Shared {
 
     fn store_view(&self, state: &State) {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
-        for node in state.nodes.records.values() {
+        for node in state.nodes.records().values() {
             if names.get(&node.id) != Some(&node.name) {
                 names.insert(node.id, node.name.clone());
             }
@@ -168,7 +168,7 @@ impl Shared {
     /// window, and resets the feed's subscribers.
     pub(crate) fn on_snapshot_installed(&self, state: &State) {
         if let Some(window) =
-            state.nodes.windows.get(&self.node).filter(|w| w.incarnation == self.incarnation)
+            state.nodes.windows().get(&self.node).filter(|w| w.incarnation == self.incarnation)
         {
             for seq in self.pending.waiting() {
                 if let Some(outcome) = window.outcomes.get(&seq) {

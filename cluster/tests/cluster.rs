@@ -339,7 +339,7 @@ async fn a_name_that_is_taken_is_refused_at_once_and_free_again_when_its_node_is
     while let Err(error) = world.node(leader).remove(lost).await {
         println!("not removed yet: {error}");
     }
-    world.until_known("the new node has the name", id, |state| state.nodes.records.contains_key(&id)).await;
+    world.until_known("the new node has the name", id, |state| state.nodes.records().contains_key(&id)).await;
     twin.shutdown().await;
     world.stop().await;
 }
@@ -451,7 +451,7 @@ async fn a_voter_cannot_be_removed_while_too_few_others_have_an_intact_archive()
 }
 
 fn has_lease(view: &tandem_state::State, node: tandem_state::NodeId) -> bool {
-    view.nodes.leases.get(&node).is_some_and(|lease| lease.is_active)
+    view.nodes.leases().get(&node).is_some_and(|lease| lease.is_active)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
@@ -460,8 +460,8 @@ async fn a_silent_leader_is_declared_down_and_the_election_fences_no_other_node(
     let leader = world.leader().await;
     let (lost, survivors) = (world.node(leader).node_id(), [(leader + 1) % 3, (leader + 2) % 3]);
     let all_hold = |view: &tandem_state::State| {
-        view.nodes.leases.len() == 3
-            && view.nodes.leases.values().all(|lease| lease.is_active && lease.attempt > 0)
+        view.nodes.leases().len() == 3
+            && view.nodes.leases().values().all(|lease| lease.is_active && lease.attempt > 0)
     };
     world.until_known("every node holds a lease", lost, all_hold).await;
     world.propose(leader, tenant("acme")).await;
@@ -470,7 +470,7 @@ async fn a_silent_leader_is_declared_down_and_the_election_fences_no_other_node(
     world.settle().await;
     let mut feed = world.node(survivors[0]).feed();
     world.crash(leader);
-    world.until_known("the silent node is down", lost, |view| view.nodes.records[&lost].epoch.0 == 2).await;
+    world.until_known("the silent node is down", lost, |view| view.nodes.records()[&lost].epoch.0 == 2).await;
     let view = world.node(survivors[0]).view();
     assert!(!has_lease(&view, lost) && view.calls.active.is_empty());
     for at in survivors {
@@ -505,7 +505,7 @@ async fn a_clean_shutdown_releases_the_lease_and_a_restart_gets_one_in_the_next_
     assert!(!lease.holds());
     world
         .until_known("its lease has ended", id, |view| {
-            view.nodes.records[&id].epoch.0 == 2 && !has_lease(view, id)
+            view.nodes.records()[&id].epoch.0 == 2 && !has_lease(view, id)
         })
         .await;
     let mut names = Vec::new();
@@ -569,10 +569,10 @@ async fn a_name_that_no_event_has_reaches_a_new_node_and_a_restored_cluster() {
     std::fs::write(world.data(0).join("node-names.json"), cache).unwrap();
     world.restart(0).await;
     let (_dir, restored) = world.start_restored().await;
-    assert_eq!(restored.view().node_name(former), "n0");
+    assert_eq!(restored.view().nodes.node_name(former), "n0");
     restored.shutdown().await;
     let (_dir, joined) = world.start_another("n2").await;
-    world.until("the new node knows the name", |_| joined.view().node_name(former) == "n0").await;
+    world.until("the new node knows the name", |_| joined.view().nodes.node_name(former) == "n0").await;
     joined.shutdown().await;
     world.stop().await;
 }

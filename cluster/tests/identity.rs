@@ -124,7 +124,7 @@ async fn a_restored_data_directory_must_join_as_a_new_node() {
     let committed = world.propose(0, tenant("acme")).await;
     world
         .until_known("the cluster knows the node's durable position", restored, |state| {
-            state.nodes.leases.get(&restored).is_some_and(|lease| lease.mark.position >= committed.position)
+            state.nodes.leases().get(&restored).is_some_and(|lease| lease.mark.position >= committed.position)
         })
         .await;
     world.kill(2).await;
@@ -359,7 +359,7 @@ async fn the_cluster_key_is_changed_once_every_member_has_the_new_one() {
     let second = keys(&world);
     assert_eq!(second, [second[0]; 3]);
     assert_ne!(second[0], first[0]);
-    assert!((0..3).all(|at| world.node(at).view().nodes.cluster_key == Some(id)));
+    assert!((0..3).all(|at| world.node(at).view().nodes.cluster_key() == Some(id)));
 
     world.kill(2).await;
     let refused = world.node(1).rotate_key(me(&world)).await.unwrap_err();

@@ -20,7 +20,7 @@ fn service_of<'a>(view: &'a State, mac: &str) -> Option<(&'a RedirectService, &'
 fn provisioning_url(view: &State, mac: &str) -> Option<String> {
     let (tenant, _) = view.index().claims.get(&(Kind::Device, mac.to_owned()))?;
     let device = view.find::<Device>(*tenant, mac)?;
-    let full = view.nodes.records.values().filter(|node| node.role == Role::Full);
+    let full = view.nodes.records().values().filter(|node| node.role == Role::Full);
     Some(full.min_by_key(|node| node.public_provisioning_url().is_none())?.provisioning_url(&device.secret.0))
 }
 

@@ -96,7 +96,7 @@ fn power_cut(disk: &Faults, torn: u64) -> ! {
 }
 
 fn node_of(cluster: &Cluster, name: &str) -> Option<NodeId> {
-    cluster.view().nodes.records.values().find(|node| node.name == name).map(|node| node.id)
+    cluster.view().nodes.records().values().find(|node| node.name == name).map(|node| node.id)
 }
 
 fn inject_link_fault(fault: &str, node: Option<NodeId>, size: Option<&&str>) -> bool {

@@ -56,7 +56,7 @@ pub(super) async fn name_nodes(cluster: Cluster) {
     loop {
         let view = cluster.view();
         let names =
-            view.nodes.records.values().map(|node| (node.id.to_string(), node.name.clone())).collect();
+            view.nodes.records().values().map(|node| (node.id.to_string(), node.name.clone())).collect();
         if *NAMES.read().unwrap_or_else(PoisonError::into_inner) != names {
             *NAMES.write().unwrap_or_else(PoisonError::into_inner) = names;
         }

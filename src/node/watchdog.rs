@@ -186,7 +186,7 @@ impl WatchdogLink {
             let for_ms = u64::try_from(self.cluster.lease().remaining().as_millis()).unwrap_or(0);
             let (view, node) = (self.cluster.view(), self.cluster.node_id());
             let immovable =
-                addresses.iter().copied().filter(|at| !view.can_address_move(*at, node)).collect();
+                addresses.iter().copied().filter(|at| !view.nodes.can_address_move(*at, node)).collect();
             drop(view);
             let report =
                 serde_json::to_vec(&AddressReport { addresses, for_ms, immovable }).unwrap_or_default();

@@ -90,7 +90,7 @@ impl State {
             bounds::check_non_blank_len("principal", id, bounds::NAME_MAX)?;
         }
         let is_lease_command = proposal.command.is_lease_command();
-        if !is_lease_command && let Some(kept) = self.deduplicate(&proposal.origin)? {
+        if !is_lease_command && let Some(kept) = self.nodes.deduplicate(&proposal.origin)? {
             return kept;
         }
         let Proposal { origin, principal, .. } = proposal;
@@ -105,7 +105,7 @@ impl State {
         let effects = step.effects;
         self.publish(&proposal.principal, effects, applied);
         if !is_lease_command {
-            self.cache_outcome(&proposal.origin, &outcome);
+            self.nodes.cache_outcome(&proposal.origin, &outcome);
         }
         outcome
     }
@@ -121,7 +121,7 @@ impl State {
             Command::StepTime { to } => self.step_time(*to),
             Command::Time(to) => crate::nodes::clock::apply_step(self, step, *to),
             Command::Emergency(call) => crate::emergency::calls::apply_report(self, step, call),
-            Command::RaiseApplyVersion { to } => self.raise_apply_version(*to),
+            Command::RaiseApplyVersion { to } => self.nodes.raise_apply_version(&mut self.common, *to),
             Command::NodeStarted { node } => self.node_started(step, node),
             Command::NodeRemoved { node } => self.node_removed(step, *node),
             Command::Configure { changes } => self.configure(step, changes),
@@ -177,7 +177,7 @@ impl State {
             Command::ExpireLease { node, epoch, last_renewal } => {
                 self.expire_lease(step, *node, *epoch, *last_renewal)
             }
-            Command::UseClusterKey { from, to } => self.use_cluster_key(step, *from, *to),
+            Command::UseClusterKey { from, to } => self.nodes.use_cluster_key(step, *from, *to),
             Command::EndLease { node, epoch, incarnation } => {
                 self.end_lease(step, *node, *epoch, *incarnation)
             }

@@ -7,7 +7,7 @@ use crate::bounds::*;
 use crate::commerce::NumberState;
 use crate::config::*;
 use crate::ids::*;
-use crate::nodes::ServiceAddress;
+use crate::nodes::{Nodes, ServiceAddress};
 use crate::queues::QueueStage;
 use crate::tables::State;
 
@@ -48,16 +48,16 @@ impl State {
     /// Checks all invariants. Scans every table.
     pub fn check_invariants(&self) -> Checked {
         self.derived_tables_match_a_rebuild()?;
-        self.names_are_unique()?;
+        names_are_unique(&self.common, &self.nodes)?;
         self.resources_have_an_owner()?;
         self.bindings_have_an_extension_and_are_not_from_the_future()?;
         self.calls_and_legs_refer_to_each_other()?;
         self.calls_have_an_owner_and_a_tenant()?;
         self.times_of_calls_are_in_order()?;
-        self.windows_are_trimmed_and_bounded()?;
+        windows_are_trimmed_and_bounded(&self.nodes)?;
         self.tables_are_bounded()?;
-        self.leases_match_nodes_and_are_not_from_the_future()?;
-        self.service_addresses_belong_to_nodes()?;
+        leases_match_nodes_and_are_not_from_the_future(&self.common, &self.nodes)?;
+        service_addresses_belong_to_nodes(&self.nodes)?;
         self.queue_positions_and_offers_are_unique()?;
         self.inventory_matches_the_dids()?;
         self.address_registrations_have_a_did()?;
@@ -106,26 +106,13 @@ impl State {
         self.other_derived_table(&rebuilt).map_or(Ok(()), |table| ensure(1, false, || table.to_owned()))
     }
 
-    /// 2: tenant names, domains and IDs are unique, and so are node names. No tenant ID exceeds the last allocated one.
-    fn names_are_unique(&self) -> Checked {
-        let rows = &self.config().tenants;
-        let ids: BTreeSet<TenantId> = rows.keys().map(|(id, _)| *id).collect();
-        let domains: BTreeSet<&str> = rows.values().map(|tenant| tenant.domain.as_str()).collect();
-        let unique = [ids.len(), domains.len(), self.index().by_name.len()] == [rows.len(); 3];
-        ensure(2, unique, || "duplicate tenant name, domain or ID".to_owned())?;
-        let names: BTreeSet<&str> = self.nodes.records.values().map(|node| node.name.as_str()).collect();
-        ensure(2, names.len() == self.nodes.records.len(), || "duplicate node name".to_owned())?;
-        let last = ids.last().copied().unwrap_or_default();
-        ensure(2, last <= self.last_tenant, || format!("tenant {last}"))
-    }
-
     /// 4: a binding is stored under its own key, its extension and node exist, and it is not from the future.
     fn bindings_have_an_extension_and_are_not_from_the_future(&self) -> Checked {
         for (row, binding) in self.registrations.bindings.iter() {
             let spec = &binding.spec;
             let own = (spec.tenant, &spec.number, &spec.key) == (row.0, &row.1, &row.2);
             let known =
-                self.extension(row.0, &row.1).is_some() && self.nodes.records.contains_key(&spec.flow.node);
+                self.extension(row.0, &row.1).is_some() && self.nodes.records().contains_key(&spec.flow.node);
             let past = binding.revision.0 <= self.position && binding.since <= self.time;
             ensure(4, own && known && past, || format!("binding {row:?}"))?;
         }
@@ -159,7 +146,7 @@ impl State {
     /// 6: a call's owner and tenant exist.
     fn calls_have_an_owner_and_a_tenant(&self) -> Checked {
         for (id, call) in self.calls.active.iter() {
-            let known = self.nodes.records.contains_key(&call.owner) && self.tenant(call.tenant).is_some();
+            let known = self.nodes.records().contains_key(&call.owner) && self.tenant(call.tenant).is_some();
             ensure(6, known, || format!("call {id}"))?;
         }
         Ok(())
@@ -181,22 +168,12 @@ impl State {
         Ok(())
     }
 
-    /// 8: a window has no outcome below its low-water mark, and stays within its size limit.
-    fn windows_are_trimmed_and_bounded(&self) -> Checked {
-        for (node, window) in &self.nodes.windows {
-            let lowest = window.outcomes.get_min().map_or(u64::MAX, |(seq, _)| *seq);
-            let is_ok = lowest >= window.low_water && window.outcomes.len() <= OUTCOMES_MAX;
-            ensure(8, is_ok, || format!("window of node {node}"))?;
-        }
-        Ok(())
-    }
-
     /// 9: tables stay within their size limits.
     fn tables_are_bounded(&self) -> Checked {
-        ensure(9, self.nodes.records.len() <= NODES_MAX, || "nodes".to_owned())?;
-        ensure(9, self.nodes.windows.len() <= WINDOWS_MAX, || "windows".to_owned())?;
+        ensure(9, self.nodes.records().len() <= NODES_MAX, || "nodes".to_owned())?;
+        ensure(9, self.nodes.windows().len() <= WINDOWS_MAX, || "windows".to_owned())?;
         ensure(9, self.config().tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
-        let clients = self.nodes.idempotency.len().saturating_sub(*self.nodes.node_keys());
+        let clients = self.nodes.idempotency().len().saturating_sub(*self.nodes.node_keys());
         ensure(9, self.registrations.failures.len() <= AUTH_FAILURES_MAX, || {
             "failed authentications".to_owned()
         })?;
@@ -206,26 +183,6 @@ impl State {
             let attempts =
                 call.attempts.values().all(|one| (1..=ATTEMPTS_MAX).contains(&one.number) || one.is_stream());
             ensure(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;
-        }
-        Ok(())
-    }
-
-    /// 10: nodes and lease records correspond one to one. No renewal or disk mark is from the future.
-    fn leases_match_nodes_and_are_not_from_the_future(&self) -> Checked {
-        ensure(10, self.nodes.leases.keys().eq(self.nodes.records.keys()), || "leases and nodes".to_owned())?;
-        for (node, lease) in &self.nodes.leases {
-            let past =
-                lease.last_renewal.max(lease.mark.position) <= self.position && lease.renewed <= self.time;
-            ensure(10, past && lease.lease_ms <= LEASE_MS_MAX, || format!("lease of node {node}"))?;
-        }
-        Ok(())
-    }
-
-    /// 11: the home and the holder of a service address are existing nodes.
-    fn service_addresses_belong_to_nodes(&self) -> Checked {
-        for (address, ServiceAddress { home, holder }) in &self.nodes.service_addresses {
-            let known = self.nodes.records.contains_key(home) && self.nodes.records.contains_key(holder);
-            ensure(11, known, || format!("address {address}"))?;
         }
         Ok(())
     }
@@ -243,6 +200,49 @@ impl State {
         }
         Ok(())
     }
+}
+
+/// 2: tenant names, domains and IDs are unique, and so are node names. No tenant ID exceeds the last allocated one.
+fn names_are_unique(common: &Common, nodes: &Nodes) -> Checked {
+    let rows = &common.config().tenants;
+    let ids: BTreeSet<TenantId> = rows.keys().map(|(id, _)| *id).collect();
+    let domains: BTreeSet<&str> = rows.values().map(|tenant| tenant.domain.as_str()).collect();
+    let unique = [ids.len(), domains.len(), common.index().by_name.len()] == [rows.len(); 3];
+    ensure(2, unique, || "duplicate tenant name, domain or ID".to_owned())?;
+    let names: BTreeSet<&str> = nodes.records().values().map(|node| node.name.as_str()).collect();
+    ensure(2, names.len() == nodes.records().len(), || "duplicate node name".to_owned())?;
+    let last = ids.last().copied().unwrap_or_default();
+    ensure(2, last <= common.last_tenant, || format!("tenant {last}"))
+}
+
+/// 8: a window has no outcome below its low-water mark, and stays within its size limit.
+fn windows_are_trimmed_and_bounded(nodes: &Nodes) -> Checked {
+    for (node, window) in nodes.windows() {
+        let lowest = window.outcomes.get_min().map_or(u64::MAX, |(seq, _)| *seq);
+        let is_ok = lowest >= window.low_water && window.outcomes.len() <= OUTCOMES_MAX;
+        ensure(8, is_ok, || format!("window of node {node}"))?;
+    }
+    Ok(())
+}
+
+/// 10: nodes and lease records correspond one to one. No renewal or disk mark is from the future.
+fn leases_match_nodes_and_are_not_from_the_future(common: &Common, nodes: &Nodes) -> Checked {
+    ensure(10, nodes.leases().keys().eq(nodes.records().keys()), || "leases and nodes".to_owned())?;
+    for (node, lease) in nodes.leases() {
+        let past =
+            lease.last_renewal.max(lease.mark.position) <= common.position && lease.renewed <= common.time;
+        ensure(10, past && lease.lease_ms <= LEASE_MS_MAX, || format!("lease of node {node}"))?;
+    }
+    Ok(())
+}
+
+/// 11: the home and the holder of a service address are existing nodes.
+fn service_addresses_belong_to_nodes(nodes: &Nodes) -> Checked {
+    for (address, ServiceAddress { home, holder }) in nodes.service_addresses() {
+        let known = nodes.records().contains_key(home) && nodes.records().contains_key(holder);
+        ensure(11, known, || format!("address {address}"))?;
+    }
+    Ok(())
 }
 
 fn ensure(number: u8, is_ok: bool, what: impl FnOnce() -> String) -> Checked {

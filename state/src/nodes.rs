@@ -19,7 +19,7 @@ use tandem_encoding::Record;
 use crate::command::Principal;
 use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId};
 use crate::outcome::Outcome;
-use crate::tables::{State, subject_tables};
+use crate::tables::subject_tables;
 
 pub use record::{
     DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, PhoneAccess, Role, ServiceAddress, is_node_name,
@@ -46,7 +46,7 @@ subject_tables! {
             /// The number of idempotency keys that belong to nodes.
             node_keys: usize,
             /// Not replicated, and never read by `apply`: the names of present and former nodes. Only the views that the
-            /// cluster publishes have them. Use [`State::node_name`].
+            /// cluster publishes have them. Use [`crate::nodes::Nodes::node_name`].
             names: OrdMap<NodeId, String>,
         }
         head {
@@ -89,23 +89,23 @@ pub(crate) fn is_node(principal: &Principal) -> bool {
     }
 }
 
-impl State {
+impl Nodes {
     /// The name of a present or former node, or its id if the name is unknown.
     pub fn node_name(&self, id: NodeId) -> String {
-        let name = self.nodes.records.get(&id).map(|node| &node.name).or_else(|| self.nodes.names.get(&id));
+        let name = self.records.get(&id).map(|node| &node.name).or_else(|| self.names.get(&id));
         name.map_or_else(|| id.to_string(), String::clone)
     }
 
     /// Whether a node's lease has ended.
     pub fn is_down(&self, node: NodeId) -> bool {
-        !self.nodes.leases.get(&node).is_some_and(|lease| lease.is_active)
+        !self.leases.get(&node).is_some_and(|lease| lease.is_active)
     }
 
     pub(crate) fn put_idempotency_key(&mut self, row: (Principal, String), kept: CachedOutcome) {
-        self.nodes.key_expiries.insert((kept.expires, row.0.clone(), row.1.clone()), ());
+        self.key_expiries.insert((kept.expires, row.0.clone(), row.1.clone()), ());
         let of_node = usize::from(is_node(&row.0));
-        if self.nodes.idempotency.insert(row, kept).is_none() {
-            self.nodes.node_keys += of_node;
+        if self.idempotency.insert(row, kept).is_none() {
+            self.node_keys += of_node;
         }
     }
 
@@ -115,9 +115,9 @@ impl State {
         (expires, principal, key): (ClusterTime, Principal, String),
     ) {
         let of_node = usize::from(is_node(&principal));
-        self.nodes.key_expiries.remove(&(expires, principal.clone(), key.clone()));
-        if self.nodes.idempotency.remove(&(principal, key)).is_some() {
-            self.nodes.node_keys = self.nodes.node_keys.saturating_sub(of_node);
+        self.key_expiries.remove(&(expires, principal.clone(), key.clone()));
+        if self.idempotency.remove(&(principal, key)).is_some() {
+            self.node_keys = self.node_keys.saturating_sub(of_node);
         }
     }
 }

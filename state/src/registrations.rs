@@ -73,10 +73,10 @@ impl State {
 
     pub(crate) fn put_binding(&mut self, row: BindingRow, binding: Binding) {
         let expires = binding.spec.expires;
-        self.registrations.per_node.increment(self.holder_of(&binding.spec.flow));
+        self.registrations.per_node.increment(self.nodes.holder_of(&binding.spec.flow));
         match self.registrations.bindings.insert(row.clone(), binding) {
             Some(former) => {
-                self.registrations.per_node.decrement(self.holder_of(&former.spec.flow));
+                self.registrations.per_node.decrement(self.nodes.holder_of(&former.spec.flow));
                 self.registrations.expiries.remove(&expiry(&row, former.spec.expires));
             }
             None => self.registrations.per_tenant.increment(row.0),
@@ -86,8 +86,11 @@ impl State {
 
     /// The exact expiries of a node's bindings are lost with it. None is later than one granted period from now.
     pub(crate) fn shorten_bindings_at(&mut self, node: NodeId, now: ClusterTime) {
-        let held =
-            self.registrations.bindings.iter().filter(|(_, one)| self.holder_of(&one.spec.flow) == node);
+        let held = self
+            .registrations
+            .bindings
+            .iter()
+            .filter(|(_, one)| self.nodes.holder_of(&one.spec.flow) == node);
         let shortened: Vec<(BindingRow, Binding)> = held
             .filter(|(_, one)| !one.spec.flow.is_connection())
             .filter(|(_, one)| one.spec.expiry_without_refresh(now) < one.spec.expires)
@@ -103,7 +106,7 @@ impl State {
         let binding = self.registrations.bindings.remove(row)?;
         self.registrations.expiries.remove(&expiry(row, binding.spec.expires));
         self.registrations.per_tenant.decrement(row.0);
-        self.registrations.per_node.decrement(self.holder_of(&binding.spec.flow));
+        self.registrations.per_node.decrement(self.nodes.holder_of(&binding.spec.flow));
         Some(Arc::unwrap_or_clone(binding))
     }
 
@@ -111,7 +114,7 @@ impl State {
     pub(crate) fn recount_bindings(&mut self) {
         self.registrations.per_node = OrdMap::new();
         for binding in self.registrations.bindings.clone().values() {
-            self.registrations.per_node.increment(self.holder_of(&binding.spec.flow));
+            self.registrations.per_node.increment(self.nodes.holder_of(&binding.spec.flow));
         }
     }
 }

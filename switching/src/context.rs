@@ -103,7 +103,7 @@ impl NodeContext<'_> {
 
     /// The epoch under which the node acts, or would act if it held a lease.
     pub fn epoch(&self) -> NodeEpoch {
-        let recorded = || self.view.nodes.records.get(&self.here.node).map(|record| record.epoch);
+        let recorded = || self.view.nodes.records().get(&self.here.node).map(|record| record.epoch);
         self.lease.epoch.or_else(recorded).unwrap_or_default()
     }
 

@@ -57,7 +57,7 @@ async fn release_service_addresses(calls: &Calls) {
 /// The reason that an operator gave for this node's drain, or none.
 fn drain_reason(calls: &Calls) -> String {
     let view = calls.node.cluster.view();
-    view.nodes.records.get(&calls.node.id).map(|record| record.drain_reason.clone()).unwrap_or_default()
+    view.nodes.records().get(&calls.node.id).map(|record| record.drain_reason.clone()).unwrap_or_default()
 }
 
 /// Asks each call once to move. The successor is chosen per call, to spread the load. Returns false if no node can take

@@ -110,7 +110,7 @@ impl CallPorts {
         let Some(to) = owner.filter(|owner| *owner != self.calls.node.id).or(successor) else {
             return tracing::info!(%call, %tenant, "call ended");
         };
-        let to = view.nodes.records.get(&to).map_or_else(|| to.to_string(), |node| node.name.clone());
+        let to = view.nodes.records().get(&to).map_or_else(|| to.to_string(), |node| node.name.clone());
         tracing::info!(%call, %tenant, %to, "call moved to another node");
         if successor.is_some() {
             metrics::counter!("tandem_calls_handed_over_total").increment(1);

@@ -61,7 +61,7 @@ impl Export {
             return;
         }
         self.node =
-            view.nodes.records.get(&self.calls.node.id).map(|own| own.name.clone()).unwrap_or_default();
+            view.nodes.records().get(&self.calls.node.id).map(|own| own.name.clone()).unwrap_or_default();
         let mut former = std::mem::take(&mut self.links);
         for collector in collectors.values() {
             self.links.push(match former.iter().position(|link| link.collector() == collector) {

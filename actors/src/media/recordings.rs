@@ -320,7 +320,7 @@ async fn propose_recording(local: &LocalNode, tenant: TenantId, taken: StoredAud
 /// The other full nodes.
 fn replica_nodes(local: &LocalNode) -> impl Iterator<Item = NodeId> {
     let view = local.cluster.view();
-    let others = view.nodes.records.values().filter(|node| node.id != local.id && node.role == Role::Full);
+    let others = view.nodes.records().values().filter(|node| node.id != local.id && node.role == Role::Full);
     others.map(|node| node.id).collect::<Vec<_>>().into_iter()
 }
 

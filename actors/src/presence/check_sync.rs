@@ -28,7 +28,7 @@ fn notify(client: &Client, phone: &OutdatedPhone) {
     let view = client.node.cluster.view();
     for binding in view.bindings_of(phone.tenant, &phone.extension).filter(|binding| phone.has(binding)) {
         let flow = &binding.spec.flow;
-        if view.holder_of(flow) != client.node.id || !client.node.lease.holds() {
+        if view.nodes.holder_of(flow) != client.node.id || !client.node.lease.holds() {
             continue;
         }
         let (sent_by, token) = (routing::sent_by(&view, flow), random());

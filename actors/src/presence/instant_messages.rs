@@ -38,7 +38,7 @@ fn send(client: &Client, view: &State, tenant: TenantId, text: &InstantMessage) 
     let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else { return };
     for binding in view.phones_of(tenant, &text.to) {
         let flow = binding.spec.flow.clone();
-        if view.holder_of(&flow) == client.node.id
+        if view.nodes.holder_of(&flow) == client.node.id
             && let Some(message) = instant_message::build_message(&ctx, text, binding, &client.product)
         {
             client.endpoints.send(Input::Request { message, flow, under: lease_epoch });

@@ -94,7 +94,7 @@ pub(crate) fn on_registered(mwi: &Arc<Mwi>, id: &BindingId, is_new: bool) {
 /// Sends the NOTIFY if this node holds the phone's flow.
 fn notify(mwi: &Mwi, view: &State, binding: &Binding) {
     let flow = &binding.spec.flow;
-    if view.holder_of(flow) != mwi.client.node.id || !mwi.client.node.lease.holds() {
+    if view.nodes.holder_of(flow) != mwi.client.node.id || !mwi.client.node.lease.holds() {
         return;
     }
     let (sent_by, token) = (routing::sent_by(view, flow), random());

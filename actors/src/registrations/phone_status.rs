@@ -38,7 +38,10 @@ pub(crate) async fn phone_status(env: &Arc<Environment>, bindings: &[Binding]) -
 fn by_node(view: &State, bindings: &[Binding]) -> BTreeMap<NodeId, Vec<(usize, BindingId)>> {
     let mut by_node: BTreeMap<NodeId, Vec<(usize, BindingId)>> = BTreeMap::new();
     for (index, binding) in bindings.iter().enumerate() {
-        by_node.entry(view.holder_of(&binding.spec.flow)).or_default().push((index, BindingId::of(binding)));
+        by_node
+            .entry(view.nodes.holder_of(&binding.spec.flow))
+            .or_default()
+            .push((index, BindingId::of(binding)));
     }
     by_node
 }

@@ -36,8 +36,8 @@ async fn await_other_nodes(cluster: &Cluster) -> u64 {
     let view = cluster.view();
     let request = encode(&CallPeerRequest::AwaitApplied { position: view.position });
     let mut requests = JoinSet::new();
-    for node in view.nodes.records.values() {
-        if node.id != cluster.node_id() && node.role == Role::Full && !view.is_down(node.id) {
+    for node in view.nodes.records().values() {
+        if node.id != cluster.node_id() && node.role == Role::Full && !view.nodes.is_down(node.id) {
             let (cluster, id, request) = (cluster.clone(), node.id, request.clone());
             requests.spawn(async move { cluster.call_peer(id, request, WAIT_MAX).await.is_ok() });
         }

@@ -48,7 +48,7 @@ pub(crate) async fn serve(calls: Arc<Calls>) {
 /// Sends a message. If its connection has closed, a request within a dialog goes over another connection to the peer.
 pub(crate) fn send(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
     // The relay to a lost node reports no failure.
-    let is_lost = || flow.node != client.node.id && !client.node.cluster.view().is_flow_up(flow);
+    let is_lost = || flow.node != client.node.id && !client.node.cluster.view().nodes.is_flow_up(flow);
     if is_stream(flow) && bytes.starts_with(b"BYE ") && client.node.lease.holds() && is_lost() {
         return resend(client, flow, bytes);
     }

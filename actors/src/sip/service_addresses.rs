@@ -40,7 +40,7 @@ const ANNOUNCE_INTERVAL: Duration = Duration::from_millis(200);
 /// Listens on exactly the service addresses that the Raft log assigns to this node.
 pub(crate) async fn sync(node: &LocalNode, transport: &SipTransport, service: &ServiceAddresses) {
     let view = node.cluster.view();
-    let held = view.nodes.service_addresses.iter().filter(|(_, record)| record.holder == node.id);
+    let held = view.nodes.service_addresses().iter().filter(|(_, record)| record.holder == node.id);
     let held: Vec<IpAddr> = held.map(|(address, _)| *address).collect();
     if *service.wanted.borrow() == held {
         return;

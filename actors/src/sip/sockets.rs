@@ -68,7 +68,7 @@ impl Sockets {
 
     /// Sends a message through the node that holds its flow.
     pub(crate) fn send(&self, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
-        let holder = self.node.cluster.view().holder_of(flow);
+        let holder = self.node.cluster.view().nodes.holder_of(flow);
         if holder == self.node.id {
             return self.send_local(flow, bytes);
         }
@@ -99,7 +99,7 @@ impl Sockets {
 
     /// Whether the flow currently uses this node's sockets.
     pub(crate) fn holds_flow(&self, flow: &Flow) -> bool {
-        match self.node.cluster.view().nodes.service_addresses.contains_key(&flow.local.ip())
+        match self.node.cluster.view().nodes.service_addresses().contains_key(&flow.local.ip())
             && !flow.is_connection()
         {
             true => self.service.ready.borrow().contains(&flow.local.ip()),
@@ -111,7 +111,13 @@ impl Sockets {
     pub(crate) fn flow(&self, path: &Path) -> Flow {
         let is_own = path.transport != Transport::Udp || self.here.udp.contains(&path.local);
         let address = || {
-            self.node.cluster.view().nodes.service_addresses.get(&path.local.ip()).map(|address| address.home)
+            self.node
+                .cluster
+                .view()
+                .nodes
+                .service_addresses()
+                .get(&path.local.ip())
+                .map(|address| address.home)
         };
         flow(if is_own { None } else { address() }.unwrap_or(self.node.id), path)
     }

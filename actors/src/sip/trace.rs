@@ -291,7 +291,7 @@ pub(crate) async fn trace(local: &Arc<LocalNode>, own: &Trace, mut filter: Trace
 
 async fn query_all_nodes(local: &Arc<LocalNode>, own: &Trace, filter: &TraceFilter) -> Vec<TraceResult> {
     let mut requests = JoinSet::new();
-    for node in local.cluster.view().nodes.records.keys().copied().filter(|node| *node != local.id) {
+    for node in local.cluster.view().nodes.records().keys().copied().filter(|node| *node != local.id) {
         let (local, request) =
             (Arc::clone(local), encode(&CallPeerRequest::Trace { filter: filter.clone() }));
         requests.spawn(async move {

@@ -78,7 +78,7 @@ impl Customer<'_> {
 
     /// A tenant with a node's address as its domain would receive the requests that are addressed to that node.
     fn check_domain(&self, wanted: &Tenant) -> Result<(), Problem> {
-        let mut nodes = self.view.nodes.records.values();
+        let mut nodes = self.view.nodes.records().values();
         let is_reserved = wanted.domain.parse::<IpAddr>().is_ok()
             || nodes.any(|node| node.sip_advertise.eq_ignore_ascii_case(&wanted.domain));
         if is_reserved && self.changes(wanted, |tenant| &tenant.domain) {

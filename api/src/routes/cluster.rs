@@ -121,7 +121,7 @@ pub(crate) async fn create_join_token(
         return Err(Problem::invalid("node", "a node name must have 1 to 63 characters from a-z, 0-9 and -"));
     }
     if let Some(name) = &node
-        && change.session.view.nodes.records.values().any(|record| record.name == *name)
+        && change.session.view.nodes.records().values().any(|record| record.name == *name)
     {
         return Err(Problem::conflict(format!("node {name} already exists; if it is lost, remove it first")));
     }

@@ -68,7 +68,7 @@ async fn set(
 }
 
 fn view_of(view: &State, TimeReport { cluster_time, clocks, nodes }: TimeReport) -> ClusterTimeView {
-    let node = |(id, clock)| NodeClockView { name: view.node_name(id), clock: rfc3339(clock) };
+    let node = |(id, clock)| NodeClockView { name: view.nodes.node_name(id), clock: rfc3339(clock) };
     let mut nodes: Vec<NodeClockView> = nodes.into_iter().map(node).collect();
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
     ClusterTimeView {

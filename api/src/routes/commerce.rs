@@ -20,7 +20,7 @@ const KEY_MARGIN_MS: u64 = 60_000;
 /// Whether the cluster already has the outcome of a request with this key, and will therefore not apply another.
 pub(crate) fn is_repeated(session: &Session, key: Option<&IdempotencyKey>) -> bool {
     let kept =
-        key.and_then(|key| session.view.nodes.idempotency.get(&(session.principal(), key.key.clone())));
+        key.and_then(|key| session.view.nodes.idempotency().get(&(session.principal(), key.key.clone())));
     kept.is_some_and(|kept| kept.expires > session.view.time.plus_ms(KEY_MARGIN_MS))
 }
 

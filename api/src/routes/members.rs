@@ -145,7 +145,7 @@ async fn change(
 
 /// Resolves a node's name or ID.
 fn resolve_node(view: &State, text: &str) -> Result<NodeId, Problem> {
-    let by_name = view.nodes.records.values().find(|node| node.name == text).map(|node| node.id);
+    let by_name = view.nodes.records().values().find(|node| node.name == text).map(|node| node.id);
     by_name
         .or_else(|| text.parse().ok())
         .ok_or_else(|| Problem::not_found(format!("no node {text}; `tandem cluster status` lists them")))

@@ -210,7 +210,7 @@ pub(super) async fn wait_until(
 /// client controls it.
 pub(crate) fn console_url(api: &Api, page: Option<&SignupPage>) -> String {
     let own =
-        || api.cluster.view().nodes.records.get(&api.cluster.node_id()).map(|node| node.api_url.clone());
+        || api.cluster.view().nodes.records().get(&api.cluster.node_id()).map(|node| node.api_url.clone());
     let url = page.map(|page| page.url.clone()).filter(|url| !url.is_empty()).or_else(own);
     url.unwrap_or_default().trim_end_matches('/').to_owned()
 }

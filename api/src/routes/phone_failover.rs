@@ -100,8 +100,12 @@ pub(crate) async fn finding(session: &Session) -> Option<Finding> {
 fn sites(view: &State) -> Vec<SitePhonesView> {
     let mut counts: BTreeMap<&str, (u64, u64)> =
         nodes_across_sites(view, 0).into_iter().map(|node| (node.site.as_str(), (0, 0))).collect();
-    let bindings: Vec<&Binding> =
-        view.registrations.bindings.values().filter(|binding| view.is_flow_up(&binding.spec.flow)).collect();
+    let bindings: Vec<&Binding> = view
+        .registrations
+        .bindings
+        .values()
+        .filter(|binding| view.nodes.is_flow_up(&binding.spec.flow))
+        .collect();
     let extensions =
         bindings.chunk_by(|a, b| (a.spec.tenant, &a.spec.number) == (b.spec.tenant, &b.spec.number));
     for bound in extensions {
@@ -111,7 +115,7 @@ fn sites(view: &State) -> Vec<SitePhonesView> {
             }
             let flows = bound.iter().filter(|binding| binding.is_same_phone(phone));
             let sites: BTreeSet<&str> =
-                flows.filter_map(|binding| view.site_of(&binding.spec.flow)).collect();
+                flows.filter_map(|binding| view.nodes.site_of(&binding.spec.flow)).collect();
             for site in &sites {
                 let (phones, with_second_flow) = counts.entry(site).or_default();
                 *phones += 1;
@@ -132,7 +136,7 @@ fn sites(view: &State) -> Vec<SitePhonesView> {
 /// Nodes that are down come last, because some phones try only the first target.
 fn dns_records(view: &State, domain: &str) -> Vec<String> {
     let mut nodes = nodes_across_sites(view, domain.bytes().map(usize::from).sum());
-    nodes.sort_by_key(|node| view.is_down(node.id));
+    nodes.sort_by_key(|node| view.nodes.is_down(node.id));
     let (mut services, mut addresses) = (Vec::new(), Vec::new());
     for (node, rank) in nodes.into_iter().zip(1..) {
         let mut target = node.sip_advertise.clone();

@@ -87,7 +87,7 @@ fn model_file(
     if !token::find(view, secret).is_some_and(|(_, link)| link.is_for_phones()) {
         return Err(refused("wrong_secret"));
     }
-    let node = view.nodes.records.get(&this_node).ok_or_else(Problem::internal)?;
+    let node = view.nodes.records().get(&this_node).ok_or_else(Problem::internal)?;
     let text = template.render(&LinkVariables { url: node.provisioning_url(secret) })?;
     Ok(respond(template, text))
 }

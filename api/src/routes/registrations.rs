@@ -49,7 +49,8 @@ async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, list: List
     let found = workers::run(&api.pools.list_pages, Priority::Normal, move || bindings(&view, tenant, &page));
     let List { items: found, next_cursor } = found.await??;
     let members = api.liveness.members(&api.cluster).await;
-    let is_down = |binding: &Binding| members.down.contains(&session.view.holder_of(&binding.spec.flow));
+    let is_down =
+        |binding: &Binding| members.down.contains(&session.view.nodes.holder_of(&binding.spec.flow));
     // Whether each binding's node is down, and otherwise the status that it reports.
     let mut live: Vec<(bool, Option<BindingStatus>)> = Vec::new();
     for batch in found.chunks(LIMIT_MAX) {

@@ -363,7 +363,7 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
         home.and_then(|tenant| Some((view.tenant(tenant)?, view.extension(tenant, &token.extension)?)));
     let here = api.cluster.node_id();
     let mut nodes: Vec<_> =
-        view.nodes.records.values().filter(|node| node.role == tandem_state::Role::Full).collect();
+        view.nodes.records().values().filter(|node| node.role == tandem_state::Role::Full).collect();
     nodes.sort_by_key(|node| (node.id != here, node.id));
     Ok(SessionView {
         token: secret.clone(),

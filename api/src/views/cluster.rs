@@ -110,8 +110,8 @@ pub struct PeerView {
 
 impl DoctorView {
     pub(crate) fn of(view: &State, node: NodeId, findings: Vec<Finding>) -> DoctorView {
-        let name = |id: NodeId| view.node_name(id);
-        let others = view.nodes.records.values().filter(|record| record.id != node);
+        let name = |id: NodeId| view.nodes.node_name(id);
+        let others = view.nodes.records().values().filter(|record| record.id != node);
         DoctorView {
             node: name(node),
             findings: findings.into_iter().map(FindingView::from).collect(),

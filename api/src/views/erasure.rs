@@ -83,11 +83,11 @@ pub struct ErasureNodeView {
 impl ErasureView {
     pub(crate) fn of(state: &State, id: u64, erasure: &Erasure) -> ErasureView {
         let is_late = |node: &_| erasure.completed.is_none() && erasure.reported_at(*node).is_none();
-        let late = state.nodes.records.keys().copied().filter(is_late).map(|node| (node, None));
+        let late = state.nodes.records().keys().copied().filter(is_late).map(|node| (node, None));
         let all = erasure.reports.iter().map(|(node, at)| (*node, Some(rfc3339(*at)))).chain(late);
         let view = |(node, cleaned): (_, Option<String>)| ErasureNodeView {
             node: super::node_name(state, node),
-            is_down: cleaned.is_none() && state.is_down(node),
+            is_down: cleaned.is_none() && state.nodes.is_down(node),
             cleaned,
         };
         let mut nodes: Vec<ErasureNodeView> = all.map(view).collect();

@@ -78,7 +78,7 @@ impl RegistrationView {
             contact: spec.contact.clone(),
             received: spec.flow.remote.to_string(),
             transport: variant_name(spec.flow.transport),
-            node: node_name(state, state.holder_of(&spec.flow)),
+            node: node_name(state, state.nodes.holder_of(&spec.flow)),
             user_agent: spec.user_agent.clone(),
             instance,
             expires_at: rfc3339(status.map_or(spec.expires, |status| status.expires)),

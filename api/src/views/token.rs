@@ -86,7 +86,7 @@ impl NewTokenView {
         secret: String,
     ) -> NewTokenView {
         let (role, tenant) = role_and_tenant(state, owner, token);
-        let node = state.nodes.records.get(&this_node).filter(|_| token.once || token.provisioning);
+        let node = state.nodes.records().get(&this_node).filter(|_| token.once || token.provisioning);
         let url = node.map(|node| match token.is_for_phones() {
             true => node.provisioning_url(&secret),
             false => format!("{}/#link={secret}", node.api_url),

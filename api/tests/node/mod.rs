@@ -102,7 +102,7 @@ impl Node {
             assert!(cluster.wait_applied(next, Duration::from_secs(20)).await);
         }
         // The node then repeats its record with the fields of that version.
-        let is_complete = || cluster.view().nodes.records.values().all(|node| node.phone_access.is_some());
+        let is_complete = || cluster.view().nodes.records().values().all(|node| node.phone_access.is_some());
         let completed = async {
             while !is_complete() {
                 tokio::time::sleep(Duration::from_millis(10)).await;

@@ -24,7 +24,7 @@ impl Mutant {
         if self == Mutant::ExpiryWithoutCompareAndSet {
             for proposal in &mut batch.proposals {
                 if let Command::ExpireLease { node, last_renewal, .. } = &mut proposal.command {
-                    *last_renewal = state.nodes.leases.get(node).map_or(0, |lease| lease.last_renewal);
+                    *last_renewal = state.nodes.leases().get(node).map_or(0, |lease| lease.last_renewal);
                 }
             }
         }

@@ -154,7 +154,7 @@ impl Node {
     }
 
     fn mutate_renewal(&mut self, mut command: Command) -> Command {
-        let known = self.state.nodes.leases.get(&self.id).map_or(0, |lease| lease.attempt);
+        let known = self.state.nodes.leases().get(&self.id).map_or(0, |lease| lease.attempt);
         if let (Mutant::RenewalDeduplicated, Command::Renew { attempt, .. }) = (self.mutant, &mut command) {
             self.same_as.retain(|sent, _| *sent > known);
             let first = self.same_as.keys().next().copied().unwrap_or(*attempt);

@@ -227,7 +227,7 @@ impl<W: Work> World<W> {
 
     fn announce(&mut self, id: NodeId, incarnation: Incarnation) {
         let node = self.node(id);
-        let known = node.state.nodes.records.get(&id).map(|record| record.incarnation);
+        let known = node.state.nodes.records().get(&id).map(|record| record.incarnation);
         if !node.is_alive(incarnation) || known >= Some(incarnation) {
             return;
         }
@@ -285,7 +285,7 @@ impl<W: Work> World<W> {
             return;
         }
         let node = self.node(leader);
-        let known = node.state.nodes.records.get(&leader).map(|record| (record.incarnation, record.epoch));
+        let known = node.state.nodes.records().get(&leader).map(|record| (record.incarnation, record.epoch));
         if known == Some((node.incarnation, node_epoch)) {
             node.on_lease_status(
                 now_ms,

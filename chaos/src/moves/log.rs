@@ -85,7 +85,7 @@ impl Sim {
             }
         }
         let announced =
-            self.state(id).nodes.records.get(&id).is_some_and(|record| record.incarnation == incarnation);
+            self.state(id).nodes.records().get(&id).is_some_and(|record| record.incarnation == incarnation);
         let late = !self.work.is_settling && self.random.chance(30);
         let lag_ms = self.random.between(0, if late { 150 } else { 3 });
         let process = self.process(id);

@@ -36,7 +36,7 @@ impl Mutant {
             let Some(owned) = state.calls.active.get(call).filter(|owned| owned.epoch != *epoch) else {
                 continue;
             };
-            let Some(owner) = state.nodes.records.get(&owned.owner) else { continue };
+            let Some(owner) = state.nodes.records().get(&owned.owner) else { continue };
             *epoch = owned.epoch;
             (proposal.origin.node, proposal.origin.incarnation) = (owner.id, owner.incarnation);
             (proposal.origin.seq, proposal.origin.low_water) = (SEQ + state.position * 1_000 + nth, 0);

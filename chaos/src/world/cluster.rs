@@ -215,7 +215,7 @@ impl<W: Workload> World<W> {
     /// expires: only the node's next process ends it.
     fn take_lease(&mut self, id: NodeId) {
         let node = self.node(id);
-        let record = node.replica.state.nodes.records.get(&id);
+        let record = node.replica.state.nodes.records().get(&id);
         let Some(record) = record.filter(|record| record.incarnation == node.incarnation) else { return };
         if node.client.waiting() == 0 {
             let (node_epoch, mark) = (record.epoch, DiskProgress::default());

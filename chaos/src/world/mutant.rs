@@ -63,7 +63,7 @@ impl Mutant {
 }
 
 fn each_window(state: &mut State, edit: impl Fn(&mut DedupWindow)) {
-    let nodes: Vec<_> = state.nodes.windows.keys().copied().collect();
+    let nodes: Vec<_> = state.nodes.windows().keys().copied().collect();
     for node in nodes {
         if let Some(window) = state.nodes.windows.get_mut(&node) {
             edit(window);

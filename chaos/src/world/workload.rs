@@ -33,7 +33,7 @@ pub struct View<'a> {
 impl View<'_> {
     /// The epoch of the node's lease.
     pub fn epoch(&self) -> NodeEpoch {
-        self.state.nodes.records.get(&self.node).map_or(NodeEpoch(1), |record| record.epoch)
+        self.state.nodes.records().get(&self.node).map_or(NodeEpoch(1), |record| record.epoch)
     }
 }
 

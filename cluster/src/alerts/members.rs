@@ -39,7 +39,7 @@ pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<A
 fn of_node(view: &State, node: &NodeStatus) -> [Option<Alert>; 4] {
     let name = &node.name;
     let down = (node.state == MemberState::Down).then(|| {
-        let since = view.nodes.leases.get(&node.id).map(|lease| lease.renewed);
+        let since = view.nodes.leases().get(&node.id).map(|lease| lease.renewed);
         let why =
             node.refused.as_ref().map(|why| format!(" The cluster refuses it: {why}")).unwrap_or_default();
         Alert { since, ..Alert::critical(AlertKind::NodeDown, name, format!("Node {name} is down.{why}")) }

@@ -49,7 +49,7 @@ impl Node {
     }
 
     async fn is_lost(&self, hash: FileHash) -> bool {
-        let are_all_up = self.others().into_iter().all(|id| !self.shared.view.load().is_down(id));
+        let are_all_up = self.others().into_iter().all(|id| !self.shared.view.load().nodes.is_down(id));
         are_all_up
             && !self.is_moved(hash)
             && self.part_from_peers(hash, 0).await.is_none()

@@ -114,10 +114,10 @@ async fn notify_peer(
 /// fewest calls, because it would otherwise be chosen to take over another dead node's calls.
 fn next_lease_to_end(view: &State, deaths: &BTreeMap<NodeId, Incarnation>) -> Option<NodeId> {
     let is_dead = |node: NodeId| {
-        view.nodes.records.get(&node).map(|record| record.incarnation) == deaths.get(&node).copied()
+        view.nodes.records().get(&node).map(|record| record.incarnation) == deaths.get(&node).copied()
     };
     let calls = |node: NodeId| view.calls.active.values().filter(|call| call.owner == node).count();
-    let dead = deaths.keys().copied().filter(|node| is_dead(*node) && !view.is_down(*node));
+    let dead = deaths.keys().copied().filter(|node| is_dead(*node) && !view.nodes.is_down(*node));
     dead.min_by_key(|node| (calls(*node), *node))
 }
 
@@ -125,7 +125,7 @@ impl Node {
     /// This process's exit notice.
     pub(crate) fn exit_notice(&self) -> ExitNotice {
         let view = self.shared.view.load();
-        let others = view.nodes.records.values().filter(|record| record.id != self.id());
+        let others = view.nodes.records().values().filter(|record| record.id != self.id());
         let peers = others.map(|record| (record.id, record.cluster_address.clone())).collect();
         ExitNotice { client: self.peers.identity().clone(), peers }
     }
@@ -138,8 +138,9 @@ impl Node {
         let ended = async {
             loop {
                 let view = self.shared.view.load_full();
-                let record = view.nodes.records.get(&node).filter(|record| record.incarnation == incarnation);
-                let Some(record) = record.filter(|_| !view.is_down(node)) else { return };
+                let record =
+                    view.nodes.records().get(&node).filter(|record| record.incarnation == incarnation);
+                let Some(record) = record.filter(|_| !view.nodes.is_down(node)) else { return };
                 if next_lease_to_end(&view, &self.shared.deaths()) == Some(node) {
                     let _ =
                         self.send_lease(Command::EndLease { node, epoch: record.epoch, incarnation }).await;

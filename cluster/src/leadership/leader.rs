@@ -208,7 +208,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         raise_apply_version(&node, &mut raised);
         let view = node.shared.view.load();
         let idle = view.registrations.expiries.is_empty()
-            && view.nodes.idempotency.is_empty()
+            && view.nodes.idempotency().is_empty()
             && view.calls.active.is_empty();
         let due = if idle { node.timing.tick_idle } else { node.timing.tick };
         if ticked.elapsed() + POLL_INTERVAL / 2 >= due {
@@ -226,7 +226,7 @@ const RAISE_PAUSE: Duration = Duration::from_secs(2);
 fn raise_apply_version(node: &Arc<Node>, raised: &mut Option<Instant>) {
     let view = node.shared.view.load();
     let membership = node.shared.membership.load();
-    let of_member = |id: u64| view.nodes.records.get(&NodeId(id)).map_or(0, |record| record.apply_version);
+    let of_member = |id: u64| view.nodes.records().get(&NodeId(id)).map_or(0, |record| record.apply_version);
     let lowest = membership.membership().nodes().map(|(id, _)| of_member(*id)).min().unwrap_or(0);
     let to = lowest.min(version::newest());
     if to <= view.apply_version || raised.is_some_and(|at| at.elapsed() < RAISE_PAUSE) {

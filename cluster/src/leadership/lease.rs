@@ -109,13 +109,14 @@ impl Leases {
         let mut machines = self.machines();
         let same = machines.seen.as_ref().is_some_and(|(version, nodes, leases)| {
             *version == state.apply_version
-                && nodes.ptr_eq(&state.nodes.records)
-                && leases.ptr_eq(&state.nodes.leases)
+                && nodes.ptr_eq(state.nodes.records())
+                && leases.ptr_eq(state.nodes.leases())
         });
         if same {
             return;
         }
-        machines.seen = Some((state.apply_version, state.nodes.records.clone(), state.nodes.leases.clone()));
+        machines.seen =
+            Some((state.apply_version, state.nodes.records().clone(), state.nodes.leases().clone()));
         let now_ms = boot_ms();
         machines.holder.applied(now_ms, AppliedLease::of(state, self.node, self.incarnation));
         machines.watcher.applied(received_ms, state);
@@ -262,7 +263,7 @@ impl Node {
     /// The epoch under which this node acts, or would if it held a lease.
     pub(crate) fn epoch(&self) -> NodeEpoch {
         let held = self.lease().epoch();
-        let known = || self.shared.view.load().nodes.records.get(&self.id()).map(|record| record.epoch);
+        let known = || self.shared.view.load().nodes.records().get(&self.id()).map(|record| record.epoch);
         held.or_else(known).unwrap_or(self.record.epoch)
     }
 }

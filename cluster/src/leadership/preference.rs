@@ -81,7 +81,7 @@ impl Node {
     fn voters_by_site(&self) -> Vec<Voter> {
         let view = self.shared.view.load();
         let site =
-            |id: NodeId| view.nodes.records.get(&id).map_or_else(String::new, |record| record.site.clone());
+            |id: NodeId| view.nodes.records().get(&id).map_or_else(String::new, |record| record.site.clone());
         self.voters().map(|id| Voter { id, site: site(id) }).collect()
     }
 }

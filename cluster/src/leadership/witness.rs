@@ -16,7 +16,7 @@ impl Node {
 
     /// Whether the state lists this member as a witness.
     pub(crate) fn is_known_witness(&self, id: NodeId) -> bool {
-        self.shared.view.load().nodes.records.get(&id).is_some_and(|record| record.role == Role::Witness)
+        self.shared.view.load().nodes.records().get(&id).is_some_and(|record| record.role == Role::Witness)
     }
 
     /// Returns whether a full node has taken over leadership from this witness.

@@ -59,7 +59,7 @@ impl Node {
         let view = self.shared.view.load();
         !view
             .nodes
-            .records
+            .records()
             .values()
             .any(|record| record.id != lost.node && record.cluster_address == lost.address)
     }

@@ -121,7 +121,7 @@ const VERSION_POLL: Duration = Duration::from_millis(100);
 /// Whether the replicated record of this start lacks `phone_access`. False for a node that was removed.
 fn lacks_phone_access(node: &Node) -> bool {
     let (view, own) = (node.shared.view.load_full(), &node.record);
-    let stored = view.nodes.records.get(&own.id);
+    let stored = view.nodes.records().get(&own.id);
     stored.is_some_and(|stored| {
         stored.incarnation == own.incarnation && stored.phone_access != own.phone_access
     })

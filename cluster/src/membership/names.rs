@@ -73,7 +73,7 @@ pub(crate) fn named_in(record: &ArchiveRecord) -> Option<(NodeId, String)> {
 
 /// The names in a view, as messages and backups have them.
 pub(crate) fn listed(view: &State) -> Vec<(NodeId, String)> {
-    view.nodes.names.iter().map(|(id, name)| (*id, name.clone())).collect()
+    view.nodes.names().iter().map(|(id, name)| (*id, name.clone())).collect()
 }
 
 /// Asks each member once for the names that it knows. The next scan stores them.
@@ -132,6 +132,6 @@ fn scan(node: &Node, mut seq: u64, count: u64) -> Result<u64, ArchiveError> {
     if *node.stop.borrow() {
         return Ok(seq);
     }
-    Cache::new(seq, &node.shared.view.load().nodes.names).store(&node.data)?;
+    Cache::new(seq, node.shared.view.load().nodes.names()).store(&node.data)?;
     Ok(seq)
 }

@@ -80,17 +80,17 @@ impl NewestSeen {
 }
 
 fn check_removed(view: &State, node: NodeId) -> Result<(), Refused> {
-    let removed = view.nodes.windows.get(&node).is_some_and(|window| window.incarnation == REMOVED);
+    let removed = view.nodes.windows().get(&node).is_some_and(|window| window.incarnation == REMOVED);
     if removed { Err(Refused::Removed(node)) } else { Ok(()) }
 }
 
 fn check(view: &State, node: NodeId, presented: ProcessStart) -> Result<(), Refused> {
     check_removed(view, node)?;
-    let seen = view.nodes.windows.get(&node).map_or(Incarnation(0), |window| window.incarnation);
+    let seen = view.nodes.windows().get(&node).map_or(Incarnation(0), |window| window.incarnation);
     if seen > presented.incarnation {
         return Err(Refused::Incarnation { node, shown: presented.incarnation, seen });
     }
-    let mark = view.nodes.leases.get(&node).map(|lease| lease.mark).unwrap_or_default();
+    let mark = view.nodes.leases().get(&node).map(|lease| lease.mark).unwrap_or_default();
     let is_current = if presented.incarnation > mark.incarnation {
         presented.term >= mark.term && presented.position >= mark.position
     } else {

@@ -118,7 +118,7 @@ impl Node {
         let active = || self.shared.view.load().apply_version;
         let Some(needs) = version::needed_by(principal, command, active()) else { return Ok(()) };
         let is_supported =
-            || self.shared.view.load().nodes.records.values().all(|node| node.apply_version >= needs);
+            || self.shared.view.load().nodes.records().values().all(|node| node.apply_version >= needs);
         let deadline = Instant::now() + VERSION_WAIT;
         while active() < needs {
             if !is_supported() || Instant::now() >= deadline {

@@ -376,7 +376,7 @@ fn store_names(
     archive: &ArchiveStore,
 ) -> io::Result<()> {
     known.extend(archive.fetched_names());
-    known.extend(state.nodes.records.values().map(|node| (node.id, node.name.clone())));
+    known.extend(state.nodes.records().values().map(|node| (node.id, node.name.clone())));
     names::Cache::new(archive.head(Stream::Events).count, &known).store(data).map_err(io::Error::other)
 }
 
@@ -391,7 +391,7 @@ fn remove_all_nodes(state: &State, me: NodeId) -> Batch {
     };
     Batch {
         stamp: state.clock.stamp_at(state.time),
-        proposals: (1..).zip(state.nodes.records.keys()).map(remove).collect(),
+        proposals: (1..).zip(state.nodes.records().keys()).map(remove).collect(),
     }
 }
 

@@ -180,7 +180,7 @@ impl OfflineNode {
     }
 
     fn name_of(&self, id: NodeId) -> String {
-        self.state.nodes.records.get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
+        self.state.nodes.records().get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
     }
 
     /// All voters except this node. They are declared lost when the quorum is forced.
@@ -191,7 +191,7 @@ impl OfflineNode {
     fn as_lost(&self, members: impl Iterator<Item = u64>) -> Vec<LostVoter> {
         let ids = members.map(NodeId).filter(|id| *id != self.identity.node);
         let address =
-            |id: NodeId| self.state.nodes.records.get(&id).map(|record| record.cluster_address.clone());
+            |id: NodeId| self.state.nodes.records().get(&id).map(|record| record.cluster_address.clone());
         ids.map(|node| LostVoter {
             node,
             name: self.name_of(node),
@@ -283,7 +283,7 @@ impl OfflineNode {
     /// A last proposal of this node's last process, with a sequence number that the process cannot have used.
     fn note_recovery(&self) -> Batch {
         let node = self.identity.node;
-        let incarnation = self.state.nodes.windows.get(&node).map_or(Incarnation(0), |one| one.incarnation);
+        let incarnation = self.state.nodes.windows().get(&node).map_or(Incarnation(0), |one| one.incarnation);
         let proposal = Proposal {
             origin: Origin { node, incarnation, seq: u64::MAX, low_water: 0 },
             principal: Principal::Node(node),

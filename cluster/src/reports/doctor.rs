@@ -105,7 +105,7 @@ impl Node {
     pub(crate) async fn doctor(&self) -> Vec<Finding> {
         let view = self.shared.view.load_full();
         let peers: Vec<NodeRecord> =
-            view.nodes.records.values().filter(|record| record.id != self.id()).cloned().collect();
+            view.nodes.records().values().filter(|record| record.id != self.id()).cloned().collect();
         let probes = peers.iter().map(|peer| async move { (peer, self.probe(peer.id).await) });
         let answers = futures_util::future::join_all(probes).await;
         let status = self.status().await;

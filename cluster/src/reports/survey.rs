@@ -65,7 +65,7 @@ impl Node {
             })
             .collect();
         nodes.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id)));
-        let site = |id: &NodeId| view.nodes.records.get(id).map_or("", |record| &record.site);
+        let site = |id: &NodeId| view.nodes.records().get(id).map_or("", |record| &record.site);
         let is_up = |id: &NodeId| keep_up.contains(id);
         let configs = membership.membership().get_joint_config();
         let of = |config: &BTreeSet<u64>| {
@@ -101,15 +101,15 @@ impl Node {
         (pong, rtt_ms): (Option<Pong>, f64),
         leadership: Leadership,
     ) -> NodeStatus {
-        let record = if id == self.id() { Some(&self.record) } else { view.nodes.records.get(&id) };
+        let record = if id == self.id() { Some(&self.record) } else { view.nodes.records().get(&id) };
         let lease_ms = self.lease_ms(id, pong.as_ref());
         // A non-voting node has joined once it has held a lease.
         let has_renewed =
-            view.nodes.leases.get(&id).is_some_and(|lease| lease.mark != DiskProgress::default());
+            view.nodes.leases().get(&id).is_some_and(|lease| lease.mark != DiskProgress::default());
         let has_joined = |pong: &Pong| pong.non_voting && (lease_ms > 0 || has_renewed);
         let state = match (lease_ms > 0, votes) {
             (_, false) if pong.as_ref().is_some_and(|pong| !has_joined(pong)) => MemberState::Joining,
-            (true, _) if view.nodes.records.get(&id).is_some_and(|record| record.draining) => {
+            (true, _) if view.nodes.records().get(&id).is_some_and(|record| record.draining) => {
                 MemberState::Draining
             }
             (true, _) => MemberState::Up,
@@ -126,7 +126,7 @@ impl Node {
             term: pong.as_ref().map_or(0, |pong| pong.term),
             last_log: pong.as_ref().map_or(0, |pong| pong.last_log),
             applied: pong.as_ref().map_or(0, |pong| pong.applied),
-            epoch: view.nodes.records.get(&id).map_or(1, |record| record.epoch.0),
+            epoch: view.nodes.records().get(&id).map_or(1, |record| record.epoch.0),
             lease_ms,
             calls: view.calls.active.values().filter(|call| call.owner == id).count() as u64,
             registrations: u64::from(view.bindings_at(id)),
@@ -137,7 +137,7 @@ impl Node {
             refused: pong.as_ref().and_then(|pong| pong.refused.clone()),
             drain_reason: view
                 .nodes
-                .records
+                .records()
                 .get(&id)
                 .map_or_else(String::new, |record| record.drain_reason.clone()),
             addresses: addresses_held_by(view, id, pong.as_ref(), lease_ms),
@@ -167,7 +167,7 @@ impl Node {
         if id == self.id() {
             return self.record.name.clone();
         }
-        view.nodes.records.get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
+        view.nodes.records().get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
     }
 
     /// See `Cluster::hash`.
@@ -288,7 +288,7 @@ impl Survives {
 fn addresses_held_by(view: &State, id: NodeId, pong: Option<&Pong>, lease_ms: u64) -> Vec<std::net::IpAddr> {
     let held = view
         .nodes
-        .service_addresses
+        .service_addresses()
         .iter()
         .filter(|(_, known)| known.holder == id)
         .map(|(address, _)| *address);

@@ -149,7 +149,7 @@ impl Admission for Node {
         };
         let view = self.shared.view.load();
         let is_taken = |record: &NodeRecord| record.name == hello.name && record.id != hello.node;
-        if view.nodes.records.values().any(is_taken) {
+        if view.nodes.records().values().any(is_taken) {
             return Err(Refused::Name { name: hello.name.clone() });
         }
         let held = self.secrets.current();
@@ -264,7 +264,7 @@ impl Node {
     fn member_addresses(&self) -> Vec<(NodeId, String)> {
         let view = self.shared.view.load();
         let mut members: Vec<(NodeId, String)> =
-            view.nodes.records.values().map(|record| (record.id, record.cluster_address.clone())).collect();
+            view.nodes.records().values().map(|record| (record.id, record.cluster_address.clone())).collect();
         members.retain(|(id, _)| *id != self.id());
         members.push((self.id(), self.record.cluster_address.clone()));
         members
@@ -324,7 +324,7 @@ impl Node {
 
     fn missing_addresses(&self) -> Vec<IpAddr> {
         let view = self.shared.view.load();
-        let held = view.nodes.service_addresses.iter().filter(|(_, known)| known.holder == self.id());
+        let held = view.nodes.service_addresses().iter().filter(|(_, known)| known.holder == self.id());
         held.map(|(address, _)| *address)
             .filter(|address| std::net::UdpSocket::bind((*address, 0)).is_err())
             .collect()

@@ -121,7 +121,7 @@ impl<'a> Coordinator<'a> {
             return Err(ReplaceCaError::UpgradeFirst);
         }
         let random = random_number().map_err(|error| ReplaceCaError::NotGenerated(error.to_string()))?;
-        let with_role = |id: NodeId| Some((id, view.nodes.records.get(&id)?.role));
+        let with_role = |id: NodeId| Some((id, view.nodes.records().get(&id)?.role));
         let members: Option<Vec<_>> = [node.id()].into_iter().chain(node.others()).map(with_role).collect();
         Ok(Coordinator {
             node,

@@ -33,7 +33,7 @@ impl Node {
         let key = random().map_err(|_| RotateError::NoRandomness)?;
         self.store_key(key).await.map_err(RotateError::NotStored)?;
         self.distribute_key(key).await?;
-        let command = Command::UseClusterKey { from: view.nodes.cluster_key, to: id_of(&key) };
+        let command = Command::UseClusterKey { from: view.nodes.cluster_key(), to: id_of(&key) };
         let committed = self.propose(principal, None, command).await?;
         committed.outcome?;
         Ok(id_of(&key))
@@ -56,7 +56,7 @@ impl Node {
 
     /// Stores a key durably, whether it was received or generated here.
     pub(crate) async fn store_key(&self, key: Key) -> Result<(), String> {
-        let (secrets, in_use) = (Arc::clone(&self.secrets), self.shared.view.load().nodes.cluster_key);
+        let (secrets, in_use) = (Arc::clone(&self.secrets), self.shared.view.load().nodes.cluster_key());
         let stored = tokio::task::spawn_blocking(move || secrets.store_key(key, in_use)).await;
         stored.map_err(|e| e.to_string())?.map_err(|e| e.to_string())
     }
@@ -67,7 +67,7 @@ pub(crate) async fn fetch_missing_keys(node: Arc<Node>) {
     const POLL_INTERVAL: Duration = Duration::from_secs(1);
     let mut applied = node.shared.applied.subscribe();
     loop {
-        let in_use = node.shared.view.load().nodes.cluster_key;
+        let in_use = node.shared.view.load().nodes.cluster_key();
         if let Some(id) = in_use.filter(|id| !node.secrets.has(*id)) {
             fetch(&node, id).await;
         }

@@ -65,7 +65,7 @@ impl World {
         world
             .until("all nodes have announced themselves", |world| {
                 let view = world.node(0).view();
-                view.nodes.records.len() == count
+                view.nodes.records().len() == count
             })
             .await;
         let deadline = Instant::now() + WAIT;
@@ -155,7 +155,7 @@ impl World {
         self.until(what, |world| {
             world.nodes.iter().flatten().all(|node| {
                 let view = node.view();
-                view.nodes.records.contains_key(&id) && met(&view)
+                view.nodes.records().contains_key(&id) && met(&view)
             })
         })
         .await;
@@ -167,7 +167,7 @@ impl World {
         self.nodes[at] = Some(node);
         self.until("the restarted node has announced itself", |world| {
             let view = world.node(at).view();
-            view.nodes.records.get(&world.node(at).node_id()).is_some_and(|n| n.incarnation == incarnation)
+            view.nodes.records().get(&world.node(at).node_id()).is_some_and(|n| n.incarnation == incarnation)
         })
         .await;
     }

@@ -51,6 +51,6 @@ async fn server_of(egress: &Egress, relay: &MailRelay, timeout: Duration) -> Res
     };
     let cluster = egress.cluster();
     let own_host =
-        cluster.view().nodes.records.get(&cluster.node_id()).map(|node| node.sip_advertise.clone());
+        cluster.view().nodes.records().get(&cluster.node_id()).map(|node| node.sip_advertise.clone());
     Ok(Relay { host: host.to_owned(), port, tls, login, own_host: own_host.unwrap_or_default() })
 }

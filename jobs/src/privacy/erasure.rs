@@ -75,7 +75,7 @@ impl Privacy {
     pub(super) fn erasure_faults(&self) -> Vec<String> {
         let (view, mut faults) = (self.cluster.view(), Vec::new());
         if let Some((id, last)) = view.privacy.open_erasures().next() {
-            let down = view.nodes.records.values().filter(|node| view.is_down(node.id));
+            let down = view.nodes.records().values().filter(|node| view.nodes.is_down(node.id));
             let late = down.filter(|node| last.reported_at(node.id).is_none());
             faults.extend(late.map(|node| format!("erasure {id} waits for {}, which is down", node.name)));
         }

@@ -18,7 +18,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(600);
 /// A connection has one transport, so it leads to the full nodes that share the first one's.
 fn destination(cluster: &Cluster) -> Option<Destination> {
     let view = cluster.view();
-    let full = view.nodes.records.values().filter(|node| node.role == Role::Full);
+    let full = view.nodes.records().values().filter(|node| node.role == Role::Full);
     let listeners: Vec<_> = full.filter_map(listener).collect();
     let transport = listeners.first()?.0;
     let nodes = listeners.into_iter().filter(|one| one.0 == transport).map(|one| one.1).collect();

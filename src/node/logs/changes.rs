@@ -25,7 +25,7 @@ enum Change {
 impl Sample {
     pub(super) fn of(cluster: &Cluster) -> Sample {
         let (view, has_quorum) = (cluster.view(), cluster.has_quorum());
-        let is_down = view.nodes.records.keys().map(|node| (*node, view.is_down(*node))).collect();
+        let is_down = view.nodes.records().keys().map(|node| (*node, view.nodes.is_down(*node))).collect();
         Sample { has_quorum, is_leader: has_quorum && cluster.is_leader(), is_down }
     }
 

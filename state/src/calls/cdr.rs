@@ -111,7 +111,7 @@ impl State {
         epoch: NodeEpoch,
         refused: &RefusedCall,
     ) -> Outcome {
-        self.acting_node(step, epoch)?;
+        self.nodes.acting_node(step, epoch)?;
         let tenant = self.tenant(refused.tenant);
         let tenant = tenant.ok_or_else(|| Refusal::NoTenant(refused.tenant.to_string()))?;
         if self.calls.active.contains_key(&refused.id) {

@@ -15,7 +15,7 @@ use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, CallChange, CallPhase, Cause};
 use crate::event::{CallMove, EventKind};
 use crate::ids::*;
-use crate::nodes::{LeaseRecord, NodeRecord, Role};
+use crate::nodes::{LeaseRecord, NodeRecord, Nodes, Role};
 use crate::outcome::{Outcome, Reply};
 use crate::tables::{FIRST_APPLY_VERSION, State};
 
@@ -44,7 +44,7 @@ impl State {
             let is_movable = !is_late && self.calls.active.get(&id).is_some_and(|call| self.is_movable(call));
             // Keep the participants of a conference on one node.
             let others = self.node_of_other_participant(id, |other| candidates.contains_key(&other));
-            match others.or_else(|| self.least_loaded(&candidates, node)).filter(|_| is_movable) {
+            match others.or_else(|| least_loaded(&self.nodes, &candidates, node)).filter(|_| is_movable) {
                 Some(to) => {
                     *candidates.entry(to).or_default() += 1;
                     self.move_call(step, id, to, Some(at), exit_confirmed);
@@ -68,9 +68,9 @@ impl State {
         if node.role != Role::Full {
             return;
         }
-        for id in self.calls_of(|owner| owner == node.id || self.is_down(owner)) {
+        for id in self.calls_of(|owner| owner == node.id || self.nodes.is_down(owner)) {
             let Some(owner) = self.calls.active.get(&id).map(|call| call.owner) else { continue };
-            let lease = if owner == node.id { Some(former) } else { self.nodes.leases.get(&owner) };
+            let lease = if owner == node.id { Some(former) } else { self.nodes.leases().get(&owner) };
             let lease = lease.copied().unwrap_or_default();
             let lost = lease.end().min(step.now);
             if self.is_takeover_too_late(id, lost, step.now) {
@@ -99,15 +99,15 @@ impl State {
         if !successors.is_empty() {
             return successors;
         }
-        self.with_loads(|node| node != lost && self.is_live(node))
+        self.with_loads(|node| node != lost && self.nodes.is_live(node))
     }
 
     fn successors(&self, lost: NodeId) -> Successors {
-        self.with_loads(|node| node != lost && self.takes_calls(node))
+        self.with_loads(|node| node != lost && self.nodes.takes_calls(node))
     }
 
     fn with_loads(&self, filter: impl Fn(NodeId) -> bool) -> Successors {
-        let selected = self.nodes.records.keys().filter(|node| filter(**node));
+        let selected = self.nodes.records().keys().filter(|node| filter(**node));
         let mut successors: Successors = selected.map(|node| (*node, 0)).collect();
         for call in self.calls.active.values() {
             if let Some(load) = successors.get_mut(&call.owner) {
@@ -119,15 +119,10 @@ impl State {
 
     /// The node with the fewest calls among those that take calls.
     pub(crate) fn least_busy(&self) -> Option<NodeId> {
-        self.with_loads(|node| self.takes_calls(node))
+        self.with_loads(|node| self.nodes.takes_calls(node))
             .into_iter()
             .min_by_key(|(id, load)| (*load, *id))
             .map(|(id, _)| id)
-    }
-
-    fn least_loaded(&self, successors: &Successors, lost: NodeId) -> Option<NodeId> {
-        let site = |id: NodeId| self.nodes.records.get(&id).map(|node| node.site.as_str());
-        successors.iter().min_by_key(|(id, load)| (site(**id) != site(lost), **load, **id)).map(|(id, _)| *id)
     }
 
     /// Whether another node can take over the call. An answered call, also on hold or in a call flow, needs its dialogs
@@ -142,12 +137,12 @@ impl State {
 
     /// The node to move a draining node's calls to: preferably at the same site, and with the fewest calls.
     pub fn successor(&self, of: NodeId) -> Option<NodeId> {
-        self.least_loaded(&self.successors(of), of)
+        least_loaded(&self.nodes, &self.successors(of), of)
     }
 
     /// Like [`State::successor`], for one call. It keeps the participants of a conference on one node.
     pub fn successor_for(&self, call: CallId, of: NodeId) -> Option<NodeId> {
-        let others = self.node_of_other_participant(call, |node| node != of && self.takes_calls(node));
+        let others = self.node_of_other_participant(call, |node| node != of && self.nodes.takes_calls(node));
         others.or_else(|| self.successor(of))
     }
 
@@ -160,7 +155,7 @@ impl State {
         change: &CallChange,
     ) -> Outcome {
         let call = self.owned_call(step, id, epoch)?;
-        if to == call.owner || !self.takes_calls(to) {
+        if to == call.owner || !self.nodes.takes_calls(to) {
             return Err(invalid("to", "is not a node that takes calls"));
         }
         let mut changed = self.validate_change(call, change, step.now)?;
@@ -203,6 +198,11 @@ impl State {
         now.since_ms(lost) > TAKEOVER_WINDOW_MS
             && !self.calls.active.get(&id).is_some_and(|call| call.attempts.values().any(is_paid))
     }
+}
+
+fn least_loaded(nodes: &Nodes, successors: &Successors, lost: NodeId) -> Option<NodeId> {
+    let site = |id: NodeId| nodes.records().get(&id).map(|node| node.site.as_str());
+    successors.iter().min_by_key(|(id, load)| (site(**id) != site(lost), **load, **id)).map(|(id, _)| *id)
 }
 
 #[cfg(test)]

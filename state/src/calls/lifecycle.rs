@@ -26,7 +26,7 @@ impl State {
         new_call: &NewCall,
         invite: Option<&Invite>,
     ) -> Outcome {
-        self.acting_node(step, node_epoch)?;
+        self.nodes.acting_node(step, node_epoch)?;
         if invite.is_some_and(|invite| invite.bytes().len() > INVITE_MAX) {
             return Err(invalid("invite", format!("is longer than {INVITE_MAX} bytes")));
         }

@@ -3,20 +3,20 @@
 
 use crate::apply::{ApplyStep, Publication};
 use crate::ids::KeyId;
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
 
-impl State {
+impl Nodes {
     pub(crate) fn use_cluster_key(
         &mut self,
         step: &mut ApplyStep<'_>,
         from: Option<KeyId>,
         to: KeyId,
     ) -> Outcome {
-        if self.nodes.cluster_key != from {
-            return Err(Refusal::StaleClusterKey { current: self.nodes.cluster_key });
+        if self.cluster_key != from {
+            return Err(Refusal::StaleClusterKey { current: self.cluster_key });
         }
-        self.nodes.cluster_key = Some(to);
+        self.cluster_key = Some(to);
         step.effects.push(Publication::Audit(format!("use cluster key {to}")));
         Ok(Reply::Done)
     }

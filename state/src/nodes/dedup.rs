@@ -3,19 +3,18 @@
 use crate::bounds::{OUTCOMES_MAX, WINDOWS_MAX};
 use crate::command::Origin;
 use crate::ids::*;
-use crate::nodes::DedupWindow;
+use crate::nodes::{DedupWindow, Nodes};
 use crate::outcome::{Outcome, Refusal};
-use crate::tables::State;
 
-impl State {
+impl Nodes {
     /// Returns the cached outcome of a retry, or `None` for a new proposal. Refuses proposals of an old incarnation and
     /// those below the window.
     pub(crate) fn deduplicate(&mut self, origin: &Origin) -> Result<Option<Outcome>, Refusal> {
-        if !self.nodes.windows.contains_key(&origin.node) && self.nodes.windows.len() >= WINDOWS_MAX {
+        if !self.windows.contains_key(&origin.node) && self.windows.len() >= WINDOWS_MAX {
             let limit = u32::try_from(WINDOWS_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "nodes".to_owned(), limit });
         }
-        let window = self.nodes.windows.entry(origin.node).or_default();
+        let window = self.windows.entry(origin.node).or_default();
         if origin.incarnation < window.incarnation {
             return Err(Refusal::StaleIncarnation);
         }
@@ -32,7 +31,7 @@ impl State {
 
     /// Caches an outcome, unless this proposal removed the proposing node.
     pub(crate) fn cache_outcome(&mut self, origin: &Origin, outcome: &Outcome) {
-        let Some(window) = self.nodes.windows.get_mut(&origin.node) else { return };
+        let Some(window) = self.windows.get_mut(&origin.node) else { return };
         if window.incarnation != origin.incarnation {
             return;
         }
@@ -46,8 +45,7 @@ impl State {
 
     /// Makes the window refuse all further proposals of the node, in any incarnation.
     pub(crate) fn close_window(&mut self, node: NodeId) {
-        self.nodes
-            .windows
+        self.windows
             .insert(node, DedupWindow { incarnation: Incarnation(u64::MAX), ..DedupWindow::default() });
     }
 }

@@ -7,7 +7,7 @@
 use crate::apply::ApplyStep;
 use crate::bounds::{KEY_KEPT_MS, KEYS_MAX, NODE_KEY_KEPT_MS, NODE_KEYS_MAX, check_non_blank_len};
 use crate::command::{Principal, Proposal};
-use crate::nodes::{CachedOutcome, is_node};
+use crate::nodes::{CachedOutcome, Nodes, is_node};
 use crate::outcome::{Outcome, Refusal};
 use crate::tables::State;
 
@@ -24,7 +24,7 @@ impl State {
                 Err(Refusal::KeyReused)
             };
         }
-        let Some(kept_ms) = self.new_key_lifetime(&proposal.principal)? else {
+        let Some(kept_ms) = self.nodes.new_key_lifetime(&proposal.principal)? else {
             return self.dispatch(step, &proposal.command);
         };
         // Chat messages are frequent, and their keys must not crowd out those of other requests.
@@ -35,19 +35,21 @@ impl State {
             return outcome;
         }
         let expires = step.now.plus_ms(kept_ms);
-        self.put_idempotency_key(
+        self.nodes.put_idempotency_key(
             row,
             CachedOutcome { body_hash: key.body_hash, outcome: outcome.clone(), expires },
         );
         outcome
     }
+}
 
+impl Nodes {
     /// The lifetime of a new key in milliseconds, or `None` if it is not stored.
     fn new_key_lifetime(&self, principal: &Principal) -> Result<Option<u64>, Refusal> {
         if is_node(principal) {
-            return Ok((self.nodes.node_keys < NODE_KEYS_MAX).then_some(NODE_KEY_KEPT_MS));
+            return Ok((self.node_keys < NODE_KEYS_MAX).then_some(NODE_KEY_KEPT_MS));
         }
-        if self.nodes.idempotency.len() - self.nodes.node_keys >= KEYS_MAX {
+        if self.idempotency.len() - self.node_keys >= KEYS_MAX {
             let limit = u32::try_from(KEYS_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "idempotency_keys".to_owned(), limit });
         }
@@ -125,7 +127,7 @@ mod tests {
         let kept =
             CachedOutcome { body_hash: [0; 32], outcome: Ok(Reply::Done), expires: ClusterTime(9_000_000) };
         for number in 0..NODE_KEYS_MAX {
-            state.put_idempotency_key((Principal::Node(NodeId(9)), number.to_string()), kept.clone());
+            state.nodes.put_idempotency_key((Principal::Node(NodeId(9)), number.to_string()), kept.clone());
         }
         state
     }

@@ -50,14 +50,14 @@ impl State {
         if !self.nodes.records.contains_key(&node) {
             return Err(invalid("node", "no such node"));
         }
-        let at = self.lost_at(step, node);
+        let at = self.nodes.lost_at(step, node);
         self.on_node_lost(step, node, at, false, |_| true);
         // End the calls that still await a takeover: no node can take them.
         self.end_calls(step, node, at);
         self.remove_addresses(node);
         self.nodes.records.remove(&node);
         self.nodes.leases.remove(&node);
-        self.close_window(node);
+        self.nodes.close_window(node);
         step.event(None, EventKind::NodeRemoved(node));
         Ok(Reply::Done)
     }

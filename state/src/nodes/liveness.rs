@@ -4,15 +4,15 @@ use super::{NodeRecord, Role};
 use crate::apply::ApplyStep;
 use crate::bounds;
 use crate::ids::{NodeEpoch, NodeId};
+use crate::nodes::Nodes;
 use crate::outcome::Refusal;
 use crate::registrations::{Flow, Transport};
-use crate::tables::State;
 
-impl State {
+impl Nodes {
     /// The proposing node, if it has announced this incarnation, `epoch` is its current epoch, and its lease is active.
     pub(crate) fn acting_node(&self, step: &ApplyStep<'_>, epoch: NodeEpoch) -> Result<&NodeRecord, Refusal> {
         let node = self.announced_node(step, epoch)?;
-        if !self.nodes.leases.get(&node.id).is_some_and(|lease| lease.is_active) {
+        if !self.leases.get(&node.id).is_some_and(|lease| lease.is_active) {
             return Err(Refusal::NoLease { epoch });
         }
         Ok(node)
@@ -34,7 +34,7 @@ impl State {
     /// The proposing node, if it has announced this incarnation.
     pub(crate) fn proposing_node(&self, step: &ApplyStep<'_>) -> Result<&NodeRecord, Refusal> {
         let none = Refusal::StaleNodeEpoch { current: NodeEpoch(0) };
-        let node = self.nodes.records.get(&step.origin.node).ok_or(none)?;
+        let node = self.records.get(&step.origin.node).ok_or(none)?;
         if node.incarnation != step.origin.incarnation {
             return Err(bounds::invalid("origin.incarnation", "has not been announced by NodeStarted"));
         }
@@ -43,17 +43,17 @@ impl State {
 
     /// Whether the node is a full node, has a lease and is not draining.
     pub(crate) fn takes_calls(&self, node: NodeId) -> bool {
-        self.is_live(node) && self.nodes.records.get(&node).is_some_and(|record| !record.draining)
+        self.is_live(node) && self.records.get(&node).is_some_and(|record| !record.draining)
     }
 
     pub(crate) fn is_live(&self, node: NodeId) -> bool {
-        self.nodes.records.get(&node).is_some_and(|record| record.role == Role::Full) && !self.is_down(node)
+        self.records.get(&node).is_some_and(|record| record.role == Role::Full) && !self.is_down(node)
     }
 
     /// The node that currently serves a flow. UDP datagrams to a service address reach the address's holder.
     pub fn holder_of(&self, flow: &Flow) -> NodeId {
         let address = (flow.transport == Transport::Udp)
-            .then(|| self.nodes.service_addresses.get(&flow.local.ip()))
+            .then(|| self.service_addresses.get(&flow.local.ip()))
             .flatten();
         address.map_or(flow.node, |address| address.holder)
     }
@@ -65,6 +65,6 @@ impl State {
 
     /// The site of the node that serves a flow.
     pub fn site_of(&self, flow: &Flow) -> Option<&str> {
-        self.nodes.records.get(&self.holder_of(flow)).map(|node| node.site.as_str())
+        self.records.get(&self.holder_of(flow)).map(|node| node.site.as_str())
     }
 }

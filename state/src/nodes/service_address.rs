@@ -10,7 +10,7 @@ use crate::apply::ApplyStep;
 use crate::bounds::{ADDRESSES_MAX, DISPLAY_NAME_MAX, check_len, invalid};
 use crate::event::{AddressMove, EventKind};
 use crate::ids::*;
-use crate::nodes::{NodeRecord, ServiceAddress};
+use crate::nodes::{NodeRecord, Nodes, ServiceAddress};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
@@ -21,7 +21,7 @@ impl State {
         node_epoch: NodeEpoch,
         addresses: &[IpAddr],
     ) -> Outcome {
-        let node = self.acting_node(step, node_epoch)?.id;
+        let node = self.nodes.acting_node(step, node_epoch)?.id;
         if addresses.len() > ADDRESSES_MAX {
             return Err(invalid("addresses", format!("are more than {ADDRESSES_MAX}")));
         }
@@ -33,7 +33,7 @@ impl State {
             return Err(Refusal::Taken { what: format!("address {address}"), owner: format!("node {home}") });
         }
         for former in
-            self.addresses_where(|address, known| known.home == node && !addresses.contains(&address))
+            self.nodes.addresses_where(|address, known| known.home == node && !addresses.contains(&address))
         {
             self.nodes.service_addresses.remove(&former);
         }
@@ -45,10 +45,11 @@ impl State {
         }
         self.return_addresses(step, node);
         if !addresses.is_empty() {
-            let is_left =
-                |_, known: &ServiceAddress| self.is_down(known.holder) && self.share_a_site(known.home, node);
-            for address in self.addresses_where(is_left) {
-                self.move_address(step, address, node);
+            let is_left = |_, known: &ServiceAddress| {
+                self.nodes.is_down(known.holder) && self.nodes.share_a_site(known.home, node)
+            };
+            for address in self.nodes.addresses_where(is_left) {
+                self.nodes.move_address(step, address, node);
             }
         }
         self.recount_bindings();
@@ -61,12 +62,14 @@ impl State {
         if !self.is_node_draining(node) {
             return;
         }
-        let held = self.addresses_where(|_, known| known.holder == node);
+        let held = self.nodes.addresses_where(|_, known| known.holder == node);
         for address in &held {
-            if let Some(successor) =
-                self.address_successor(*address, node).filter(|successor| self.takes_calls(*successor))
+            if let Some(successor) = self
+                .nodes
+                .address_successor(*address, node)
+                .filter(|successor| self.nodes.takes_calls(*successor))
             {
-                self.move_address(step, *address, successor);
+                self.nodes.move_address(step, *address, successor);
             }
         }
         if !held.is_empty() {
@@ -76,10 +79,10 @@ impl State {
 
     /// Returns a node's own addresses to it, unless it is drained and a live node holds them.
     pub(crate) fn return_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
-        for address in self.addresses_where(|_, known| known.home == node) {
+        for address in self.nodes.addresses_where(|_, known| known.home == node) {
             let holder = self.nodes.service_addresses.get(&address).map(|known| known.holder);
-            if !self.is_node_draining(node) || holder.is_none_or(|holder| !self.is_live(holder)) {
-                self.move_address(step, address, node);
+            if !self.is_node_draining(node) || holder.is_none_or(|holder| !self.nodes.is_live(holder)) {
+                self.nodes.move_address(step, address, node);
             }
         }
         self.recount_bindings();
@@ -93,10 +96,10 @@ impl State {
     /// Fails over the addresses that a lost node held. If the site has no candidate, they wait for the next node that
     /// starts serving.
     pub(crate) fn fail_over_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
-        let held = self.addresses_where(|_, known| known.holder == node);
+        let held = self.nodes.addresses_where(|_, known| known.holder == node);
         for address in &held {
-            if let Some(successor) = self.address_successor(*address, node) {
-                self.move_address(step, *address, successor);
+            if let Some(successor) = self.nodes.address_successor(*address, node) {
+                self.nodes.move_address(step, *address, successor);
             }
         }
         if !held.is_empty() {
@@ -106,28 +109,29 @@ impl State {
 
     /// Deletes the addresses of a removed node, and returns those that it held for others to their homes.
     pub(crate) fn remove_addresses(&mut self, node: NodeId) {
-        for address in self.addresses_where(|_, known| known.home == node) {
+        for address in self.nodes.addresses_where(|_, known| known.home == node) {
             self.nodes.service_addresses.remove(&address);
         }
-        for address in self.addresses_where(|_, known| known.holder == node) {
+        for address in self.nodes.addresses_where(|_, known| known.holder == node) {
             if let Some(known) = self.nodes.service_addresses.get_mut(&address) {
                 known.holder = known.home;
             }
         }
         self.recount_bindings();
     }
+}
 
+impl Nodes {
     /// Selects the next holder among the live nodes of the address's site that have service addresses. Prefers a node
     /// that is not draining, then the home node, then the node that holds the fewest.
     fn address_successor(&self, address: IpAddr, lost: NodeId) -> Option<NodeId> {
-        let home = self.nodes.service_addresses.get(&address)?.home;
-        let can_hold = |node: NodeId| self.nodes.service_addresses.values().any(|known| known.home == node);
-        let successors =
-            self.nodes.records.values().filter(|record| record.id != lost && self.is_live(record.id));
+        let home = self.service_addresses.get(&address)?.home;
+        let can_hold = |node: NodeId| self.service_addresses.values().any(|known| known.home == node);
+        let successors = self.records.values().filter(|record| record.id != lost && self.is_live(record.id));
         let successors =
             successors.filter(|record| self.share_a_site(record.id, home) && can_hold(record.id));
         let load =
-            |node: NodeId| self.nodes.service_addresses.values().filter(|known| known.holder == node).count();
+            |node: NodeId| self.service_addresses.values().filter(|known| known.holder == node).count();
         let order = |record: &&NodeRecord| (record.draining, record.id != home, load(record.id), record.id);
         successors.min_by_key(order).map(|record| record.id)
     }
@@ -135,23 +139,21 @@ impl State {
     /// Whether another node could take this address if `holder` were lost. If none could, `holder` may keep the address
     /// without a lease.
     pub fn can_address_move(&self, address: IpAddr, holder: NodeId) -> bool {
-        let Some(home) = self.nodes.service_addresses.get(&address).map(|known| known.home) else {
+        let Some(home) = self.service_addresses.get(&address).map(|known| known.home) else {
             return false;
         };
-        self.nodes
-            .service_addresses
+        self.service_addresses
             .values()
             .any(|other| other.home != holder && self.share_a_site(other.home, home))
     }
 
     fn share_a_site(&self, one: NodeId, other: NodeId) -> bool {
-        let site = |node: NodeId| self.nodes.records.get(&node).map(|record| record.site.as_str());
+        let site = |node: NodeId| self.records.get(&node).map(|record| record.site.as_str());
         site(one) == site(other)
     }
 
     fn addresses_where(&self, filter: impl Fn(IpAddr, &ServiceAddress) -> bool) -> Vec<IpAddr> {
-        self.nodes
-            .service_addresses
+        self.service_addresses
             .iter()
             .filter(|(address, known)| filter(**address, known))
             .map(|(address, _)| *address)
@@ -159,7 +161,7 @@ impl State {
     }
 
     fn move_address(&mut self, step: &mut ApplyStep<'_>, address: IpAddr, to: NodeId) {
-        let Some(known) = self.nodes.service_addresses.get_mut(&address) else { return };
+        let Some(known) = self.service_addresses.get_mut(&address) else { return };
         let from = std::mem::replace(&mut known.holder, to);
         if from != to {
             step.event(None, EventKind::AddressMoved(AddressMove { address, from, to }));
@@ -312,11 +314,11 @@ mod tests {
     #[test]
     fn an_address_can_move_only_where_its_site_has_another_node_with_a_service_address() {
         let mut state = serving();
-        assert!(state.can_address_move(ip(OWN[0]), NodeId(1)));
+        assert!(state.nodes.can_address_move(ip(OWN[0]), NodeId(1)));
         run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
-        assert!(state.can_address_move(ip(OWN[0]), NodeId(2)), "its home may come back");
+        assert!(state.nodes.can_address_move(ip(OWN[0]), NodeId(2)), "its home may come back");
         state.nodes.records.get_mut(&NodeId(2)).unwrap().site = "west".into();
-        assert!(!state.can_address_move(ip(OWN[1]), NodeId(2)));
+        assert!(!state.nodes.can_address_move(ip(OWN[1]), NodeId(2)));
     }
 
     #[test]

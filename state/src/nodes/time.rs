@@ -5,13 +5,14 @@ use crate::apply::ApplyStep;
 use crate::bounds::EXPIRED_PER_TICK_MAX;
 use crate::config::Common;
 use crate::ids::*;
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
 impl State {
     pub(crate) fn tick(&mut self, step: &mut ApplyStep<'_>) -> Outcome {
         self.expire_bindings(step);
-        self.expire_keys(step);
+        self.nodes.expire_keys(step);
         self.expire_auth_failures(step);
         self.tick_queues(step);
         self.run_scheduler(step);
@@ -22,10 +23,12 @@ impl State {
         self.emergency.calls.expire(step.now);
         Ok(Reply::Done)
     }
+}
 
+impl Nodes {
     fn expire_keys(&mut self, step: &ApplyStep<'_>) {
         for _ in 0..EXPIRED_PER_TICK_MAX {
-            let Some((key, ())) = self.nodes.key_expiries.get_min().cloned() else { return };
+            let Some((key, ())) = self.key_expiries.get_min().cloned() else { return };
             if key.0 > step.now {
                 return;
             }
@@ -33,15 +36,15 @@ impl State {
         }
     }
 
-    pub(crate) fn raise_apply_version(&mut self, to: u16) -> Outcome {
-        if to <= self.apply_version {
+    pub(crate) fn raise_apply_version(&self, common: &mut Common, to: u16) -> Outcome {
+        if to <= common.apply_version {
             return Ok(Reply::Done);
         }
-        let lowest = self.nodes.records.values().map(|node| node.apply_version).min().unwrap_or(0);
+        let lowest = self.records.values().map(|node| node.apply_version).min().unwrap_or(0);
         if lowest < to {
             return Err(Refusal::NotInForce { needs: to, current: lowest });
         }
-        self.apply_version = to;
+        common.apply_version = to;
         Ok(Reply::Done)
     }
 }

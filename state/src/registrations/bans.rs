@@ -22,7 +22,7 @@ impl State {
         node_epoch: NodeEpoch,
         phones: &[AuthFailureReport],
     ) -> Outcome {
-        let node = self.acting_node(step, node_epoch)?.id;
+        let node = self.nodes.acting_node(step, node_epoch)?.id;
         if phones.len() > AUTH_FAILURES_PER_COMMAND_MAX {
             return Err(invalid("phones", format!("are more than {AUTH_FAILURES_PER_COMMAND_MAX}")));
         }

@@ -17,8 +17,8 @@ impl State {
         requested: &NewBinding,
         replaces: Option<Revision>,
     ) -> Outcome {
-        self.acting_node(step, node_epoch)?;
-        if self.holder_of(&requested.flow) != step.origin.node {
+        self.nodes.acting_node(step, node_epoch)?;
+        if self.nodes.holder_of(&requested.flow) != step.origin.node {
             return Err(invalid("binding.flow.node", "is not the proposing node"));
         }
         check_binding(requested)?;
@@ -60,7 +60,7 @@ impl State {
         revision: Revision,
         reason: UnbindReason,
     ) -> Outcome {
-        self.acting_node(step, node_epoch)?;
+        self.nodes.acting_node(step, node_epoch)?;
         let current = self.registrations.bindings.get(row).ok_or(Refusal::NoBinding)?.revision;
         if current != revision {
             return Err(Refusal::StaleRevision { current });

@@ -47,7 +47,7 @@ pub enum Transport {
     Wss,
 }
 
-/// A flow to a phone (RFC 5626). [`State::holder_of`](crate::State::holder_of) returns the node that currently serves
+/// A flow to a phone (RFC 5626). [`crate::nodes::Nodes::holder_of`](Nodes::holder_of) returns the node that currently serves
 /// it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub struct Flow {

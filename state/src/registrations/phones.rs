@@ -24,7 +24,7 @@ impl Binding {
 impl State {
     /// One binding for each phone of an extension, in key order: the newest one whose node is up, if there is any.
     pub fn phones_of(&self, tenant: TenantId, number: &str) -> Vec<&Binding> {
-        let rank = |binding: &Binding| (self.is_flow_up(&binding.spec.flow), binding.revision);
+        let rank = |binding: &Binding| (self.nodes.is_flow_up(&binding.spec.flow), binding.revision);
         let mut phones: Vec<&Binding> = Vec::new();
         for binding in self.bindings_of(tenant, number) {
             match phones.iter_mut().find(|known| known.is_same_phone(binding)) {
@@ -59,7 +59,7 @@ impl State {
     fn other_flow(&self, lost: &Binding, node: NodeId) -> Option<&Flow> {
         let is_usable = |binding: &&Binding| {
             let flow = &binding.spec.flow;
-            binding.spec.path.is_empty() && self.holder_of(flow) != node && self.is_flow_up(flow)
+            binding.spec.path.is_empty() && self.nodes.holder_of(flow) != node && self.nodes.is_flow_up(flow)
         };
         let bound = self.bindings_of(lost.spec.tenant, &lost.spec.number);
         let same = bound.filter(|binding| lost.spec.path.is_empty() && binding.is_same_phone(lost));
@@ -95,7 +95,7 @@ mod tests {
         run(&mut state, propose(2, 200, create_call(2)));
         state.calls.legs.get_mut(&LegId(1_002)).unwrap().flow = flow(1, Transport::Tcp);
         run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
-        assert!(state.is_down(NodeId(1)));
+        assert!(state.nodes.is_down(NodeId(1)));
         state.calls.legs[&LegId(1_002)].flow.node
     }
 

@@ -91,8 +91,8 @@ impl Endpoint {
         is_lost: impl Fn(DialogId) -> bool,
     ) -> BTreeSet<DialogId> {
         // Only a view that has the lease's end shows every call that went to a successor.
-        let known = ctx.view.nodes.records.get(&ctx.node()).map(|node| node.epoch);
-        let has_lease_ended = ctx.view.is_down(ctx.node()) || known > self.epoch;
+        let known = ctx.view.nodes.records().get(&ctx.node()).map(|node| node.epoch);
+        let has_lease_ended = ctx.view.nodes.is_down(ctx.node()) || known > self.epoch;
         let is_orphaned = |dialog: DialogId| {
             has_lease_ended && is_lost(dialog) && ctx.view.call_of(dialog.into()).is_none()
         };
@@ -179,7 +179,7 @@ impl Endpoint {
         if *message.method() != Method::Bye || !message.is_request() || is_repeated {
             return;
         }
-        if self.forwarded_byes.len() < FORWARDED_MAX && ctx.view.holder_of(flow) == ctx.node() {
+        if self.forwarded_byes.len() < FORWARDED_MAX && ctx.view.nodes.holder_of(flow) == ctx.node() {
             let (flow, message, now_ms) = (flow.clone(), message.clone(), ctx.now.steady_ms);
             let (retry_ms, until_ms) = (now_ms + T1_MS, now_ms + 64 * T1_MS);
             self.forwarded_byes.push(ForwardedBye { flow, message, retry_ms, wait_ms: T1_MS, until_ms });
@@ -214,7 +214,7 @@ impl Endpoint {
     pub(super) fn forward(&mut self, ctx: &NodeContext<'_>, owner: NodeId, flow: Flow, message: Message) {
         self.count(Count::of("tandem_sip_passed_on_total"));
         // Never forward twice: two nodes that each take the other for the owner would loop.
-        if ctx.view.holder_of(&flow) == ctx.node() {
+        if ctx.view.nodes.holder_of(&flow) == ctx.node() {
             self.emit(Output::Forward { owner, flow, message });
         }
     }

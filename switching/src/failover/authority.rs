@@ -32,8 +32,8 @@ pub struct RequestOrigin {
 pub fn owner_of(view: &State, dialog: DialogId, is_request: bool) -> Option<NodeId> {
     view.call_of(dialog.into()).map(|call| call.owner).or_else(|| {
         let origin_node = dialog.origin_node();
-        let is_live = view.nodes.leases.get(&origin_node).is_some_and(|lease| lease.is_active);
-        (view.nodes.records.contains_key(&origin_node) && (is_live || !is_request)).then_some(origin_node)
+        let is_live = view.nodes.leases().get(&origin_node).is_some_and(|lease| lease.is_active);
+        (view.nodes.records().contains_key(&origin_node) && (is_live || !is_request)).then_some(origin_node)
     })
 }
 
@@ -46,7 +46,7 @@ pub fn is_outdated(view: &State, request_origin: &RequestOrigin) -> bool {
 /// network partition. Its leg may not be in the replicated state, so [`is_outdated`] alone would let it ring a phone
 /// for a call that no longer exists.
 pub fn is_stale_invite(view: &State, from: NodeId, under: NodeEpoch, message: &[u8]) -> bool {
-    let has_ended = view.nodes.records.get(&from).is_some_and(|node| node.epoch > under);
+    let has_ended = view.nodes.records().get(&from).is_some_and(|node| node.epoch > under);
     has_ended && message.starts_with(b"INVITE ") && !may_send_while_fenced(message)
 }
 

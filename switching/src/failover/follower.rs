@@ -188,7 +188,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
 
 /// A binding has a state machine only on the node that holds its flow.
 fn binding_order(ctx: &NodeContext<'_>, binding: &Binding) -> Order {
-    match ctx.view.holder_of(&binding.spec.flow) == ctx.node() {
+    match ctx.view.nodes.holder_of(&binding.spec.flow) == ctx.node() {
         true => Order::StartBinding(binding.clone().into()),
         false => Order::StopBinding(BindingId::of(binding)),
     }
@@ -311,12 +311,12 @@ pub fn reconcile<'a>(ctx: NodeContext<'a>, running: &'a RunningMachines) -> impl
         .registrations
         .bindings
         .values()
-        .filter(move |binding| view.holder_of(&binding.spec.flow) == node);
+        .filter(move |binding| view.nodes.holder_of(&binding.spec.flow) == node);
     let owned = view.calls.active.values().filter(move |call| call.owner == node);
     (!lost.is_empty())
         .then_some(Order::DropCalls(lost))
         .into_iter()
-        .chain([Order::Drain(view.nodes.records.get(&node).is_some_and(|record| record.draining))])
+        .chain([Order::Drain(view.nodes.records().get(&node).is_some_and(|record| record.draining))])
         .chain(held.map(|binding| Order::StartBinding(binding.clone().into())))
         .chain(running.bindings.iter().flat_map(move |(id, flow)| outdated(&ctx, id, flow)))
         .chain(owned.filter_map(move |call| own(&ctx, call)))
@@ -325,7 +325,7 @@ pub fn reconcile<'a>(ctx: NodeContext<'a>, running: &'a RunningMachines) -> impl
 /// The reason for a missing binding is unknown here, so its connection is closed to make the phone register again.
 fn outdated(ctx: &NodeContext<'_>, id: &BindingId, flow: &Flow) -> Vec<Order> {
     match replicated_binding(ctx.view, id) {
-        Some(binding) if ctx.view.holder_of(&binding.spec.flow) == ctx.node() => Vec::new(),
+        Some(binding) if ctx.view.nodes.holder_of(&binding.spec.flow) == ctx.node() => Vec::new(),
         Some(_) => vec![Order::StopBinding(id.clone())],
         None => vec![Order::Close(flow.clone()), Order::StopBinding(id.clone())],
     }
@@ -334,7 +334,7 @@ fn outdated(ctx: &NodeContext<'_>, id: &BindingId, flow: &Flow) -> Vec<Order> {
 fn own(ctx: &NodeContext<'_>, call: &tandem_state::Call) -> Option<Order> {
     match ctx.view.is_movable(call) {
         // The call waits for a node that holds a lease, which then becomes its owner.
-        true if ctx.view.is_down(ctx.node()) => None,
+        true if ctx.view.nodes.is_down(ctx.node()) => None,
         // This node may have missed the event, so it cannot assume that the previous owner has exited.
         true => Some(Order::TakeOver { call: call.id, exit_confirmed: false }),
         false => (!ctx.local.has_call(call.id)).then_some(Order::EndInLog(call.id)),

@@ -337,7 +337,7 @@ fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'_>) 
 
 /// The inputs for a call when a node is lost: each leg whose flow was on that node gets other paths.
 pub fn on_flow_node_lost(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Vec<Input> {
-    let legs = call.legs_in_use().filter(|leg| ctx.view.holder_of(leg.phone().flow) == node);
+    let legs = call.legs_in_use().filter(|leg| ctx.view.nodes.holder_of(leg.phone().flow) == node);
     legs.map(|leg| {
         let phone = with_other_flow(ctx.view, leg.id, leg.phone());
         Input::FlowLost { leg: leg.id, paths: signalling_paths(ctx, call.tenant(), &phone) }
@@ -348,7 +348,7 @@ pub fn on_flow_node_lost(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Ve
 /// When a connection is lost with its node, the replicated leg moves to the phone's other flow, if there is one.
 fn with_other_flow<'a>(view: &'a state::State, leg: LegId, phone: Phone<'a>) -> Phone<'a> {
     let replicated = view.calls.legs.get(&leg).map(|record| &record.flow);
-    let other = replicated.filter(|flow| phone.flow.is_connection() && view.is_flow_up(flow));
+    let other = replicated.filter(|flow| phone.flow.is_connection() && view.nodes.is_flow_up(flow));
     Phone { flow: other.unwrap_or(phone.flow), ..phone }
 }
 
@@ -358,8 +358,8 @@ pub fn on_flow_node_back(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Ve
     let leg_flows = call
         .legs_awaiting_refresh()
         .filter_map(|leg| Some((leg.id, &ctx.view.calls.legs.get(&leg.id)?.flow)));
-    let by_it =
-        leg_flows.filter(|(_, flow)| flow.transport == Transport::Udp && ctx.view.holder_of(flow) == node);
+    let by_it = leg_flows
+        .filter(|(_, flow)| flow.transport == Transport::Udp && ctx.view.nodes.holder_of(flow) == node);
     by_it.map(|(leg, flow)| Input::Reachable { leg, path: signalling_path(ctx, flow) }).collect()
 }
 

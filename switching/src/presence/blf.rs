@@ -179,14 +179,14 @@ fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)>
 
 /// The subscriptions of phones whose flow node has just gone down. That node may have left NOTIFYs unsent.
 fn orphaned_subscriptions(before: &State, now: &State) -> Vec<(TenantId, String)> {
-    let is_lost = |node: &NodeId| now.is_down(*node) && !before.is_down(*node);
-    let lost: Vec<NodeId> = now.nodes.records.keys().copied().filter(is_lost).collect();
+    let is_lost = |node: &NodeId| now.nodes.is_down(*node) && !before.nodes.is_down(*node);
+    let lost: Vec<NodeId> = now.nodes.records().keys().copied().filter(is_lost).collect();
     if lost.is_empty() {
         return Vec::new();
     }
     let is_available = |tenant: TenantId, subscription: &Subscription| {
         binding_of(now, tenant, subscription)
-            .is_some_and(|binding| lost.contains(&now.holder_of(&binding.spec.flow)))
+            .is_some_and(|binding| lost.contains(&now.nodes.holder_of(&binding.spec.flow)))
     };
     let subscriptions =
         now.config().watches.iter().filter(|((tenant, _), subscription)| is_available(*tenant, subscription));
@@ -345,7 +345,7 @@ fn binding_of<'a>(state: &'a State, tenant: TenantId, subscription: &Subscriptio
     let same = bound().find(|binding| there.is_some() && host_port(&binding.spec.contact) == there);
     let found = same.or_else(|| bound().max_by_key(|binding| binding.revision))?;
     // The phone may have a flow at another site.
-    let is_up = |binding: &&Binding| state.is_flow_up(&binding.spec.flow);
+    let is_up = |binding: &&Binding| state.nodes.is_flow_up(&binding.spec.flow);
     let others = std::iter::once_with(bound).flatten().filter(|binding| binding.is_same_phone(found));
     std::iter::once(found).chain(others).find(is_up).or(Some(found))
 }
@@ -353,8 +353,8 @@ fn binding_of<'a>(state: &'a State, tenant: TenantId, subscription: &Subscriptio
 /// The flow to the phone, if this node is responsible for notifying it.
 fn flow_from(ctx: &NodeContext<'_>, binding: &Binding) -> Option<Flow> {
     let (view, flow) = (ctx.view, &binding.spec.flow);
-    let holder = view.holder_of(flow);
-    match view.is_down(holder) {
+    let holder = view.nodes.holder_of(flow);
+    match view.nodes.is_down(holder) {
         false => (holder == ctx.node()).then(|| flow.clone()),
         true if first_live_node(view) == Some(ctx.node()) => routing::substitute_flow(ctx.here, flow),
         true => None,
@@ -363,7 +363,11 @@ fn flow_from(ctx: &NodeContext<'_>, binding: &Binding) -> Option<Flow> {
 
 /// The live full node with the lowest ID.
 fn first_live_node(state: &State) -> Option<NodeId> {
-    let full = state.nodes.records.values().filter(|node| node.role == Role::Full && !state.is_down(node.id));
+    let full = state
+        .nodes
+        .records()
+        .values()
+        .filter(|node| node.role == Role::Full && !state.nodes.is_down(node.id));
     full.map(|node| node.id).min()
 }
 

@@ -36,7 +36,8 @@ impl Registration<'_> {
             return self.key;
         }
         let Some(second_key) = second(&self.key) else { return self.key };
-        let is_here = |binding: &Binding| state.site_of(&binding.spec.flow) == state.site_of(self.flow);
+        let is_here =
+            |binding: &Binding| state.nodes.site_of(&binding.spec.flow) == state.nodes.site_of(self.flow);
         let is_second = match find(&second_key) {
             Some(second) if second.spec.call_id == self.call_id => true,
             _ if first.is_some_and(is_here) => false,
@@ -54,7 +55,7 @@ impl Registration<'_> {
         is_identified
             && !self.is_removal
             && spec.flow.remote.ip() == self.flow.remote.ip()
-            && state.is_flow_up(&spec.flow)
+            && state.nodes.is_flow_up(&spec.flow)
     }
 }
 

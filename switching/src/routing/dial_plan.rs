@@ -13,7 +13,7 @@ pub(crate) fn is_tenant_host(state: &State, tenant: TenantId, host: &str) -> boo
     let bare = host.trim_matches(['[', ']']);
     bare.is_empty()
         || bare.parse::<std::net::IpAddr>().is_ok()
-        || state.nodes.records.values().any(|n| n.sip_advertise == host)
+        || state.nodes.records().values().any(|n| n.sip_advertise == host)
 }
 
 /// Strips a trailing `#` from a number.

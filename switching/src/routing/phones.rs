@@ -44,7 +44,7 @@ fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) ->
     let desks: Vec<&str> = state.ringing_extensions(tenant, number).collect();
     let mut bindings: Vec<&Binding> =
         desks.iter().copied().flat_map(|desk| state.bindings_of(tenant, desk)).collect();
-    bindings.sort_by_key(|b| Reverse((state.is_flow_up(&b.spec.flow), b.spec.q_milli, b.revision)));
+    bindings.sort_by_key(|b| Reverse((state.nodes.is_flow_up(&b.spec.flow), b.spec.q_milli, b.revision)));
     let mut phones: Vec<Target> = Vec::with_capacity(bindings.len());
     let mut first_bindings: Vec<&Binding> = Vec::new();
     for binding in bindings {
@@ -74,7 +74,7 @@ fn share_a_socket(one: &Target, other: &Target) -> bool {
 
 /// `None` if the phone's connection was on a node that is down. The phone is unreachable until it reconnects.
 pub(super) fn target(state: &State, here: &ThisNode, binding: &Binding) -> Option<Target> {
-    let flow = match state.is_down(state.holder_of(&binding.spec.flow)) {
+    let flow = match state.nodes.is_down(state.nodes.holder_of(&binding.spec.flow)) {
         false => binding.spec.flow.clone(),
         true => substitute_flow(here, &binding.spec.flow)?,
     };
@@ -118,7 +118,7 @@ pub fn signalling_paths(
     tenant: TenantId,
     phone: &Phone<'_>,
 ) -> Vec<SignallingPath> {
-    let is_up = |flow: &Flow| !state.is_down(state.holder_of(flow));
+    let is_up = |flow: &Flow| !state.nodes.is_down(state.nodes.holder_of(flow));
     // A connection that this node has lost fails at once, and the next path is tried.
     let lasts = |flow: &Flow| {
         (flow.node != here.node || flow.is_connection() || outlives_its_node(state, flow)) && is_up(flow)
@@ -151,7 +151,7 @@ pub fn signalling_paths(
 
 /// Whether this is a UDP flow on a service address, which moves to another node.
 fn outlives_its_node(state: &State, flow: &Flow) -> bool {
-    !flow.is_connection() && state.nodes.service_addresses.contains_key(&flow.local.ip())
+    !flow.is_connection() && state.nodes.service_addresses().contains_key(&flow.local.ip())
 }
 
 /// The `host:port` by which the remote end of `flow` knows the flow's node.
@@ -159,10 +159,10 @@ pub fn sent_by(state: &State, flow: &Flow) -> String {
     let port = flow.local.port();
     // A peer that uses the node's own address is not directed to a service address, which may be gone without a quorum.
     let is_bypassed = |host: &str| {
-        let is_service = |address| state.nodes.service_addresses.contains_key(&address);
+        let is_service = |address| state.nodes.service_addresses().contains_key(&address);
         !flow.is_connection() && !is_service(flow.local.ip()) && host.parse().is_ok_and(is_service)
     };
-    match state.nodes.records.get(&flow.node) {
+    match state.nodes.records().get(&flow.node) {
         Some(node) if !node.sip_advertise.is_empty() && !is_bypassed(&node.sip_advertise) => {
             host_port(&node.sip_advertise, port)
         }

@@ -74,7 +74,7 @@ struct LineSampleBody {
     responses((status = 200, body = LineLinkView)))]
 async fn describe(api: Shared, Path(secret): Path<String>) -> Result<JsonResponse<LineLinkView>, Problem> {
     let (view, link) = find(&api, &secret).await?;
-    let nodes = view.nodes.records.values().filter(|node| node.role == Role::Full);
+    let nodes = view.nodes.records().values().filter(|node| node.role == Role::Full);
     let shown = LineLinkView {
         name: link.name.clone(),
         calls: link.calls,
@@ -100,7 +100,7 @@ async fn open_session(
     let ((view, link), id) = (find(&api, &secret).await?, id_of(&secret));
     let run = match &body.run {
         Some(run) => find_in(&*api.consistent_view().await?, &secret)?.run(run).cloned(),
-        None => Some(new_run(view.node_name(api.cluster.node_id()), &link, &body)?),
+        None => Some(new_run(view.nodes.node_name(api.cluster.node_id()), &link, &body)?),
     };
     let (load, run) = (run.as_ref().and_then(next_load).zip(run))
         .ok_or_else(|| Problem::not_found("this run is finished or unknown; start a new one"))?;

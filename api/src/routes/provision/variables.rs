@@ -120,7 +120,7 @@ fn blf_keys<'a>(view: &'a State, owner: TenantId, device: &'a Device) -> (Vec<Bl
 
 /// Whether the cluster spans three sites. With fewer, its quorum depends on one of them.
 pub(crate) fn has_third_site(view: &State) -> bool {
-    view.nodes.records.values().map(|node| &node.site).collect::<BTreeSet<_>>().len() >= 3
+    view.nodes.records().values().map(|node| &node.site).collect::<BTreeSet<_>>().len() >= 3
 }
 
 /// The transport and port at which provisioned phones reach a node.
@@ -148,7 +148,7 @@ fn nodes_for<'a>(view: &'a State, mac: &str) -> Vec<&'a NodeRecord> {
 /// The full nodes, alternating between sites, so that a phone's backup server is in another site.
 pub(crate) fn nodes_across_sites(view: &State, rotation: usize) -> Vec<&NodeRecord> {
     let mut sites: BTreeMap<&str, Vec<&NodeRecord>> = BTreeMap::new();
-    for node in view.nodes.records.values().filter(|node| node.role == Role::Full) {
+    for node in view.nodes.records().values().filter(|node| node.role == Role::Full) {
         sites.entry(&node.site).or_default().push(node);
     }
     let mut sites: Vec<_> = sites.into_values().collect();

@@ -51,5 +51,5 @@ impl<W: Work> World<W> {
 }
 
 fn epoch_of(state: &State, node: NodeId) -> NodeEpoch {
-    state.nodes.records.get(&node).map_or(NodeEpoch(0), |record| record.epoch)
+    state.nodes.records().get(&node).map_or(NodeEpoch(0), |record| record.epoch)
 }

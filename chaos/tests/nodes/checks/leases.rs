@@ -16,7 +16,7 @@ pub(crate) fn check_no_split_brain(world: &World) -> CheckResult {
         for other in others {
             let known = other.cluster().map(|other| other.view());
             let known_epoch =
-                known.and_then(|view| view.nodes.records.get(&node.node_id()).map(|record| record.epoch));
+                known.and_then(|view| view.nodes.records().get(&node.node_id()).map(|record| record.epoch));
             if known_epoch.is_some_and(|known_epoch| known_epoch > epoch) {
                 let (us, machine, other) = (world.network.now_us(), machine.id.0, other.id.0);
                 return Err(format!(

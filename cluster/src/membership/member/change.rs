@@ -54,11 +54,11 @@ impl Node {
     /// majority that the others must reach.
     async fn check_can_vote(&self, node: NodeId) -> Result<Pong, String> {
         // A node whose name is taken was refused, and never votes.
-        if !self.shared.view.load().nodes.records.contains_key(&node) {
+        if !self.shared.view.load().nodes.records().contains_key(&node) {
             return Err("the cluster does not know it by a name: see the node's log".into());
         }
         let last = self.metrics().last_log_index.unwrap_or(0);
-        let name = self.shared.view.load().node_name(node);
+        let name = self.shared.view.load().nodes.node_name(node);
         let pong = self.ping(node).await.ok_or_else(|| format!("{name} is unreachable"))?;
         if pong.applied.saturating_add(PROMOTION_LAG_MAX) < last {
             return Err(format!(
@@ -76,7 +76,7 @@ impl Node {
             return refused("this node is the leader: transfer leadership to another node first");
         }
         let is_member = self.is_member(node);
-        if !is_member && !self.shared.view.load().nodes.records.contains_key(&node) {
+        if !is_member && !self.shared.view.load().nodes.records().contains_key(&node) {
             return Err(MemberResponse::NoNode);
         }
         self.must_be_down(node).await?;
@@ -116,7 +116,7 @@ impl Node {
                 return refused("it still runs: stop it first").map(drop);
             }
             let holds_lease =
-                || self.shared.view.load().nodes.leases.get(&node).is_some_and(|lease| lease.is_active);
+                || self.shared.view.load().nodes.leases().get(&node).is_some_and(|lease| lease.is_active);
             if !holds_lease() {
                 return Ok(());
             }
@@ -158,7 +158,7 @@ impl Node {
         }
         let disk = self.check_can_vote(to).await.map_err(MemberResponse::Refused)?.storage;
         if disk != StorageState::Ok {
-            let name = self.shared.view.load().node_name(to);
+            let name = self.shared.view.load().nodes.node_name(to);
             return refused(format!("the disk of {name} is {}: it would step down at once", disk.as_str()));
         }
         self.remember_quorum();
@@ -181,7 +181,7 @@ impl Node {
         let membership = self.metrics().membership_config;
         let membership = membership.membership();
         let view = self.shared.view.load_full();
-        let left = view.nodes.records.keys().find(|id| membership.get_node(&id.0).is_none());
+        let left = view.nodes.records().keys().find(|id| membership.get_node(&id.0).is_none());
         if let Some(left) = left {
             tracing::info!(node = %left, "ending the calls and bindings of a removed node");
             let command = Command::NodeRemoved { node: *left };

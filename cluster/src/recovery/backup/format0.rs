@@ -107,7 +107,7 @@ mod tests {
             let converted = snapshot::decode(&bytes).unwrap().encode_snapshot();
             let state = State::decode_snapshot(&converted, tandem_encoding::ApplyVersion(1)).unwrap();
             assert!(
-                !state.config().extensions.is_empty() && !state.nodes.records.is_empty(),
+                !state.config().extensions.is_empty() && !state.nodes.records().is_empty(),
                 "layout {layout}"
             );
         }

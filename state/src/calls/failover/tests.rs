@@ -100,7 +100,7 @@ fn the_former_owner_is_fenced_and_the_successor_ends_the_call() {
 fn lease_expiry_does_not_confirm_process_exit() {
     let mut state = three_nodes();
     connect_call(&mut state, 1);
-    let last_renewal = state.nodes.leases[&NodeId(1)].last_renewal;
+    let last_renewal = state.nodes.leases()[&NodeId(1)].last_renewal;
     let applied = run(&mut state, propose(2, 0, expire(1, 1, last_renewal)));
     assert_eq!(moves(&applied), [(1, 2, moved(2, false))]);
 }
@@ -179,7 +179,7 @@ fn a_draining_node_gets_no_calls_until_it_restarts_or_is_undrained() {
     let mut restarted = propose(2, 1, Command::NodeStarted { node: record });
     restarted.origin.incarnation = Incarnation(2);
     run(&mut state, restarted);
-    assert!(!state.nodes.records[&NodeId(2)].draining);
+    assert!(!state.nodes.records()[&NodeId(2)].draining);
 }
 
 #[test]
@@ -207,7 +207,7 @@ fn all_lost() -> (State, ClusterTime) {
     connect_call(&mut state, 2);
     died(&mut state, 3);
     run(&mut state, propose(3, 0, end_lease(1, 1, 1)));
-    let lease = state.nodes.leases[&NodeId(2)];
+    let lease = state.nodes.leases()[&NodeId(2)];
     let applied = run(&mut state, propose(3, 0, expire(2, 1, lease.last_renewal)));
     assert_eq!((applied.outcomes.as_slice(), moves(&applied)), (&[Ok(Reply::Done)][..], vec![]));
     assert_eq!(cdrs(&applied), []);
@@ -284,7 +284,7 @@ fn after_a_long_power_cut_calls_end_as_of_their_nodes_loss() {
         let mut state = three_nodes();
         connect_call(&mut state, 1);
         connect_call(&mut state, 2);
-        let lost = |node| state.nodes.leases[&NodeId(node)].end();
+        let lost = |node| state.nodes.leases()[&NodeId(node)].end();
         let (first, second) = (lost(1), lost(2));
         let now = first.max(second).0 + if late { 60_001 } else { 30_000 };
         let applied: Vec<Applied> = [1, 2].into_iter().flat_map(|id| restart(&mut state, now, id)).collect();
@@ -295,7 +295,7 @@ fn after_a_long_power_cut_calls_end_as_of_their_nodes_loss() {
     // A node that only failed to renew its lease may have carried its calls the whole time.
     let mut state = three_nodes();
     connect_call(&mut state, 1);
-    let lease = state.nodes.leases[&NodeId(1)];
+    let lease = state.nodes.leases()[&NodeId(1)];
     let applied = run_at(&mut state, 3_600_000, propose(2, 0, expire(1, 1, lease.last_renewal)));
     assert_eq!((moves(&applied).len(), cdrs(&applied).len()), (1, 0));
 }

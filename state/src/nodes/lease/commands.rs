@@ -8,7 +8,7 @@ use crate::apply::ApplyStep;
 use crate::bounds::{LEASE_MS_MAX, invalid};
 use crate::event::EventKind;
 use crate::ids::*;
-use crate::nodes::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord};
+use crate::nodes::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, Nodes};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::Flow;
 use crate::tables::State;
@@ -22,11 +22,11 @@ impl State {
         lease_ms: u64,
         reported: DiskProgress,
     ) -> Outcome {
-        let node = self.announced_node(step, epoch)?.clone();
+        let node = self.nodes.announced_node(step, epoch)?.clone();
         if !(1..=LEASE_MS_MAX).contains(&lease_ms) {
             return Err(invalid("lease_ms", format!("is not from 1 to {LEASE_MS_MAX}")));
         }
-        let former = self.lease_of(node.id);
+        let former = self.nodes.lease_of(node.id);
         if attempt <= former.attempt {
             return Err(Refusal::StaleAttempt { last: former.attempt });
         }
@@ -57,8 +57,8 @@ impl State {
         epoch: NodeEpoch,
         last_renewal: u64,
     ) -> Outcome {
-        self.proposing_node(step)?;
-        let lease = self.active_lease(node, epoch)?;
+        self.nodes.proposing_node(step)?;
+        let lease = self.nodes.active_lease(node, epoch)?;
         if lease.last_renewal != last_renewal {
             return Err(Refusal::LeaseRenewed { last_renewal: lease.last_renewal });
         }
@@ -73,8 +73,8 @@ impl State {
         epoch: NodeEpoch,
         incarnation: Incarnation,
     ) -> Outcome {
-        self.proposing_node(step)?;
-        self.active_lease(node, epoch)?;
+        self.nodes.proposing_node(step)?;
+        self.nodes.active_lease(node, epoch)?;
         if self.nodes.records.get(&node).is_none_or(|record| record.incarnation != incarnation) {
             return Err(Refusal::StaleIncarnation);
         }
@@ -85,40 +85,17 @@ impl State {
 
     /// Handles a new process of the node: ends the former process's lease, and resets the attempt counter.
     pub(crate) fn on_node_restarted(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
-        if self.lease_of(node).is_active {
+        if self.nodes.lease_of(node).is_active {
             self.lease_ended(step, node, LeaseEnd::Restarted);
         }
         // Keep the time at which the former process was lost, for its calls that await a takeover.
-        let LeaseRecord { renewed, lease_ms, mark, .. } = self.lease_of(node);
+        let LeaseRecord { renewed, lease_ms, mark, .. } = self.nodes.lease_of(node);
         self.nodes.leases.insert(node, LeaseRecord { renewed, lease_ms, mark, ..LeaseRecord::default() });
-    }
-
-    /// The time at which a node counts as lost: no later than the end of its lease, however late the loss is detected.
-    pub(crate) fn lost_at(&self, step: &ApplyStep<'_>, node: NodeId) -> ClusterTime {
-        let lease = self.nodes.leases.get(&node).filter(|lease| lease.is_active);
-        lease.map_or(step.now, |lease| lease.end().min(step.now))
-    }
-
-    fn lease_of(&self, node: NodeId) -> LeaseRecord {
-        self.nodes.leases.get(&node).copied().unwrap_or_default()
-    }
-
-    fn active_lease(&self, node: NodeId, epoch: NodeEpoch) -> Result<LeaseRecord, Refusal> {
-        let current = self.nodes.records.get(&node).ok_or_else(|| invalid("node", "no such node"))?.epoch;
-        if current != epoch {
-            return Err(Refusal::StaleNodeEpoch { current });
-        }
-        self.nodes
-            .leases
-            .get(&node)
-            .copied()
-            .filter(|lease| lease.is_active)
-            .ok_or(Refusal::NoLease { epoch })
     }
 
     /// Ends a lease and raises the epoch, so that anything the node proposed under that lease is refused.
     fn lease_ended(&mut self, step: &mut ApplyStep<'_>, node: NodeId, why: LeaseEnd) {
-        let at = self.lost_at(step, node);
+        let at = self.nodes.lost_at(step, node);
         let Some(record) = self.nodes.records.get_mut(&node) else { return };
         if why == LeaseEnd::Expired {
             step.event(None, EventKind::NodeFenced(Box::new(record.clone()), why));
@@ -129,6 +106,26 @@ impl State {
             lease.is_active = false;
         }
         self.on_node_lost(step, node, at, why != LeaseEnd::Expired, Flow::is_connection);
+    }
+}
+
+impl Nodes {
+    /// The time at which a node counts as lost: no later than the end of its lease, however late the loss is detected.
+    pub(crate) fn lost_at(&self, step: &ApplyStep<'_>, node: NodeId) -> ClusterTime {
+        let lease = self.leases.get(&node).filter(|lease| lease.is_active);
+        lease.map_or(step.now, |lease| lease.end().min(step.now))
+    }
+
+    fn lease_of(&self, node: NodeId) -> LeaseRecord {
+        self.leases.get(&node).copied().unwrap_or_default()
+    }
+
+    fn active_lease(&self, node: NodeId, epoch: NodeEpoch) -> Result<LeaseRecord, Refusal> {
+        let current = self.records.get(&node).ok_or_else(|| invalid("node", "no such node"))?.epoch;
+        if current != epoch {
+            return Err(Refusal::StaleNodeEpoch { current });
+        }
+        self.leases.get(&node).copied().filter(|lease| lease.is_active).ok_or(Refusal::NoLease { epoch })
     }
 }
 

@@ -14,9 +14,9 @@ const MAC: &str = "001565aabbcc";
 fn two_sites() -> State {
     let mut state = fixture::state();
     let west =
-        NodeRecord { id: NodeId(WEST), site: "far".into(), ..state.nodes.records[&NodeId(EAST)].clone() };
+        NodeRecord { id: NodeId(WEST), site: "far".into(), ..state.nodes.records()[&NodeId(EAST)].clone() };
     state.nodes.records.insert(west.id, west);
-    let lease = state.nodes.leases[&NodeId(EAST)];
+    let lease = state.nodes.leases()[&NodeId(EAST)];
     state.nodes.leases.insert(NodeId(WEST), lease);
     state
 }

@@ -30,7 +30,7 @@ pub(super) fn decode(snapshot: &[u8]) -> Result<State, Malformed> {
     from.skip::<u16>()?;
     (state.position, state.time) = from.read()?;
     state.nodes.records = from.read::<Vec<(NodeId, NodeRecord)>>()?.into_iter().collect();
-    state.nodes.leases = state.nodes.records.keys().map(|node| (*node, LeaseRecord::default())).collect();
+    state.nodes.leases = state.nodes.records().keys().map(|node| (*node, LeaseRecord::default())).collect();
     read_configuration(&mut from, &mut state)?;
     state.registrations.bindings = from.read::<Vec<(BindingRow, Binding)>>()?.into_iter().collect();
     state.calls.active = from.read::<Vec<(CallId, Call)>>()?.into_iter().collect();
