@@ -141,7 +141,9 @@ impl State {
             Command::ReportAuthFailures { node_epoch, phones } => {
                 self.record_auth_failures(step, *node_epoch, phones)
             }
-            Command::SetTrunkRegistration { trunk, failure } => self.set_trunk_registration(trunk, *failure),
+            Command::SetTrunkRegistration { trunk, failure } => {
+                self.trunks.set_trunk_registration(&self.common, trunk, *failure)
+            }
             Command::JoinInteraction { call, leg } => self.join_interaction(*call, *leg),
             Command::Commerce(action) => self.commerce_action(step, action),
             Command::Integration(action) => self.integration_action(step, action),

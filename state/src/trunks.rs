@@ -9,7 +9,7 @@ pub(crate) mod trunk;
 use imbl::OrdMap;
 
 use crate::config::Trunk;
-use crate::tables::{Counts, State, subject_tables};
+use crate::tables::{Counts, subject_tables};
 
 pub use health::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
 
@@ -27,10 +27,10 @@ subject_tables! {
     }
 }
 
-impl State {
+impl Trunks {
     /// The number of free channels on a trunk, or `None` if it has no limit.
     pub fn free_channels(&self, trunk: &Trunk) -> Option<u32> {
-        let up = self.trunks.channels_in_use.get(&trunk.name).copied().unwrap_or(0);
+        let up = self.channels_in_use.get(&trunk.name).copied().unwrap_or(0);
         trunk.channels.map(|channels| channels.saturating_sub(up))
     }
 }

@@ -147,7 +147,7 @@ impl Held {
                     RegistrationStatus::Registered => None,
                     RegistrationStatus::Failed(status) => Some(status),
                 };
-                let known = view.trunks.health.get(trunk).map(|health| health.registration_failure);
+                let known = view.trunks.health().get(trunk).map(|health| health.registration_failure);
                 let is_news = known != Some(failure);
                 is_news.then(|| Command::SetTrunkRegistration { trunk: trunk.clone(), failure })
             },

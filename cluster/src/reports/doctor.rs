@@ -299,7 +299,7 @@ fn versions(own: &str, answers: &[(&NodeRecord, Option<PeerProbe>)], in_force: u
 /// Lists the trunks that were automatically demoted for poor quality.
 fn carriers(view: &State) -> Finding {
     let describe = |(trunk, demotion): (&str, Demotion)| format!("{trunk} {}", demotion.why.as_text());
-    let all: Vec<String> = view.demoted().map(describe).collect();
+    let all: Vec<String> = view.trunks.demoted().map(describe).collect();
     if all.is_empty() {
         return Finding::ok("carriers", "no trunk is demoted");
     }

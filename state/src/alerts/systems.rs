@@ -18,12 +18,12 @@ pub(super) fn of_provider(state: &State) -> impl Iterator<Item = Alert> {
 }
 
 fn of_trunk(state: &State, name: &str) -> impl Iterator<Item = Alert> + use<> {
-    let unregistered = state.registration_error(name).map(|error| {
+    let unregistered = state.trunks.registration_error(&state.common, name).map(|error| {
         let message = format!("Trunk {name} is not registered, so inbound calls can fail. {error}");
         Alert::critical(AlertKind::TrunkUnregistered, name, message)
     });
     let demoted =
-        state.trunk_health(name).demotion.filter(|demotion| !demotion.is_restored).map(|demotion| {
+        state.trunks.trunk_health(name).demotion.filter(|demotion| !demotion.is_restored).map(|demotion| {
             let is_down = demotion.why == DemotionReason::FewTaken;
             let kind = if is_down { AlertKind::TrunkDown } else { AlertKind::TrunkDemoted };
             let message = format!("Trunk {name} {}, so Tandem tries it last.", demotion.why.as_text());

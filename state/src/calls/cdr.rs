@@ -78,7 +78,7 @@ impl State {
         let mut last = Cause::Internal;
         let with_endpoints = call.attempt_with_endpoints();
         for attempt in call.attempts.values() {
-            self.record_attempt_end(step, attempt);
+            self.trunks.record_attempt_end(&self.common, step, attempt);
             let mut cdr = cdr_of(&call, attempt, &currency, step.now);
             self.name_originator(&call, &mut cdr);
             if with_endpoints == Some(attempt.number) {

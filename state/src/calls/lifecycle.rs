@@ -213,7 +213,7 @@ impl State {
             charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));
         }
         self.check_pbx_channels(former, &call)?;
-        self.check_trunk_channels(former, &call, &legs)?;
+        self.trunks.check_trunk_channels(&self.common, former, &call, &legs)?;
         self.check_credit(former, &mut call)?;
         Ok(ChangedCall { call, legs, removed_legs })
     }

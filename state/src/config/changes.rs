@@ -131,7 +131,7 @@ impl State {
         match change {
             ConfigChange::Put { tenant, resource } => {
                 if let AnyResource::Trunk(trunk) = resource {
-                    self.reset_trunk_health(step, trunk);
+                    self.trunks.reset_trunk_health(&self.common, step, trunk);
                 }
                 self.put_any(step, tenant, resource)
             }
@@ -261,7 +261,7 @@ impl State {
         self.follow_integration(id, T::KIND, key);
         match T::KIND {
             Kind::CdrFeed => self.sync_feed_positions(),
-            Kind::Trunk => self.remove_trunk_health(key),
+            Kind::Trunk => self.trunks.remove_trunk_health(key),
             Kind::Number => drop(self.emergency.addresses.remove(&(id, key.to_owned()))),
             Kind::Extension => drop(self.queues.agents.remove(&(id, key.to_owned()))),
             _ => {}

@@ -4,10 +4,11 @@
 use std::collections::BTreeMap;
 
 use crate::calls::{Attempt, Call, CallDirection, LegRecord};
-use crate::config::{Extension, Trunk};
+use crate::config::{Common, Extension, Trunk};
 use crate::ids::*;
 use crate::outcome::Refusal;
 use crate::tables::{FIRST_APPLY_VERSION, State};
+use crate::trunks::Trunks;
 
 /// How long a PBX may use its burst channels.
 const BURST_MS: u64 = 15 * 60_000;
@@ -36,38 +37,6 @@ impl State {
         is_long || since.len() >= usize::try_from(pbx.calls_max()).unwrap_or(usize::MAX)
     }
 
-    /// Checks that each trunk has a free channel for a new outbound attempt or an inbound call. Emergency calls are
-    /// exempt.
-    pub(crate) fn check_trunk_channels(
-        &self,
-        former: &Call,
-        call: &Call,
-        legs: &[LegRecord],
-    ) -> Result<(), Refusal> {
-        if self.apply_version == FIRST_APPLY_VERSION {
-            return Ok(());
-        }
-        let is_new = |attempt: &&Attempt| {
-            let known = former.attempts.get(&attempt.number);
-            attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
-        };
-        let out = call.open_outbound_attempts().filter(is_new);
-        let out = out.filter(|attempt| !self.is_emergency(call.tenant, &attempt.to.number));
-        // A leg that is added later comes from another call, which already had a channel for it.
-        let inbound_trunks =
-            legs.iter().filter(|_| former.legs.is_empty()).filter_map(LegRecord::inbound_trunk);
-        let mut taken: BTreeMap<&str, u32> = BTreeMap::new();
-        for name in out.map(|attempt| attempt.trunk.as_str()).chain(inbound_trunks) {
-            let trunk = self.find::<Trunk>(TenantId::PROVIDER, name);
-            let taken = taken.entry(name).or_default();
-            if trunk.and_then(|trunk| self.free_channels(trunk)).is_some_and(|free| free <= *taken) {
-                return Err(Refusal::TrunkFull(name.to_owned()));
-            }
-            *taken += 1;
-        }
-        Ok(())
-    }
-
     /// Checks that each PBX that the call starts to ring has a free channel.
     pub(crate) fn check_pbx_channels(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
         let new = call.attempts.values().filter(|attempt| !former.attempts.contains_key(&attempt.number));
@@ -80,6 +49,41 @@ impl State {
                     limit,
                 });
             }
+        }
+        Ok(())
+    }
+}
+
+impl Trunks {
+    /// Checks that each trunk has a free channel for a new outbound attempt or an inbound call. Emergency calls are
+    /// exempt.
+    pub(crate) fn check_trunk_channels(
+        &self,
+        common: &Common,
+        former: &Call,
+        call: &Call,
+        legs: &[LegRecord],
+    ) -> Result<(), Refusal> {
+        if common.apply_version == FIRST_APPLY_VERSION {
+            return Ok(());
+        }
+        let is_new = |attempt: &&Attempt| {
+            let known = former.attempts.get(&attempt.number);
+            attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
+        };
+        let out = call.open_outbound_attempts().filter(is_new);
+        let out = out.filter(|attempt| !common.is_emergency(call.tenant, &attempt.to.number));
+        // A leg that is added later comes from another call, which already had a channel for it.
+        let inbound_trunks =
+            legs.iter().filter(|_| former.legs.is_empty()).filter_map(LegRecord::inbound_trunk);
+        let mut taken: BTreeMap<&str, u32> = BTreeMap::new();
+        for name in out.map(|attempt| attempt.trunk.as_str()).chain(inbound_trunks) {
+            let trunk = common.find::<Trunk>(TenantId::PROVIDER, name);
+            let taken = taken.entry(name).or_default();
+            if trunk.and_then(|trunk| self.free_channels(trunk)).is_some_and(|free| free <= *taken) {
+                return Err(Refusal::TrunkFull(name.to_owned()));
+            }
+            *taken += 1;
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
-use crate::trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
+use crate::trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth, Trunks};
 
 /// The minimum number of calls from which a measure is judged.
 const MIN_SAMPLES: u32 = 10;
@@ -31,25 +31,6 @@ const SMOOTHING_FACTOR: u32 = 8;
 const TRUNK_REGISTRATION_SINCE: u16 = 3;
 
 impl State {
-    /// The trunks that are currently demoted. They rank last, except for probes.
-    pub fn demoted(&self) -> impl Iterator<Item = (&str, Demotion)> {
-        self.trunks
-            .health
-            .iter()
-            .filter_map(move |(trunk, health)| Some((trunk.as_str(), health.active_demotion()?)))
-    }
-
-    /// A trunk's recent call quality.
-    pub fn trunk_health(&self, trunk: &str) -> TrunkHealth {
-        self.trunks.health.get(trunk).copied().unwrap_or_default()
-    }
-
-    /// The demotion that makes a trunk rank last for the next call. `None` if the trunk is healthy, or if that call is
-    /// a probe.
-    pub fn demotion_of(&self, trunk: &str, now: ClusterTime) -> Option<Demotion> {
-        self.trunks.health.get(trunk)?.active_demotion().filter(|one| now < one.until.max(one.next_probe))
-    }
-
     /// Updates trunk health with the carrier responses that are new in this version of the call.
     pub(crate) fn record_carrier_responses(&mut self, step: &mut ApplyStep<'_>, call: &Call) {
         for attempt in call.attempts.values() {
@@ -61,24 +42,51 @@ impl State {
                 && attempt.is_outbound(call.direction)
             {
                 let next = step.now.plus_ms(PROBE_MS);
-                self.update_trunk_health(step, &attempt.trunk, attempt, |health, _| health.probe_at(next));
+                self.trunks.update_trunk_health(&self.common, step, &attempt.trunk, attempt, |health, _| {
+                    health.probe_at(next)
+                });
             }
             for CarrierResponse { trunk, pdd_ms, .. } in
                 attempt.carriers.iter().filter(|one| one.is_decided()).skip(known)
             {
-                self.update_trunk_health(step, trunk, attempt, |health, _| {
+                self.trunks.update_trunk_health(&self.common, step, trunk, attempt, |health, _| {
                     health.accepted.add(pdd_ms.is_some());
                     health.pdd_ms = moving_average(health.pdd_ms, pdd_ms.unwrap_or(health.pdd_ms));
                 });
             }
         }
     }
+}
+
+impl Trunks {
+    /// The trunks that are currently demoted. They rank last, except for probes.
+    pub fn demoted(&self) -> impl Iterator<Item = (&str, Demotion)> {
+        self.health
+            .iter()
+            .filter_map(move |(trunk, health)| Some((trunk.as_str(), health.active_demotion()?)))
+    }
+
+    /// A trunk's recent call quality.
+    pub fn trunk_health(&self, trunk: &str) -> TrunkHealth {
+        self.health.get(trunk).copied().unwrap_or_default()
+    }
+
+    /// The demotion that makes a trunk rank last for the next call. `None` if the trunk is healthy, or if that call is
+    /// a probe.
+    pub fn demotion_of(&self, trunk: &str, now: ClusterTime) -> Option<Demotion> {
+        self.health.get(trunk)?.active_demotion().filter(|one| now < one.until.max(one.next_probe))
+    }
 
     /// Updates the health of the trunk that accepted an attempt, when the attempt ends.
-    pub(crate) fn record_attempt_end(&mut self, step: &mut ApplyStep<'_>, attempt: &Attempt) {
+    pub(crate) fn record_attempt_end(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        attempt: &Attempt,
+    ) {
         let Some(carried) = attempt.carriers.last().filter(|last| last.pdd_ms.is_some()) else { return };
         let now = step.now;
-        self.update_trunk_health(step, &carried.trunk, attempt, |health, expected| {
+        self.update_trunk_health(common, step, &carried.trunk, attempt, |health, expected| {
             health.probe_at(now);
             health.answered.add(attempt.answer.is_some());
             if let Some((answer, min_delay)) = attempt.answer.zip(expected.answers_after) {
@@ -94,12 +102,13 @@ impl State {
 
     fn update_trunk_health(
         &mut self,
+        common: &Common,
         step: &mut ApplyStep<'_>,
         trunk: &str,
         attempt: &Attempt,
         count: impl FnOnce(&mut TrunkHealth, &QualityThresholds),
     ) {
-        let expected = self.find::<Trunk>(TenantId::PROVIDER, trunk).map(|config| config.expected);
+        let expected = common.find::<Trunk>(TenantId::PROVIDER, trunk).map(|config| config.expected);
         let Some(expected) = expected else { return };
         let mut health = self.trunk_health(trunk);
         let demotion = health.active_demotion();
@@ -128,45 +137,50 @@ impl State {
             step.event(None, EventKind::TrunkRestored(trunk.to_owned()));
         }
         if health != self.trunk_health(trunk) {
-            self.trunks.health.insert(trunk.to_owned(), health);
+            self.health.insert(trunk.to_owned(), health);
         }
     }
 
     /// The SIP status with which a trunk's registration last failed, if the trunk registers and has not since
     /// succeeded.
-    pub fn registration_failure(&self, trunk: &str) -> Option<u16> {
-        let failure = self.trunks.health.get(trunk)?.registration_failure?;
-        self.find::<Trunk>(TenantId::PROVIDER, trunk)?.registers().then_some(failure)
+    pub fn registration_failure(&self, common: &Common, trunk: &str) -> Option<u16> {
+        let failure = self.health.get(trunk)?.registration_failure?;
+        common.find::<Trunk>(TenantId::PROVIDER, trunk)?.registers().then_some(failure)
     }
 
-    pub(crate) fn set_trunk_registration(&mut self, trunk: &str, failure: Option<u16>) -> Outcome {
-        if self.find::<Trunk>(TenantId::PROVIDER, trunk).is_none() {
+    pub(crate) fn set_trunk_registration(
+        &mut self,
+        common: &Common,
+        trunk: &str,
+        failure: Option<u16>,
+    ) -> Outcome {
+        if common.find::<Trunk>(TenantId::PROVIDER, trunk).is_none() {
             return Err(Refusal::NoSuch(format!("trunk {}", excerpt(trunk))));
         }
         let health = TrunkHealth { registration_failure: failure, ..self.trunk_health(trunk) };
-        self.trunks.health.insert(trunk.to_owned(), health);
+        self.health.insert(trunk.to_owned(), health);
         Ok(Reply::Done)
     }
 
     /// Forgets the health of a trunk that is about to be changed, if the change may cure it: its past calls went to
     /// another address, or with other credentials, formats or thresholds.
-    pub(crate) fn reset_trunk_health(&mut self, step: &mut ApplyStep<'_>, changed: &Trunk) {
-        let Some(former) = self.find::<Trunk>(TenantId::PROVIDER, &changed.name) else { return };
+    pub(crate) fn reset_trunk_health(&mut self, common: &Common, step: &mut ApplyStep<'_>, changed: &Trunk) {
+        let Some(former) = common.find::<Trunk>(TenantId::PROVIDER, &changed.name) else { return };
         let Trunk { prefixes, channels, rate_deck, weight, hours, brings, from, .. } = former.clone();
         let is_routing_only =
             Trunk { prefixes, channels, rate_deck, weight, hours, brings, from, ..changed.clone() }
                 == *former;
-        if is_routing_only || !self.replicates_trunk_registration() {
+        if is_routing_only || !common.replicates_trunk_registration() {
             return;
         }
-        if self.trunks.health.remove(&changed.name).is_some_and(|health| health.active_demotion().is_some()) {
+        if self.health.remove(&changed.name).is_some_and(|health| health.active_demotion().is_some()) {
             step.event(None, EventKind::TrunkRestored(changed.name.clone()));
         }
     }
 
     /// Drops the health record of a removed trunk.
     pub(crate) fn remove_trunk_health(&mut self, trunk: &str) {
-        self.trunks.health.remove(trunk);
+        self.health.remove(trunk);
     }
 }
 
@@ -268,7 +282,7 @@ mod tests {
             let times = (0..).map(|nth| (first + nth * rings_ms, first + (nth + 1) * rings_ms));
             ids.zip(times).flat_map(|(id, times)| ended(state, times, id, None)).collect::<Vec<_>>()
         };
-        let why = |state: &State, at| state.demotion_of("first", ClusterTime(at)).map(|one| one.why);
+        let why = |state: &State, at| state.trunks.demotion_of("first", ClusterTime(at)).map(|one| one.why);
         assert_eq!(calls(&mut state, 10..20, (19_000, 100)), ["trunk.demoted"]);
         assert_eq!(why(&state, 80_000), None);
         let probe =
@@ -289,17 +303,17 @@ mod tests {
         let refused = Some(403);
         let seen: Vec<_> = (0..10).flat_map(|id| call(&mut state, 20_000, 10 + id, refused)).collect();
         assert_eq!(seen, ["trunk.demoted"]);
-        let is_last = |state: &State, at| state.demotion_of("first", ClusterTime(at)).is_some();
+        let is_last = |state: &State, at| state.trunks.demotion_of("first", ClusterTime(at)).is_some();
         assert!(is_last(&state, 79_999) && !is_last(&state, 80_000));
         // A call that fails over to the trunk during its demotion changes nothing.
         assert!(call(&mut state, 60_000, 30, None).is_empty() && is_last(&state, 79_999));
 
         assert_eq!(call(&mut state, 81_000, 31, refused), ["trunk.demoted"]);
         assert!(is_last(&state, 200_999) && !is_last(&state, 201_000), "the demotion time doubles");
-        assert_eq!(state.demoted().count(), 1);
+        assert_eq!(state.trunks.demoted().count(), 1);
         assert!((40..42).all(|id| call(&mut state, 202_000, id, None).is_empty()));
         assert_eq!(call(&mut state, 202_000, 32, None), ["trunk.restored"]);
-        assert!(state.demoted().next().is_none() && call(&mut state, 203_000, 33, refused).is_empty());
+        assert!(state.trunks.demoted().next().is_none() && call(&mut state, 203_000, 33, refused).is_empty());
     }
 
     #[test]
@@ -335,7 +349,7 @@ mod tests {
             run(&mut state, propose(1, 100 + id, create_paid(id, one)));
             run(&mut state, propose(1, 101 + id, end_call(id.into(), CallChange::default())));
         }
-        assert_eq!(state.trunk_health("first").mos_x100, 400);
+        assert_eq!(state.trunks.trunk_health("first").mos_x100, 400);
     }
 
     #[test]

@@ -3,9 +3,10 @@
 use serde_json::{Value, json};
 
 use super::SuccessWindow;
-use crate::config::{LiveField, Trunk};
+use crate::config::{Common, LiveField, Trunk};
 use crate::ids::TenantId;
 use crate::tables::State;
+use crate::trunks::Trunks;
 
 pub(super) const FIELDS: &[LiveField] = &[
     crate::CounterpartError::field::<Trunk>(),
@@ -19,25 +20,25 @@ pub(super) const FIELDS: &[LiveField] = &[
         name: "registration_error",
         description: "Registration error. Why the last REGISTER failed, in words, or null. \
             Example: `\"The carrier does not respond.\"`.",
-        value: |state, _, name| json!(state.registration_error(name)),
+        value: |state, _, name| json!(state.trunks.registration_error(&state.common, name)),
     },
     LiveField {
         name: "accepted_percent",
         description: "Accepted calls. The percentage of the last 20 calls that the carrier accepted, or null \
             without calls. Example: `95`.",
-        value: |state, _, name| percent(state.trunk_health(name).accepted),
+        value: |state, _, name| percent(state.trunks.trunk_health(name).accepted),
     },
     LiveField {
         name: "asr_percent",
         description: "ASR. The percentage of the last 20 accepted calls that were answered, or null until such a \
             call has ended. Example: `60`.",
-        value: |state, _, name| percent(state.trunk_health(name).answered),
+        value: |state, _, name| percent(state.trunks.trunk_health(name).answered),
     },
     LiveField {
         name: "pdd_ms",
         description: "PDD. The recent average post-dial delay in ms, or null without accepted calls. Example: `1800`.",
         value: |state, _, name| {
-            let health = state.trunk_health(name);
+            let health = state.trunks.trunk_health(name);
             json!((health.accepted.successes != 0).then_some(health.pdd_ms))
         },
     },
@@ -57,10 +58,10 @@ fn registration(state: &State, name: &str) -> Option<&'static str> {
     state.find::<Trunk>(TenantId::PROVIDER, name)?.registers().then_some(status)
 }
 
-impl State {
-    /// [`State::registration_failure`] as a sentence.
-    pub fn registration_error(&self, trunk: &str) -> Option<String> {
-        Some(match self.registration_failure(trunk)? {
+impl Trunks {
+    /// [`crate::trunks::Trunks::registration_failure`] as a sentence.
+    pub fn registration_error(&self, common: &Common, trunk: &str) -> Option<String> {
+        Some(match self.registration_failure(common, trunk)? {
             408 => "The carrier does not respond.".to_owned(),
             status @ (401 | 403 | 407) => {
                 format!("The carrier refuses the user name or password (SIP {status}).")

@@ -313,34 +313,36 @@ impl Resource for Trunk {
             name: "taken_percent",
             description: "Acceptance rate. The percentage of the last 20 calls that the carrier accepted. Example: \
                 `95`.",
-            count: |state, _, name| state.trunk_health(name).accepted.percent(),
+            count: |state, _, name| state.trunks.trunk_health(name).accepted.percent(),
         },
         StatField {
             name: "answered_percent",
             description: "Answer rate. The ASR of the last 20 accepted calls, in percent; 100 before any. Example: \
                 `60`.",
-            count: |state, _, name| state.trunk_health(name).answered.percent(),
+            count: |state, _, name| state.trunks.trunk_health(name).answered.percent(),
         },
         StatField {
             name: "rings_after_ms",
             description: "Post-dial delay. The recent average time until the callee rings, in ms. Example: `1800`.",
-            count: |state, _, name| state.trunk_health(name).pdd_ms,
+            count: |state, _, name| state.trunks.trunk_health(name).pdd_ms,
         },
         StatField {
             name: "mos_x100",
             description: "MOS. The recent average mean opinion score times 100, or 0 if unknown. Example: `410`.",
-            count: |state, _, name| state.trunk_health(name).mos_x100.into(),
+            count: |state, _, name| state.trunks.trunk_health(name).mos_x100.into(),
         },
         StatField {
             name: "demoted",
             description: "Demoted. 1 while the trunk ranks last because of poor quality, else 0. Example: `0`.",
-            count: |state, _, name| state.trunk_health(name).active_demotion().is_some().into(),
+            count: |state, _, name| state.trunks.trunk_health(name).active_demotion().is_some().into(),
         },
         StatField {
             name: "registration_failure",
             description: "Registration failure. The SIP status with which the carrier refused the last REGISTER, 408 \
                 if it did not respond, or 0. Example: `0`.",
-            count: |state, _, name| state.registration_failure(name).unwrap_or(0).into(),
+            count: |state, _, name| {
+                state.trunks.registration_failure(&state.common, name).unwrap_or(0).into()
+            },
         },
     ];
     const LIVE_FIELDS: &'static [LiveField] = super::status::FIELDS;

@@ -293,7 +293,7 @@ impl RequestHandler {
         let trunk = trunk_line
             .as_ref()
             .and_then(|trunk_line| ctx.view.find::<Trunk>(TenantId::PROVIDER, &trunk_line.trunk));
-        let is_full = trunk.is_some_and(|trunk| ctx.view.free_channels(trunk) == Some(0));
+        let is_full = trunk.is_some_and(|trunk| ctx.view.trunks.free_channels(trunk) == Some(0));
         let refused = is_full.then_some(Cause::LimitReached);
         // The emergency service must get through, whatever the tenant's limits and credit are.
         let callback = routing::emergency::callback(ctx.view, user.tenant, &called);

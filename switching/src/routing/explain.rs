@@ -342,7 +342,7 @@ fn explain_trunks(
             || "has no known cost".to_owned(),
             |(currency, Money(micros))| format!("costs {currency} {} for three minutes", Money(micros)),
         );
-        let demotion = ctx.view.demotion_of(&trunk.name, ctx.now.cluster).map(|demotion| demotion.why);
+        let demotion = ctx.view.trunks.demotion_of(&trunk.name, ctx.now.cluster).map(|demotion| demotion.why);
         let why = match skip_reason {
             Some(SkipReason::Full) => "; skipped: all channels are in use",
             Some(SkipReason::Closed) => "; skipped: outside its opening hours",
@@ -353,11 +353,13 @@ fn explain_trunks(
             None => match (demotion, trunks::unavailable_reason(ctx, trunk)) {
                 (Some(why), _) => &format!("; demoted because it {}", why.as_text()),
                 (None, Some(trouble)) => &format!("; this node prefers other trunks because it {trouble}"),
-                (None, None) => {
-                    &ctx.view.registration_failure(&trunk.name).map_or_else(String::new, |status| {
+                (None, None) => &ctx
+                    .view
+                    .trunks
+                    .registration_failure(&ctx.view.common, &trunk.name)
+                    .map_or_else(String::new, |status| {
                         format!("; tried last because its registration failed with {status}")
-                    })
-                }
+                    }),
             },
         };
         steps.push(("carrier", format!("{} {cost}{why}", trunk.name)));

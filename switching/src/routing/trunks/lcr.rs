@@ -90,8 +90,8 @@ pub(crate) fn candidates<'a>(
     let rank = |candidate: &TrunkCandidate<'a>| {
         let length = Reverse(candidate.cost.and(priced).unwrap_or(candidate.prefix_length));
         let cost = candidate.cost.map(|(of, cost)| (of != currency, of, cost));
-        let is_demoted = ctx.view.demotion_of(&candidate.trunk.name, ctx.now.cluster).is_some()
-            || ctx.view.registration_failure(&candidate.trunk.name).is_some();
+        let is_demoted = ctx.view.trunks.demotion_of(&candidate.trunk.name, ctx.now.cluster).is_some()
+            || ctx.view.trunks.registration_failure(&ctx.view.common, &candidate.trunk.name).is_some();
         // For an emergency call, a trunk that does not serve the country is the last resort.
         let is_last_resort =
             is_emergency && candidate.prefix_length == 0 && !candidate.trunk.prefixes.is_empty();
@@ -150,7 +150,7 @@ fn evaluate<'a>(
     number: &str,
     charge: Option<&Charge>,
 ) -> (Option<(&'a str, Money)>, Option<SkipReason>) {
-    let is_full = ctx.view.free_channels(trunk) == Some(0);
+    let is_full = ctx.view.trunks.free_channels(trunk) == Some(0);
     let config = ctx.view.tenant(tenant);
     let is_closed =
         trunk.hours.as_ref().zip(config).is_some_and(|(hours, own)| !rating::is_open(ctx, own, hours));
