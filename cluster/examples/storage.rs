@@ -195,13 +195,13 @@ fn snapshot(directory: &Path) -> Result<String, Failed> {
     let started = Instant::now();
     let read = State::decode_snapshot(&std::fs::read(&path)?, ApplyVersion(NEWEST_APPLY_VERSION))?;
     let read_s = started.elapsed().as_secs_f64();
-    if read.registrations.bindings.len() != state.registrations.bindings.len() {
+    if read.registrations.bindings().len() != state.registrations.bindings().len() {
         return Err("the decoded snapshot differs from the state".into());
     }
     Ok(format!(
         "{{\"measure\":\"snapshot\",\"registrations\":{},\"mb\":{:.1},\"state_mb\":{},\"write_s\":{written_s:.2},\
          \"write_extra_kb\":{},\"read_s\":{read_s:.2}}}",
-        state.registrations.bindings.len(),
+        state.registrations.bindings().len(),
         std::fs::metadata(&path)?.len() as f64 / 1e6,
         held_kb.saturating_sub(before_kb) / 1000,
         written_kb.saturating_sub(held_kb),

@@ -131,7 +131,14 @@ impl State {
                 self.bind(step, *node_epoch, binding, *replaces)
             }
             Command::Unbind { node_epoch, tenant, number, key, revision, reason } => {
-                self.unbind(step, *node_epoch, &(*tenant, number.clone(), key.clone()), *revision, *reason)
+                self.registrations.unbind(
+                    &self.nodes,
+                    step,
+                    *node_epoch,
+                    &(*tenant, number.clone(), key.clone()),
+                    *revision,
+                    *reason,
+                )
             }
             Command::CreateCall { node_epoch, call, invite } => {
                 self.create_call(step, *node_epoch, call, invite.as_ref())
@@ -139,7 +146,7 @@ impl State {
             Command::MoveCall { call, epoch, to, change } => self.hand_over(step, *call, *epoch, *to, change),
             Command::Drain { node, on, reason } => self.drain(step, *node, *on, reason),
             Command::ReportAuthFailures { node_epoch, phones } => {
-                self.record_auth_failures(step, *node_epoch, phones)
+                self.registrations.record_auth_failures(&self.common, &self.nodes, step, *node_epoch, phones)
             }
             Command::SetTrunkRegistration { trunk, failure } => {
                 self.trunks.set_trunk_registration(&self.common, trunk, *failure)
@@ -151,7 +158,7 @@ impl State {
             Command::RegisterAddress(report) => {
                 crate::emergency::registration::apply_report(self, step, report)
             }
-            Command::LiftBan { address } => self.lift_ban(step, *address),
+            Command::LiftBan { address } => self.registrations.lift_ban(step, *address),
             Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry),
             Command::LiftBlock { tenant, number } => self.lift_block(step, *tenant, number),
             Command::Invoice { tenant, until, document, usage } => {

@@ -9,6 +9,7 @@ use crate::config::*;
 use crate::ids::*;
 use crate::nodes::{Nodes, ServiceAddress};
 use crate::queues::QueueStage;
+use crate::registrations::Registrations;
 use crate::tables::State;
 
 /// A violated invariant.
@@ -50,7 +51,11 @@ impl State {
         self.derived_tables_match_a_rebuild()?;
         names_are_unique(&self.common, &self.nodes)?;
         self.resources_have_an_owner()?;
-        self.bindings_have_an_extension_and_are_not_from_the_future()?;
+        bindings_have_an_extension_and_are_not_from_the_future(
+            &self.common,
+            &self.nodes,
+            &self.registrations,
+        )?;
         self.calls_and_legs_refer_to_each_other()?;
         self.calls_have_an_owner_and_a_tenant()?;
         self.times_of_calls_are_in_order()?;
@@ -104,19 +109,6 @@ impl State {
         rebuilt.rebuild_derived();
         ensure(1, rebuilt.index() == self.index(), || "the index of the configuration".to_owned())?;
         self.other_derived_table(&rebuilt).map_or(Ok(()), |table| ensure(1, false, || table.to_owned()))
-    }
-
-    /// 4: a binding is stored under its own key, its extension and node exist, and it is not from the future.
-    fn bindings_have_an_extension_and_are_not_from_the_future(&self) -> Checked {
-        for (row, binding) in self.registrations.bindings.iter() {
-            let spec = &binding.spec;
-            let own = (spec.tenant, &spec.number, &spec.key) == (row.0, &row.1, &row.2);
-            let known =
-                self.extension(row.0, &row.1).is_some() && self.nodes.records().contains_key(&spec.flow.node);
-            let past = binding.revision.0 <= self.position && binding.since <= self.time;
-            ensure(4, own && known && past, || format!("binding {row:?}"))?;
-        }
-        Ok(())
     }
 
     /// 5: a call's legs are in the leg table and refer back to the call, and every leg has a call.
@@ -174,7 +166,7 @@ impl State {
         ensure(9, self.nodes.windows().len() <= WINDOWS_MAX, || "windows".to_owned())?;
         ensure(9, self.config().tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
         let clients = self.nodes.idempotency().len().saturating_sub(*self.nodes.node_keys());
-        ensure(9, self.registrations.failures.len() <= AUTH_FAILURES_MAX, || {
+        ensure(9, self.registrations.failures().len() <= AUTH_FAILURES_MAX, || {
             "failed authentications".to_owned()
         })?;
         ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
@@ -213,6 +205,23 @@ fn names_are_unique(common: &Common, nodes: &Nodes) -> Checked {
     ensure(2, names.len() == nodes.records().len(), || "duplicate node name".to_owned())?;
     let last = ids.last().copied().unwrap_or_default();
     ensure(2, last <= common.last_tenant, || format!("tenant {last}"))
+}
+
+/// 4: a binding is stored under its own key, its extension and node exist, and it is not from the future.
+fn bindings_have_an_extension_and_are_not_from_the_future(
+    common: &Common,
+    nodes: &Nodes,
+    registrations: &Registrations,
+) -> Checked {
+    for (row, binding) in registrations.bindings().iter() {
+        let spec = &binding.spec;
+        let own = (spec.tenant, &spec.number, &spec.key) == (row.0, &row.1, &row.2);
+        let known =
+            common.extension(row.0, &row.1).is_some() && nodes.records().contains_key(&spec.flow.node);
+        let past = binding.revision.0 <= common.position && binding.since <= common.time;
+        ensure(4, own && known && past, || format!("binding {row:?}"))?;
+    }
+    Ok(())
 }
 
 /// 8: a window has no outcome below its low-water mark, and stays within its size limit.

@@ -105,7 +105,8 @@ impl State {
     /// Since when calls can reach an extension: by a binding, a push binding or Teams. `None` if they cannot.
     pub(crate) fn reachable_since(&self, tenant: TenantId, number: &str) -> Option<ClusterTime> {
         let asleep = self.push_bindings_of(tenant, number).map(|one| &one.last);
-        let since = self.bindings_of(tenant, number).chain(asleep).map(|binding| binding.since).min();
+        let since =
+            self.registrations.bindings_of(tenant, number).chain(asleep).map(|binding| binding.since).min();
         let is_teams_user = || {
             self.extension(tenant, number).is_some_and(|one| !one.teams_number.is_empty())
                 && self.teams_trunks(tenant).next().is_some()
@@ -161,7 +162,7 @@ impl State {
         let is_former =
             |one: &PushBinding| one.address == *address && !one.last.spec.key.is_same_phone(&spec.key);
         for row in self.remove_push_bindings(spec.tenant, Some(&spec.number), is_former) {
-            self.drop_binding(step, &row, UnbindReason::Unregistered);
+            self.registrations.drop_binding(&self.nodes, step, &row, UnbindReason::Unregistered);
         }
     }
 

@@ -13,7 +13,8 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use crate::ids::{ClusterTime, NodeId, TenantId};
-use crate::tables::{Counts, SharedRows, State, subject_tables};
+use crate::nodes::Nodes;
+use crate::tables::{Counts, SharedRows, subject_tables};
 
 pub use binding::{Binding, BindingKey, Flow, NewBinding, PhoneStatus, Transport, UnbindReason};
 pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
@@ -47,50 +48,44 @@ pub(crate) fn expiry(row: &BindingRow, expires: ClusterTime) -> (ClusterTime, Te
     (expires, row.0, row.1.clone(), row.2.clone())
 }
 
-impl State {
+impl Registrations {
     /// Whether a host is banned for too many failed logins.
     pub fn is_banned(&self, host: IpAddr, now: ClusterTime) -> bool {
-        self.registrations
-            .failing_hosts
+        self.failing_hosts
             .get(&tandem_fair_slots::network(host))
             .is_some_and(|failing_host| failing_host.banned_until > now)
     }
 
     /// The number of bindings whose flow goes through a node.
     pub fn bindings_at(&self, node: NodeId) -> u32 {
-        self.registrations.per_node.get(&node).copied().unwrap_or(0)
+        self.per_node.get(&node).copied().unwrap_or(0)
     }
 
     /// The bindings of an extension, in key order.
     pub fn bindings_of(&self, tenant: TenantId, number: &str) -> impl Iterator<Item = &Binding> {
         let from = (tenant, number.to_owned(), BindingKey::Instance(String::new(), 0));
-        self.registrations
-            .bindings
+        self.bindings
             .range(from..)
             .take_while(move |((t, n, _), _)| *t == tenant && n == number)
             .map(|(_, binding)| binding)
     }
 
-    pub(crate) fn put_binding(&mut self, row: BindingRow, binding: Binding) {
+    pub(crate) fn put_binding(&mut self, nodes: &Nodes, row: BindingRow, binding: Binding) {
         let expires = binding.spec.expires;
-        self.registrations.per_node.increment(self.nodes.holder_of(&binding.spec.flow));
-        match self.registrations.bindings.insert(row.clone(), binding) {
+        self.per_node.increment(nodes.holder_of(&binding.spec.flow));
+        match self.bindings.insert(row.clone(), binding) {
             Some(former) => {
-                self.registrations.per_node.decrement(self.nodes.holder_of(&former.spec.flow));
-                self.registrations.expiries.remove(&expiry(&row, former.spec.expires));
+                self.per_node.decrement(nodes.holder_of(&former.spec.flow));
+                self.expiries.remove(&expiry(&row, former.spec.expires));
             }
-            None => self.registrations.per_tenant.increment(row.0),
+            None => self.per_tenant.increment(row.0),
         }
-        self.registrations.expiries.insert(expiry(&row, expires), ());
+        self.expiries.insert(expiry(&row, expires), ());
     }
 
     /// The exact expiries of a node's bindings are lost with it. None is later than one granted period from now.
-    pub(crate) fn shorten_bindings_at(&mut self, node: NodeId, now: ClusterTime) {
-        let held = self
-            .registrations
-            .bindings
-            .iter()
-            .filter(|(_, one)| self.nodes.holder_of(&one.spec.flow) == node);
+    pub(crate) fn shorten_bindings_at(&mut self, nodes: &Nodes, node: NodeId, now: ClusterTime) {
+        let held = self.bindings.iter().filter(|(_, one)| nodes.holder_of(&one.spec.flow) == node);
         let shortened: Vec<(BindingRow, Binding)> = held
             .filter(|(_, one)| !one.spec.flow.is_connection())
             .filter(|(_, one)| one.spec.expiry_without_refresh(now) < one.spec.expires)
@@ -98,23 +93,23 @@ impl State {
             .collect();
         for (row, mut binding) in shortened {
             binding.spec.expires = binding.spec.expiry_without_refresh(now);
-            self.put_binding(row, binding);
+            self.put_binding(nodes, row, binding);
         }
     }
 
-    pub(crate) fn take_binding(&mut self, row: &BindingRow) -> Option<Binding> {
-        let binding = self.registrations.bindings.remove(row)?;
-        self.registrations.expiries.remove(&expiry(row, binding.spec.expires));
-        self.registrations.per_tenant.decrement(row.0);
-        self.registrations.per_node.decrement(self.nodes.holder_of(&binding.spec.flow));
+    pub(crate) fn take_binding(&mut self, nodes: &Nodes, row: &BindingRow) -> Option<Binding> {
+        let binding = self.bindings.remove(row)?;
+        self.expiries.remove(&expiry(row, binding.spec.expires));
+        self.per_tenant.decrement(row.0);
+        self.per_node.decrement(nodes.holder_of(&binding.spec.flow));
         Some(Arc::unwrap_or_clone(binding))
     }
 
     /// Recounts the bindings per node, by the current holder of each flow.
-    pub(crate) fn recount_bindings(&mut self) {
-        self.registrations.per_node = OrdMap::new();
-        for binding in self.registrations.bindings.clone().values() {
-            self.registrations.per_node.increment(self.nodes.holder_of(&binding.spec.flow));
+    pub(crate) fn recount_bindings(&mut self, nodes: &Nodes) {
+        self.per_node = OrdMap::new();
+        for binding in self.bindings.clone().values() {
+            self.per_node.increment(nodes.holder_of(&binding.spec.flow));
         }
     }
 }

@@ -125,7 +125,8 @@ pub(crate) fn plan_with_login(
     if own.as_deref() != Some(source.user.party.number.as_str()) {
         return refused(403);
     }
-    let bound: Vec<&Binding> = state.bindings_of(source.user.tenant, &source.user.party.number).collect();
+    let bound: Vec<&Binding> =
+        state.registrations.bindings_of(source.user.tenant, &source.user.party.number).collect();
     match request.contacts() {
         Contacts::Star => remove_all(state, &bound, source, request),
         Contacts::List(contacts) => changes(state, &bound, now, limits, (source, login), request, &contacts),
@@ -262,7 +263,7 @@ pub(crate) fn eviction_candidates(
     user: &User,
     changes: &[Change],
 ) -> Option<(Vec<Binding>, usize)> {
-    let bound: Vec<&Binding> = state.bindings_of(user.tenant, &user.party.number).collect();
+    let bound: Vec<&Binding> = state.registrations.bindings_of(user.tenant, &user.party.number).collect();
     let added: isize = changes.iter().map(Change::adds).sum();
     let surplus = bound.len().saturating_add_signed(added).checked_sub(limits.contacts_max)?;
     let is_touched = |binding: &Binding| changes.iter().any(|change| change.id().key == binding.spec.key);

@@ -26,7 +26,9 @@ pub(crate) fn on_settings_changed(client: &Client, before: &PhoneSettings, now: 
 
 fn notify(client: &Client, phone: &OutdatedPhone) {
     let view = client.node.cluster.view();
-    for binding in view.bindings_of(phone.tenant, &phone.extension).filter(|binding| phone.has(binding)) {
+    for binding in
+        view.registrations.bindings_of(phone.tenant, &phone.extension).filter(|binding| phone.has(binding))
+    {
         let flow = &binding.spec.flow;
         if view.nodes.holder_of(flow) != client.node.id || !client.node.lease.holds() {
             continue;

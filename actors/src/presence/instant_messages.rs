@@ -36,7 +36,7 @@ pub(crate) fn deliver(client: &Client, view: &State, tenant: TenantId, number: &
 fn send(client: &Client, view: &State, tenant: TenantId, text: &InstantMessage) {
     let ctx = client.env.context(view);
     let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else { return };
-    for binding in view.phones_of(tenant, &text.to) {
+    for binding in view.registrations.phones_of(&view.nodes, tenant, &text.to) {
         let flow = binding.spec.flow.clone();
         if view.nodes.holder_of(&flow) == client.node.id
             && let Some(message) = instant_message::build_message(&ctx, text, binding, &client.product)

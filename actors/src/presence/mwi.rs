@@ -64,7 +64,9 @@ pub(crate) fn on_messages_changed(
             for wait in NOTIFY_DELAYS {
                 tokio::time::sleep(wait).await;
                 let view = mwi.client.node.cluster.view();
-                view.bindings_of(tenant, &number).for_each(|binding| notify(&mwi, &view, binding));
+                view.registrations
+                    .bindings_of(tenant, &number)
+                    .for_each(|binding| notify(&mwi, &view, binding));
             }
         });
     }
@@ -86,7 +88,7 @@ pub(crate) fn on_registered(mwi: &Arc<Mwi>, id: &BindingId, is_new: bool) {
     tokio::spawn(async move {
         tokio::time::sleep(AFTER_REGISTRATION).await;
         let view = mwi.client.node.cluster.view();
-        view.registrations.bindings.get(&row).into_iter().for_each(|binding| notify(&mwi, &view, binding));
+        view.registrations.bindings().get(&row).into_iter().for_each(|binding| notify(&mwi, &view, binding));
         instant_messages::deliver(&mwi.client, &view, row.0, &row.1);
     });
 }

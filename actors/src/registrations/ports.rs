@@ -95,7 +95,7 @@ impl RegistrationPorts {
         }
         let view = registrations.client.node.cluster.view();
         let row = (id.tenant, id.number.clone(), id.key.clone());
-        let binding = view.registrations.bindings.get(&row);
+        let binding = view.registrations.bindings().get(&row);
         let Some(binding) = binding
             .filter(|binding| view.nodes.holder_of(&binding.spec.flow) == registrations.client.node.id)
         else {

@@ -51,7 +51,7 @@ pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
 
 fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> AuthFailureList {
     let from = page.after::<AuthFailureKey>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session.view.registrations.failures.range((from, Bound::Unbounded));
+    let following = session.view.registrations.failures().range((from, Bound::Unbounded));
     let following = following.filter(|(_, one)| tenant.is_none() || one.report.tenant == tenant);
     let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
     let items = found.into_iter().map(|(_, one)| AuthFailureView::of(&session.view, one)).collect();
@@ -68,7 +68,7 @@ pub(crate) async fn bans(api: Shared, list: Listing) -> Listed {
     list.read(move |session, page| {
         let now = api.cluster.now();
         let from = page.after::<IpAddr>()?.map_or(Bound::Unbounded, Bound::Excluded);
-        let following = session.view.registrations.failing_hosts.range((from, Bound::Unbounded));
+        let following = session.view.registrations.failing_hosts().range((from, Bound::Unbounded));
         let following = following.filter(|(_, guesser)| guesser.banned_until > now);
         let (found, next_cursor) = page.paginate(following, |(address, _)| **address)?;
         let items = found.into_iter().map(|(address, guesser)| BanView::of(*address, guesser)).collect();

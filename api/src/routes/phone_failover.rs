@@ -102,7 +102,7 @@ fn sites(view: &State) -> Vec<SitePhonesView> {
         nodes_across_sites(view, 0).into_iter().map(|node| (node.site.as_str(), (0, 0))).collect();
     let bindings: Vec<&Binding> = view
         .registrations
-        .bindings
+        .bindings()
         .values()
         .filter(|binding| view.nodes.is_flow_up(&binding.spec.flow))
         .collect();

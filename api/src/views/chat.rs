@@ -55,7 +55,7 @@ impl ChatPersonView {
             ChatPresence::OnCall
         } else if of.is_dnd(now, "") {
             ChatPresence::DoNotDisturb
-        } else if state.bindings_of(tenant, &of.number).next().is_some() {
+        } else if state.registrations.bindings_of(tenant, &of.number).next().is_some() {
             ChatPresence::Online
         } else {
             ChatPresence::Offline

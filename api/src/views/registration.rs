@@ -93,7 +93,7 @@ pub(crate) fn bound_or_asleep(
     state: &State,
     from: Bound<BindingRow>,
 ) -> impl Iterator<Item = (&BindingRow, &Binding)> {
-    let (bindings, range) = (&state.registrations.bindings, (from, Bound::Unbounded));
+    let (bindings, range) = (state.registrations.bindings(), (from, Bound::Unbounded));
     let mut bound = bindings.range(range.clone()).peekable();
     let asleep = state.push.bindings.range(range).map(|(row, one)| (row, &one.last));
     let mut asleep = asleep
@@ -106,7 +106,7 @@ pub(crate) fn bound_or_asleep(
 }
 
 fn is_bound(state: &State, Binding { spec, .. }: &Binding) -> bool {
-    state.bindings_of(spec.tenant, &spec.number).any(|binding| binding.spec.key == spec.key)
+    state.registrations.bindings_of(spec.tenant, &spec.number).any(|binding| binding.spec.key == spec.key)
 }
 
 fn push_kind(state: &State, Binding { spec, .. }: &Binding) -> Option<&'static str> {

@@ -278,7 +278,7 @@ pub(crate) fn destination(view: &State, tenant: &str, number: &str) -> Option<St
 }
 
 pub(crate) fn find_binding<'a>(view: &'a State, contact: &Contact) -> Option<&'a Binding> {
-    view.registrations.bindings.get(&(acme(view), contact.extension.clone(), contact.key()))
+    view.registrations.bindings().get(&(acme(view), contact.extension.clone(), contact.key()))
 }
 
 fn acme(view: &State) -> TenantId {

@@ -207,7 +207,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         node.transfer_to_preferred_site(&mut tenure).await;
         raise_apply_version(&node, &mut raised);
         let view = node.shared.view.load();
-        let idle = view.registrations.expiries.is_empty()
+        let idle = view.registrations.expiries().is_empty()
             && view.nodes.idempotency().is_empty()
             && view.calls.active.is_empty();
         let due = if idle { node.timing.tick_idle } else { node.timing.tick };

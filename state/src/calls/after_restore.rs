@@ -45,7 +45,7 @@ fn has_phone(state: &State, tenant: TenantId, one: &ScheduledCall) -> bool {
         ScheduledTarget::Number(to) if state.extension(tenant, &one.calls).is_none() => to,
         _ => &one.calls,
     };
-    state.bindings_of(tenant, number).next().is_some()
+    state.registrations.bindings_of(tenant, number).next().is_some()
 }
 
 #[cfg(test)]

@@ -325,10 +325,15 @@ impl State {
         self.remove_push_bindings(tenant, number, |_| true);
         let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
         let here = |row: &BindingRow| row.0 == tenant && number.is_none_or(|number| row.1 == number);
-        let rows: Vec<BindingRow> =
-            self.registrations.bindings.range(first..).map(|(row, _)| row.clone()).take_while(here).collect();
+        let rows: Vec<BindingRow> = self
+            .registrations
+            .bindings()
+            .range(first..)
+            .map(|(row, _)| row.clone())
+            .take_while(here)
+            .collect();
         for row in rows {
-            self.drop_binding(step, &row, UnbindReason::Removed);
+            self.registrations.drop_binding(&self.nodes, step, &row, UnbindReason::Removed);
         }
     }
 }

@@ -31,7 +31,8 @@ impl<'a> CallingPhone<'a> {
 
     /// The phone that has registered last for an extension, or the extension alone if it has none.
     pub fn of_extension(state: &'a State, tenant: TenantId, extension: &'a str) -> CallingPhone<'a> {
-        let newest = state.bindings_of(tenant, extension).max_by_key(|binding| binding.revision);
+        let newest =
+            state.registrations.bindings_of(tenant, extension).max_by_key(|binding| binding.revision);
         newest.map_or(CallingPhone { extension, ..CallingPhone::default() }, CallingPhone::of_binding)
     }
 }

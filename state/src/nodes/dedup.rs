@@ -78,7 +78,7 @@ mod tests {
         let again = run(&mut state, propose(1, 90, bind("101", 1)));
         assert_eq!(again.outcomes, first.outcomes);
         assert_eq!((again.events, again.archive), (vec![], vec![]));
-        assert_eq!(state.registrations.bindings.len(), 1);
+        assert_eq!(state.registrations.bindings().len(), 1);
     }
 
     #[test]
@@ -102,7 +102,7 @@ mod tests {
             assert_eq!(outcome, [Err(Refusal::OutcomeForgotten)]);
         }
         assert_eq!(run(&mut state, propose(1, 94, Command::Tick)).outcomes, [Ok(Reply::Done)]);
-        assert_eq!(state.registrations.bindings.len(), 1);
+        assert_eq!(state.registrations.bindings().len(), 1);
     }
 
     #[test]

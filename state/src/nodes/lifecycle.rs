@@ -8,9 +8,9 @@ use crate::apply::ApplyStep;
 use crate::bounds::{HOST_MAX, NAME_MAX, NODES_MAX, check_non_blank_len, invalid};
 use crate::event::EventKind;
 use crate::ids::*;
-use crate::nodes::NodeRecord;
+use crate::nodes::{NodeRecord, Nodes};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::{Binding, Flow, UnbindReason};
+use crate::registrations::{Binding, Flow, Registrations, UnbindReason};
 use crate::tables::State;
 
 impl State {
@@ -54,7 +54,7 @@ impl State {
         self.on_node_lost(step, node, at, false, |_| true);
         // End the calls that still await a takeover: no node can take them.
         self.end_calls(step, node, at);
-        self.remove_addresses(node);
+        self.nodes.remove_addresses(&mut self.registrations, node);
         self.nodes.records.remove(&node);
         self.nodes.leases.remove(&node);
         self.nodes.close_window(node);
@@ -72,25 +72,28 @@ impl State {
         exit_confirmed: bool,
         is_lost: impl Fn(&Flow) -> bool,
     ) {
-        self.shorten_bindings_at(node, step.now);
-        self.fail_over_addresses(step, node);
+        self.registrations.shorten_bindings_at(&self.nodes, node, step.now);
+        self.nodes.fail_over_addresses(&mut self.registrations, step, node);
         let lost = |binding: &Binding| binding.spec.flow.node == node && is_lost(&binding.spec.flow);
         self.move_legs_to_other_flows(node, &lost);
         self.fail_over_calls(step, node, at, exit_confirmed);
-        self.remove_bindings(step, UnbindReason::ConnectionLost, lost);
+        self.nodes.remove_bindings(&mut self.registrations, step, UnbindReason::ConnectionLost, lost);
     }
+}
 
+impl Nodes {
     /// Removes all bindings that match `is_lost`. Scans the whole table.
     fn remove_bindings(
-        &mut self,
+        &self,
+        registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         reason: UnbindReason,
         is_lost: impl Fn(&Binding) -> bool,
     ) {
-        let lost = self.registrations.bindings.iter().filter(|(_, binding)| is_lost(binding));
+        let lost = registrations.bindings().iter().filter(|(_, binding)| is_lost(binding));
         let keys: Vec<_> = lost.map(|(key, _)| key.clone()).collect();
         for key in keys {
-            self.drop_binding(step, &key, reason);
+            registrations.drop_binding(self, step, &key, reason);
         }
     }
 }
@@ -164,7 +167,7 @@ mod tests {
         assert_eq!((cdrs.len(), cdrs[0].cause, cdrs[0].node), (1, Cause::NodeLost, NodeId(1)));
         assert_eq!(state.calls.active.keys().collect::<Vec<_>>(), [&CallId(2)]);
         assert_eq!(
-            state.registrations.bindings.values().map(|b| b.spec.number.as_str()).collect::<Vec<_>>(),
+            state.registrations.bindings().values().map(|b| b.spec.number.as_str()).collect::<Vec<_>>(),
             ["101"]
         );
     }
@@ -229,7 +232,7 @@ mod tests {
         let applied = run(&mut state, propose(2, 90, Command::NodeRemoved { node: NodeId(1) }));
         let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
         assert_eq!(names, ["call.ended", "registration.removed", "node.removed"]);
-        assert!(state.calls.active.is_empty() && state.registrations.bindings.is_empty());
+        assert!(state.calls.active.is_empty() && state.registrations.bindings().is_empty());
         assert_eq!(run(&mut state, restarted(1, 9)).outcomes, [Err(Refusal::StaleIncarnation)]);
         let again = run(&mut state, propose(2, 91, Command::NodeRemoved { node: NodeId(1) })).outcomes;
         assert!(matches!(again[0], Err(Refusal::Invalid { .. })));

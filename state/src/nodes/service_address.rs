@@ -12,6 +12,7 @@ use crate::event::{AddressMove, EventKind};
 use crate::ids::*;
 use crate::nodes::{NodeRecord, Nodes, ServiceAddress};
 use crate::outcome::{Outcome, Refusal, Reply};
+use crate::registrations::Registrations;
 use crate::tables::State;
 
 impl State {
@@ -52,7 +53,7 @@ impl State {
                 self.nodes.move_address(step, address, node);
             }
         }
-        self.recount_bindings();
+        self.registrations.recount_bindings(&self.nodes);
         step.event(None, EventKind::NodeServing(node));
         Ok(Reply::Done)
     }
@@ -73,7 +74,7 @@ impl State {
             }
         }
         if !held.is_empty() {
-            self.recount_bindings();
+            self.registrations.recount_bindings(&self.nodes);
         }
     }
 
@@ -85,43 +86,48 @@ impl State {
                 self.nodes.move_address(step, address, node);
             }
         }
-        self.recount_bindings();
+        self.registrations.recount_bindings(&self.nodes);
     }
 
     fn is_node_draining(&self, node: NodeId) -> bool {
         let is_draining = self.nodes.records.get(&node).is_some_and(|record| record.draining);
         is_draining && !self.calls.active.values().any(|call| call.owner == node)
     }
+}
 
+impl Nodes {
     /// Fails over the addresses that a lost node held. If the site has no candidate, they wait for the next node that
     /// starts serving.
-    pub(crate) fn fail_over_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
-        let held = self.nodes.addresses_where(|_, known| known.holder == node);
+    pub(crate) fn fail_over_addresses(
+        &mut self,
+        registrations: &mut Registrations,
+        step: &mut ApplyStep<'_>,
+        node: NodeId,
+    ) {
+        let held = self.addresses_where(|_, known| known.holder == node);
         for address in &held {
-            if let Some(successor) = self.nodes.address_successor(*address, node) {
-                self.nodes.move_address(step, *address, successor);
+            if let Some(successor) = self.address_successor(*address, node) {
+                self.move_address(step, *address, successor);
             }
         }
         if !held.is_empty() {
-            self.recount_bindings();
+            registrations.recount_bindings(self);
         }
     }
 
     /// Deletes the addresses of a removed node, and returns those that it held for others to their homes.
-    pub(crate) fn remove_addresses(&mut self, node: NodeId) {
-        for address in self.nodes.addresses_where(|_, known| known.home == node) {
-            self.nodes.service_addresses.remove(&address);
+    pub(crate) fn remove_addresses(&mut self, registrations: &mut Registrations, node: NodeId) {
+        for address in self.addresses_where(|_, known| known.home == node) {
+            self.service_addresses.remove(&address);
         }
-        for address in self.nodes.addresses_where(|_, known| known.holder == node) {
-            if let Some(known) = self.nodes.service_addresses.get_mut(&address) {
+        for address in self.addresses_where(|_, known| known.holder == node) {
+            if let Some(known) = self.service_addresses.get_mut(&address) {
                 known.holder = known.home;
             }
         }
-        self.recount_bindings();
+        registrations.recount_bindings(self);
     }
-}
 
-impl Nodes {
     /// Selects the next holder among the live nodes of the address's site that have service addresses. Prefers a node
     /// that is not draining, then the home node, then the node that holds the fewest.
     fn address_successor(&self, address: IpAddr, lost: NodeId) -> Option<NodeId> {
@@ -278,17 +284,17 @@ mod tests {
             propose(node, 80 + u64::from(cseq), Command::Bind { node_epoch, binding, replaces })
         };
         assert!(run(&mut state, by_address(1, 1, None)).outcomes[0].is_ok());
-        let before = state.registrations.bindings.clone();
+        let before = state.registrations.bindings().clone();
         run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
         assert_eq!(
             (
-                state.registrations.bindings.clone(),
-                state.bindings_at(NodeId(1)),
-                state.bindings_at(NodeId(2))
+                state.registrations.bindings().clone(),
+                state.registrations.bindings_at(NodeId(1)),
+                state.registrations.bindings_at(NodeId(2))
             ),
             (before, 0, 1)
         );
-        let revision = state.registrations.bindings.values().next().unwrap().revision;
+        let revision = state.registrations.bindings().values().next().unwrap().revision;
         assert!(
             run(&mut state, by_address(2, 2, Some(revision))).outcomes[0].is_ok(),
             "the address's holder may change the binding"

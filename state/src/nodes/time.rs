@@ -11,9 +11,9 @@ use crate::tables::State;
 
 impl State {
     pub(crate) fn tick(&mut self, step: &mut ApplyStep<'_>) -> Outcome {
-        self.expire_bindings(step);
+        self.registrations.expire_bindings(&self.nodes, step);
         self.nodes.expire_keys(step);
-        self.expire_auth_failures(step);
+        self.registrations.expire_auth_failures(step);
         self.tick_queues(step);
         self.run_scheduler(step);
         self.stop_recordings_over_quota(step);
@@ -78,18 +78,18 @@ mod tests {
     fn a_tick_expires_a_binding_at_its_coarse_expiry_and_nothing_else_does() {
         let mut state = started();
         run_at(&mut state, 1000, propose(1, 90, bind("101", 1)));
-        let expires = state.registrations.bindings.values().next().unwrap().spec.expires;
-        let binding = state.registrations.bindings.values().next().unwrap().clone();
+        let expires = state.registrations.bindings().values().next().unwrap().spec.expires;
+        let binding = state.registrations.bindings().values().next().unwrap().clone();
         run_at(&mut state, expires.0 - 1, propose(1, 91, Command::Tick));
         run_at(&mut state, expires.0, propose(1, 92, Command::StepTime { to: expires }));
-        assert_eq!(state.registrations.bindings.len(), 1);
+        assert_eq!(state.registrations.bindings().len(), 1);
         let applied = run_at(&mut state, expires.0, propose(1, 93, Command::Tick));
         let kinds: Vec<EventKind> = applied.events.into_iter().map(|e| e.kind).collect();
         assert_eq!(kinds, [EventKind::RegistrationRemoved(Box::new(binding), UnbindReason::Expired)]);
         assert!(
-            state.registrations.bindings.is_empty()
-                && state.registrations.expiries.is_empty()
-                && state.registrations.per_tenant.is_empty()
+            state.registrations.bindings().is_empty()
+                && state.registrations.expiries().is_empty()
+                && state.registrations.per_tenant().is_empty()
         );
     }
 
@@ -103,9 +103,9 @@ mod tests {
             run_at(&mut state, 1_000, propose(1, 90, command));
             run_at(&mut state, 2_000, propose(2, 0, end_lease(1, 1, 1)));
             run_at(&mut state, 61_999, propose(2, 91, Command::Tick));
-            assert_eq!(state.registrations.bindings.len(), 1);
+            assert_eq!(state.registrations.bindings().len(), 1);
             run_at(&mut state, 62_000, propose(2, 92, Command::Tick));
-            assert_eq!(state.registrations.bindings.len(), usize::from(is_kept));
+            assert_eq!(state.registrations.bindings().len(), usize::from(is_kept));
         }
     }
 

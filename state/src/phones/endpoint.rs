@@ -7,7 +7,7 @@ use tandem_encoding::Record;
 use super::PhoneMetrics;
 use crate::calls::{Call, Cdr, LegDirection, LegRecord, StreamQuality};
 use crate::ids::{CallId, LegId, TenantId};
-use crate::registrations::Flow;
+use crate::registrations::{Flow, Registrations};
 use crate::tables::State;
 
 /// Audio with a lower MOS counts as poor. This is an R-factor of 70, below which many users are dissatisfied (ITU-T
@@ -104,7 +104,7 @@ impl State {
             let is_caller = call.is_callers(leg, &call.former_endpoints);
             let role = if is_caller { EndpointRole::Caller } else { EndpointRole::Former };
             if call.former_endpoints.len() < FORMER_MAX {
-                call.former_endpoints.extend(self.endpoint(call.tenant, leg, role));
+                call.former_endpoints.extend(endpoint(&self.registrations, call.tenant, leg, role));
             }
         }
     }
@@ -128,39 +128,43 @@ impl State {
                 id if id == callee => EndpointRole::Callee,
                 _ => EndpointRole::Former,
             };
-            endpoints.extend(self.endpoint(call.tenant, leg, role));
+            endpoints.extend(endpoint(&self.registrations, call.tenant, leg, role));
         }
         endpoints
     }
+}
 
-    /// `None` for a leg that only links two of the cluster's own calls.
-    fn endpoint(&self, tenant: TenantId, leg: &LegRecord, role: EndpointRole) -> Option<Endpoint> {
-        if is_loopback(&leg.flow) {
-            return None;
-        }
-        let trunk = leg.trunk.clone();
-        let carrier =
-            Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0) };
-        if !leg.trunk.is_empty() {
-            return Some(carrier);
-        }
-        let site = tandem_fair_slots::network(leg.flow.remote.ip());
-        Some(Endpoint {
-            user_agent: self.user_agent(tenant, leg).to_owned(),
-            address: (role != EndpointRole::Former).then_some(site),
-            dialog: DialogKey::of(&leg.dialog.call_id),
-            ..carrier
-        })
+/// `None` for a leg that only links two of the cluster's own calls.
+fn endpoint(
+    registrations: &Registrations,
+    tenant: TenantId,
+    leg: &LegRecord,
+    role: EndpointRole,
+) -> Option<Endpoint> {
+    if is_loopback(&leg.flow) {
+        return None;
     }
+    let trunk = leg.trunk.clone();
+    let carrier = Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0) };
+    if !leg.trunk.is_empty() {
+        return Some(carrier);
+    }
+    let site = tandem_fair_slots::network(leg.flow.remote.ip());
+    Some(Endpoint {
+        user_agent: user_agent(registrations, tenant, leg).to_owned(),
+        address: (role != EndpointRole::Former).then_some(site),
+        dialog: DialogKey::of(&leg.dialog.call_id),
+        ..carrier
+    })
+}
 
-    /// Some phones name themselves only in requests, so a callee's name may come from its registration.
-    fn user_agent<'a>(&'a self, tenant: TenantId, leg: &'a LegRecord) -> &'a str {
-        if !leg.user_agent.is_empty() {
-            return &leg.user_agent;
-        }
-        let mut bindings = self.bindings_of(tenant, &leg.party.number).map(|binding| &binding.spec);
-        bindings.find(|spec| spec.flow.remote == leg.flow.remote).map_or("", |spec| &spec.user_agent)
+/// Some phones name themselves only in requests, so a callee's name may come from its registration.
+fn user_agent<'a>(registrations: &'a Registrations, tenant: TenantId, leg: &'a LegRecord) -> &'a str {
+    if !leg.user_agent.is_empty() {
+        return &leg.user_agent;
     }
+    let mut bindings = registrations.bindings_of(tenant, &leg.party.number).map(|binding| &binding.spec);
+    bindings.find(|spec| spec.flow.remote == leg.flow.remote).map_or("", |spec| &spec.user_agent)
 }
 
 /// The caller's leg is stored before it gets its 200, so it has no time of answer.

@@ -45,7 +45,11 @@ fn address(token: &str) -> PushAddress {
 fn a_push_binding_outlives_its_binding_until_it_expires_itself() {
     let mut cluster = Cluster::new();
     cluster.register("sip:a", "one");
-    cluster.state.take_binding(&(ACME, "101".into(), BindingKey::Contact("sip:a".into()))).unwrap();
+    cluster
+        .state
+        .registrations
+        .take_binding(&cluster.state.nodes, &(ACME, "101".into(), BindingKey::Contact("sip:a".into())))
+        .unwrap();
     assert_eq!(cluster.tokens(), ["one"]);
     assert!(cluster.state.reachable_since(ACME, "101").is_some());
     cluster.state.time = cluster.state.time.plus_ms(PUSH_BINDING_MS);
@@ -57,7 +61,8 @@ fn a_token_with_a_new_contact_replaces_its_former_bindings() {
     let mut cluster = Cluster::new();
     cluster.register("sip:a", "one");
     cluster.register("sip:b", "one");
-    let keys: Vec<_> = cluster.state.bindings_of(ACME, "101").map(|one| one.spec.key.clone()).collect();
+    let keys: Vec<_> =
+        cluster.state.registrations.bindings_of(ACME, "101").map(|one| one.spec.key.clone()).collect();
     assert_eq!((cluster.tokens(), keys), (vec!["one"], vec![BindingKey::Contact("sip:b".into())]));
 }
 

@@ -6,41 +6,52 @@ use tandem_fair_slots::{format_network, network};
 
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::*;
+use crate::config::Common;
 use crate::event::EventKind;
 use crate::ids::*;
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
-use crate::tables::State;
+use crate::registrations::{
+    AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost, Registrations,
+};
 
 /// The window in which failed logins count towards [`FAILED_LOGINS_MAX`].
 const MINUTE_MS: u64 = 60_000;
 
-impl State {
+impl Registrations {
     pub(crate) fn record_auth_failures(
         &mut self,
+        common: &Common,
+        nodes: &Nodes,
         step: &mut ApplyStep<'_>,
         node_epoch: NodeEpoch,
         phones: &[AuthFailureReport],
     ) -> Outcome {
-        let node = self.nodes.acting_node(step, node_epoch)?.id;
+        let node = nodes.acting_node(step, node_epoch)?.id;
         if phones.len() > AUTH_FAILURES_PER_COMMAND_MAX {
             return Err(invalid("phones", format!("are more than {AUTH_FAILURES_PER_COMMAND_MAX}")));
         }
         for phone in phones {
-            self.record_auth_failure(step, node, phone);
+            self.record_auth_failure(common, step, node, phone);
         }
         Ok(Reply::Done)
     }
 
-    fn record_auth_failure(&mut self, step: &mut ApplyStep<'_>, node: NodeId, report: &AuthFailureReport) {
+    fn record_auth_failure(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        node: NodeId,
+        report: &AuthFailureReport,
+    ) {
         let phone = AuthFailureReport {
             user: truncate(&report.user, URI_MAX).to_owned(),
             user_agent: truncate(&report.user_agent, USER_AGENT_MAX).to_owned(),
-            tenant: report.tenant.filter(|tenant| self.tenant(*tenant).is_some()),
+            tenant: report.tenant.filter(|tenant| common.tenant(*tenant).is_some()),
             ..report.clone()
         };
         let (row, now) = ((phone.from, phone.user.clone()), step.now);
-        let former = self.registrations.failures.get(&row);
+        let former = self.failures.get(&row);
         if former.is_none_or(|former| now.since_ms(former.last) >= AUTH_FAILURE_EVENT_GAP_MS) {
             step.event(phone.tenant, EventKind::AuthFailed(Box::new(phone.clone())));
         }
@@ -49,23 +60,18 @@ impl State {
         if matches!(phone.why, AuthFailureReason::UnknownExtension | AuthFailureReason::WrongPassword) {
             self.count_failed_logins(step, phone.from, phone.count);
         }
-        if is_new && self.registrations.failures.len() >= AUTH_FAILURES_MAX {
+        if is_new && self.failures.len() >= AUTH_FAILURES_MAX {
             self.evict_oldest_auth_failures();
         }
         let report = AuthFailureReport { count: count.saturating_add(phone.count), ..phone };
-        self.registrations.failures.insert(row, AuthFailure { report, node, since, last: now });
+        self.failures.insert(row, AuthFailure { report, node, since, last: now });
     }
 
     fn count_failed_logins(&mut self, step: &mut ApplyStep<'_>, from: IpAddr, count: u32) {
         let (now, host) = (step.now, network(from));
-        let known = self
-            .registrations
-            .failing_hosts
-            .get(&host)
-            .copied()
-            .filter(|known| now.since_ms(known.since) < MINUTE_MS);
-        let banned_until =
-            self.registrations.failing_hosts.get(&host).map_or(ClusterTime(0), |known| known.banned_until);
+        let known =
+            self.failing_hosts.get(&host).copied().filter(|known| now.since_ms(known.since) < MINUTE_MS);
+        let banned_until = self.failing_hosts.get(&host).map_or(ClusterTime(0), |known| known.banned_until);
         let begun = FailingHost { failed_logins: 0, since: now, banned_until };
         let mut failing_host = known.unwrap_or(begun);
         failing_host.failed_logins = failing_host.failed_logins.saturating_add(count);
@@ -75,45 +81,38 @@ impl State {
             }
             failing_host.banned_until = now.plus_ms(BAN_MS);
         }
-        if self.registrations.failing_hosts.len() < AUTH_FAILURES_MAX
-            || self.registrations.failing_hosts.contains_key(&host)
-        {
-            self.registrations.failing_hosts.insert(host, failing_host);
+        if self.failing_hosts.len() < AUTH_FAILURES_MAX || self.failing_hosts.contains_key(&host) {
+            self.failing_hosts.insert(host, failing_host);
         }
     }
 
     /// Evicts the oldest tenth of the rows at once, because each eviction scans the whole table.
     fn evict_oldest_auth_failures(&mut self) {
         let mut all: Vec<(ClusterTime, AuthFailureKey)> =
-            self.registrations.failures.iter().map(|(row, refused)| (refused.last, row.clone())).collect();
+            self.failures.iter().map(|(row, refused)| (refused.last, row.clone())).collect();
         all.sort_unstable();
         for (_, row) in all.iter().take(AUTH_FAILURES_MAX / 10) {
-            self.registrations.failures.remove(row);
+            self.failures.remove(row);
         }
     }
 
     pub(crate) fn expire_auth_failures(&mut self, step: &mut ApplyStep<'_>) {
         let now = step.now;
-        let over: Vec<(IpAddr, bool)> = (self.registrations.failing_hosts.iter())
+        let over: Vec<(IpAddr, bool)> = (self.failing_hosts.iter())
             .filter(|(_, known)| known.banned_until <= now && now.since_ms(known.since) >= MINUTE_MS)
             .map(|(host, known)| (*host, known.banned_until > ClusterTime(0)))
             .collect();
         for (host, was_banned) in over {
-            self.registrations.failing_hosts.remove(&host);
+            self.failing_hosts.remove(&host);
             if was_banned {
                 step.event(None, EventKind::BanLifted(host));
             }
         }
         let is_old = |refused: &AuthFailure| now.since_ms(refused.last) >= AUTH_FAILURE_KEPT_MS;
-        let old: Vec<AuthFailureKey> = self
-            .registrations
-            .failures
-            .iter()
-            .filter(|(_, one)| is_old(one))
-            .map(|(row, _)| row.clone())
-            .collect();
+        let old: Vec<AuthFailureKey> =
+            self.failures.iter().filter(|(_, one)| is_old(one)).map(|(row, _)| row.clone()).collect();
         for row in old {
-            self.registrations.failures.remove(&row);
+            self.failures.remove(&row);
         }
     }
 
@@ -122,7 +121,7 @@ impl State {
             return Err(Refusal::NoSuch(format!("ban of {address}")));
         }
         let host = network(address);
-        self.registrations.failing_hosts.remove(&host);
+        self.failing_hosts.remove(&host);
         step.event(None, EventKind::BanLifted(host));
         step.effects.push(Publication::Audit(format!("lift ban {}", format_network(host))));
         Ok(Reply::Done)
@@ -135,6 +134,7 @@ mod tests {
     use crate::command::Command;
     use crate::config::{ConfigChange, DialRules, Limits, Tenant};
     use crate::fixture::*;
+    use crate::tables::State;
 
     fn phone(host: u8, user: &str, why: AuthFailureReason, count: u32) -> AuthFailureReport {
         let (tenant, user_agent) = (Some(TenantId(1)), "x".repeat(500));
@@ -185,7 +185,7 @@ mod tests {
         let denied = phone(7, "101@acme.example", AuthFailureReason::PhoneDenied, FAILED_LOGINS_MAX);
         assert_eq!(refuse(&mut state, 2_000, vec![denied]), ["registration.refused"]);
         assert_eq!(state.registrations.failures.len(), 1);
-        assert!(!state.is_banned([192, 0, 2, 7].into(), state.time));
+        assert!(!state.registrations.is_banned([192, 0, 2, 7].into(), state.time));
     }
 
     #[test]
@@ -195,9 +195,12 @@ mod tests {
         let wrong = |count| vec![phone(7, "101@acme.example", AuthFailureReason::WrongPassword, count)];
         refuse(&mut state, 2_000, wrong(FAILED_LOGINS_MAX - 1));
         refuse(&mut state, 63_000, wrong(FAILED_LOGINS_MAX - 1));
-        assert!(!state.is_banned(host, state.time), "the failures were in different minutes");
+        assert!(!state.registrations.is_banned(host, state.time), "the failures were in different minutes");
         assert_eq!(refuse(&mut state, 64_000, wrong(1)), ["ban.added"]);
-        assert!(state.is_banned(host, state.time) && !state.is_banned([192, 0, 2, 8].into(), state.time));
+        assert!(
+            state.registrations.is_banned(host, state.time)
+                && !state.registrations.is_banned([192, 0, 2, 8].into(), state.time)
+        );
         let lift = |seq| propose(1, seq, Command::LiftBan { address: host });
         assert_eq!(run(&mut state, lift(900)).events[0].kind.name(), "ban.lifted");
         assert!(matches!(run(&mut state, lift(901)).outcomes[0], Err(Refusal::NoSuch(_))));
@@ -216,11 +219,11 @@ mod tests {
             refuse(&mut state, 2_000 + u64::from(tried), vec![AuthFailureReport { from, ..wrong }]);
         }
         assert_eq!(state.registrations.failing_hosts.len(), 1);
-        assert!(state.is_banned(from("2001:db8:0:1:ffff::1"), state.time));
-        assert!(!state.is_banned(from("2001:db8:0:2::1"), state.time));
+        assert!(state.registrations.is_banned(from("2001:db8:0:1:ffff::1"), state.time));
+        assert!(!state.registrations.is_banned(from("2001:db8:0:2::1"), state.time));
         let lift = Command::LiftBan { address: from("2001:db8:0:1::9") };
         assert_eq!(run(&mut state, propose(1, 900, lift)).events[0].kind.name(), "ban.lifted");
-        assert!(!state.is_banned(from("2001:db8:0:1::1"), state.time));
+        assert!(!state.registrations.is_banned(from("2001:db8:0:1::1"), state.time));
     }
 
     #[test]

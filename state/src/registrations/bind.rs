@@ -5,8 +5,9 @@ use crate::bounds::*;
 use crate::config::Common;
 use crate::event::EventKind;
 use crate::ids::*;
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::{Binding, BindingKey, BindingRow, NewBinding, UnbindReason};
+use crate::registrations::{Binding, BindingKey, BindingRow, NewBinding, Registrations, UnbindReason};
 use crate::tables::State;
 
 impl State {
@@ -31,7 +32,7 @@ impl State {
         let former = self.registrations.bindings.get_shared(&row);
         check_binding_order(former.as_deref(), requested, replaces)?;
         if former.is_none() {
-            self.check_binding_limits(step, requested)?;
+            self.registrations.check_binding_limits(&self.common, step, requested)?;
         }
         let spec = NewBinding {
             user_agent: truncate(&requested.user_agent, USER_AGENT_MAX).to_owned(),
@@ -40,7 +41,7 @@ impl State {
         };
         let since = former.as_ref().map_or(step.now, |former| former.since);
         let binding = Binding { spec, revision: Revision(step.position), since };
-        self.put_binding(row, binding.clone());
+        self.registrations.put_binding(&self.nodes, row, binding.clone());
         self.distribute_calls(step, requested.tenant);
         match former {
             None => step.event(Some(requested.tenant), EventKind::RegistrationAdded(Box::new(binding))),
@@ -51,34 +52,48 @@ impl State {
         }
         Ok(Reply::Bound(Revision(step.position)))
     }
+}
 
+impl Registrations {
     pub(crate) fn unbind(
         &mut self,
+        nodes: &Nodes,
         step: &mut ApplyStep<'_>,
         node_epoch: NodeEpoch,
         row: &BindingRow,
         revision: Revision,
         reason: UnbindReason,
     ) -> Outcome {
-        self.nodes.acting_node(step, node_epoch)?;
-        let current = self.registrations.bindings.get(row).ok_or(Refusal::NoBinding)?.revision;
+        nodes.acting_node(step, node_epoch)?;
+        let current = self.bindings.get(row).ok_or(Refusal::NoBinding)?.revision;
         if current != revision {
             return Err(Refusal::StaleRevision { current });
         }
-        self.drop_binding(step, row, reason);
+        self.drop_binding(nodes, step, row, reason);
         Ok(Reply::Done)
     }
 
     /// Removes a binding, if it exists, and emits `registration.removed`.
-    pub(crate) fn drop_binding(&mut self, step: &mut ApplyStep<'_>, row: &BindingRow, reason: UnbindReason) {
-        if let Some(binding) = self.take_binding(row) {
+    pub(crate) fn drop_binding(
+        &mut self,
+        nodes: &Nodes,
+        step: &mut ApplyStep<'_>,
+        row: &BindingRow,
+        reason: UnbindReason,
+    ) {
+        if let Some(binding) = self.take_binding(nodes, row) {
             step.event(Some(row.0), EventKind::RegistrationRemoved(Box::new(binding), reason));
         }
     }
 
-    fn check_binding_limits(&self, step: &mut ApplyStep<'_>, requested: &NewBinding) -> Result<(), Refusal> {
-        let used = self.registrations.count_of(requested.tenant);
-        let limit = self.tenant(requested.tenant).and_then(|tenant| tenant.limits.registrations);
+    fn check_binding_limits(
+        &self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        requested: &NewBinding,
+    ) -> Result<(), Refusal> {
+        let used = self.count_of(requested.tenant);
+        let limit = common.tenant(requested.tenant).and_then(|tenant| tenant.limits.registrations);
         if let Some(limit) = limit
             && used >= limit
         {
@@ -145,22 +160,21 @@ pub(crate) fn check_binding(requested: &NewBinding) -> Result<(), Refusal> {
     Ok(())
 }
 
-impl State {
-    pub(crate) fn expire_bindings(&mut self, step: &mut ApplyStep<'_>) {
+impl Registrations {
+    pub(crate) fn expire_bindings(&mut self, nodes: &Nodes, step: &mut ApplyStep<'_>) {
         for _ in 0..EXPIRED_PER_TICK_MAX {
-            let Some(((expires, tenant, number, key), ())) = self.registrations.expiries.get_min().cloned()
-            else {
+            let Some(((expires, tenant, number, key), ())) = self.expiries.get_min().cloned() else {
                 return;
             };
             if expires > step.now {
                 return;
             }
-            match self.take_binding(&(tenant, number.clone(), key.clone())) {
+            match self.take_binding(nodes, &(tenant, number.clone(), key.clone())) {
                 Some(binding) => {
                     let removed = EventKind::RegistrationRemoved(Box::new(binding), UnbindReason::Expired);
                     step.event(Some(tenant), removed);
                 }
-                None => drop(self.registrations.expiries.remove(&(expires, tenant, number, key))),
+                None => drop(self.expiries.remove(&(expires, tenant, number, key))),
             }
         }
     }
@@ -199,7 +213,7 @@ mod tests {
         let mut state = started();
         let applied = state.apply(50, &batch(2000, vec![propose(1, 90, bind("101", 1))]));
         assert_eq!(applied.outcomes, [Ok(Reply::Bound(Revision(50)))]);
-        let binding = state.bindings_of(TenantId(1), "101").next().unwrap().clone();
+        let binding = state.registrations.bindings_of(TenantId(1), "101").next().unwrap().clone();
         assert_eq!((binding.revision, binding.since), (Revision(50), ClusterTime(2000)));
         assert_eq!(applied.events[0].kind, EventKind::RegistrationAdded(Box::new(binding)));
         assert_eq!(applied.events[0].tenant, Some(TenantId(1)));
@@ -218,7 +232,7 @@ mod tests {
             *replaces = Some(Revision(51));
         });
         let applied = state.apply(52, &batch(4000, vec![propose(1, 92, moved)]));
-        let binding = state.bindings_of(TenantId(1), "101").next().unwrap().clone();
+        let binding = state.registrations.bindings_of(TenantId(1), "101").next().unwrap().clone();
         assert_eq!(binding.since, ClusterTime(2000));
         assert_eq!(applied.events[0].kind, EventKind::RegistrationChanged(Box::new(binding)));
     }

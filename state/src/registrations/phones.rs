@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 
 use super::{Binding, BindingKey, Flow};
 use crate::ids::{LegId, NodeId, TenantId};
+use crate::nodes::Nodes;
+use crate::registrations::Registrations;
 use crate::tables::State;
 
 /// The state machine version from which a leg follows its phone's other flow.
@@ -22,9 +24,33 @@ impl Binding {
 }
 
 impl State {
+    /// Moves each leg whose flow is lost with a node to another flow of the same phone. The lost bindings are removed
+    /// next, and then nothing else relates the leg to that phone.
+    pub(crate) fn move_legs_to_other_flows(&mut self, node: NodeId, is_lost: &dyn Fn(&Binding) -> bool) {
+        if self.apply_version < OTHER_FLOW_SINCE || self.calls.legs.is_empty() {
+            return;
+        }
+        let lost = self.registrations.bindings.values().filter(|binding| is_lost(binding));
+        let others: BTreeMap<&Flow, &Flow> = lost
+            .filter_map(|binding| {
+                Some((&binding.spec.flow, self.registrations.other_flow(&self.nodes, binding, node)?))
+            })
+            .collect();
+        let legs = self.calls.legs.values();
+        let moves: Vec<(LegId, Flow)> =
+            legs.filter_map(|leg| Some((leg.id, Flow::clone(others.get(&leg.flow)?)))).collect();
+        for (id, flow) in moves {
+            if let Some(leg) = self.calls.legs.get_mut(&id) {
+                leg.flow = flow;
+            }
+        }
+    }
+}
+
+impl Registrations {
     /// One binding for each phone of an extension, in key order: the newest one whose node is up, if there is any.
-    pub fn phones_of(&self, tenant: TenantId, number: &str) -> Vec<&Binding> {
-        let rank = |binding: &Binding| (self.nodes.is_flow_up(&binding.spec.flow), binding.revision);
+    pub fn phones_of<'a>(&'a self, nodes: &'a Nodes, tenant: TenantId, number: &str) -> Vec<&'a Binding> {
+        let rank = |binding: &Binding| (nodes.is_flow_up(&binding.spec.flow), binding.revision);
         let mut phones: Vec<&Binding> = Vec::new();
         for binding in self.bindings_of(tenant, number) {
             match phones.iter_mut().find(|known| known.is_same_phone(binding)) {
@@ -36,30 +62,11 @@ impl State {
         phones
     }
 
-    /// Moves each leg whose flow is lost with a node to another flow of the same phone. The lost bindings are removed
-    /// next, and then nothing else relates the leg to that phone.
-    pub(crate) fn move_legs_to_other_flows(&mut self, node: NodeId, is_lost: &dyn Fn(&Binding) -> bool) {
-        if self.apply_version < OTHER_FLOW_SINCE || self.calls.legs.is_empty() {
-            return;
-        }
-        let lost = self.registrations.bindings.values().filter(|binding| is_lost(binding));
-        let others: BTreeMap<&Flow, &Flow> =
-            lost.filter_map(|binding| Some((&binding.spec.flow, self.other_flow(binding, node)?))).collect();
-        let legs = self.calls.legs.values();
-        let moves: Vec<(LegId, Flow)> =
-            legs.filter_map(|leg| Some((leg.id, Flow::clone(others.get(&leg.flow)?)))).collect();
-        for (id, flow) in moves {
-            if let Some(leg) = self.calls.legs.get_mut(&id) {
-                leg.flow = flow;
-            }
-        }
-    }
-
     /// The phone's newest flow at another node that is up. A proxy's flow carries many phones, so it identifies none.
-    fn other_flow(&self, lost: &Binding, node: NodeId) -> Option<&Flow> {
+    fn other_flow<'a>(&'a self, nodes: &'a Nodes, lost: &Binding, node: NodeId) -> Option<&'a Flow> {
         let is_usable = |binding: &&Binding| {
             let flow = &binding.spec.flow;
-            binding.spec.path.is_empty() && self.nodes.holder_of(flow) != node && self.nodes.is_flow_up(flow)
+            binding.spec.path.is_empty() && nodes.holder_of(flow) != node && nodes.is_flow_up(flow)
         };
         let bound = self.bindings_of(lost.spec.tenant, &lost.spec.number);
         let same = bound.filter(|binding| lost.spec.path.is_empty() && binding.is_same_phone(lost));
@@ -113,7 +120,12 @@ mod tests {
         register(&mut state, 2, "urn:a");
         register(&mut state, 2, "urn:b");
         let nodes = |state: &State| -> Vec<u64> {
-            state.phones_of(TenantId(1), "101").iter().map(|binding| binding.spec.flow.node.0).collect()
+            state
+                .registrations
+                .phones_of(&state.nodes, TenantId(1), "101")
+                .iter()
+                .map(|binding| binding.spec.flow.node.0)
+                .collect()
         };
         assert_eq!(nodes(&state), [2, 2]);
         state.nodes.leases.remove(&NodeId(2));

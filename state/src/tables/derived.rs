@@ -68,7 +68,7 @@ impl State {
         self.sms.rebuild_derived();
         self.nodes.reindex();
         self.registrations.reindex();
-        self.recount_bindings();
+        self.registrations.recount_bindings(&self.nodes);
         self.calls.reindex(&mut self.trunks);
         self.billing.clear_reservations();
         self.queues.clear_index();

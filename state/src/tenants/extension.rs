@@ -235,7 +235,7 @@ impl Resource for Extension {
         name: "registrations",
         description: "Registrations. The number of contacts that are currently registered. Example: `2`.",
         count: |state, tenant, number| {
-            u32::try_from(state.bindings_of(tenant, number).count()).unwrap_or(u32::MAX)
+            u32::try_from(state.registrations.bindings_of(tenant, number).count()).unwrap_or(u32::MAX)
         },
     }];
     const LIVE_FIELDS: &'static [LiveField] = &[

@@ -25,7 +25,7 @@ fn could_have_invited(ctx: &NodeContext<'_>, host: IpAddr, answer: &Message) -> 
         let called = answer.to().parse_uri().ok()?;
         let (tenant, _) = ctx.view.tenant_by_domain(called.host)?;
         let number = called.number()?;
-        let mut phones = ctx.view.bindings_of(tenant, &number);
+        let mut phones = ctx.view.registrations.bindings_of(tenant, &number);
         phones.any(|phone| phone.spec.flow.remote.ip() == host).then_some(())
     };
     is_phone().is_some()

@@ -207,7 +207,7 @@ fn address_moved(ctx: &NodeContext<'_>, moved: &AddressMove) -> Vec<Order> {
     let is_on_address = |binding: &&Binding| binding.spec.flow.local.ip() == moved.address;
     ctx.view
         .registrations
-        .bindings
+        .bindings()
         .values()
         .filter(is_on_address)
         .map(|binding| binding_order(ctx, binding))
@@ -224,7 +224,7 @@ fn unbound(ctx: &NodeContext<'_>, binding: &Binding, reason: UnbindReason) -> Ve
 }
 
 fn replicated_binding<'a>(view: &'a State, id: &BindingId) -> Option<&'a Binding> {
-    view.registrations.bindings.get(&(id.tenant, id.number.clone(), id.key.clone()))
+    view.registrations.bindings().get(&(id.tenant, id.number.clone(), id.key.clone()))
 }
 
 /// The call that this node loses by the event: it ended as `node_lost`, or moved to another node.
@@ -309,7 +309,7 @@ pub fn reconcile<'a>(ctx: NodeContext<'a>, running: &'a RunningMachines) -> impl
     let lost: Vec<CallId> = running.replicated_calls.iter().copied().filter(|call| !is_owned(call)).collect();
     let held = view
         .registrations
-        .bindings
+        .bindings()
         .values()
         .filter(move |binding| view.nodes.holder_of(&binding.spec.flow) == node);
     let owned = view.calls.active.values().filter(move |call| call.owner == node);

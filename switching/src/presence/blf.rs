@@ -95,10 +95,12 @@ impl BusyExtensions {
             }
         }
         let bound =
-            before.registrations.bindings.diff(&now.registrations.bindings).filter_map(|item| match item {
-                DiffItem::Add(row, _) | DiffItem::Remove(row, _) => Some((row.0, row.1.clone())),
-                DiffItem::Update { .. } => None,
-            });
+            before.registrations.bindings().diff(now.registrations.bindings()).filter_map(
+                |item| match item {
+                    DiffItem::Add(row, _) | DiffItem::Remove(row, _) => Some((row.0, row.1.clone())),
+                    DiffItem::Update { .. } => None,
+                },
+            );
         changed.extend(bound);
         if !before.config().extensions.ptr_eq(&now.config().extensions) {
             let quiet = |one: &Extension| one.is_dnd(now.time, "");
@@ -288,7 +290,7 @@ pub fn build_notify(
             )
         }
         EventPackage::Presence => {
-            let is_available = view.bindings_of(tenant, &subscription.of).next().is_some();
+            let is_available = view.registrations.bindings_of(tenant, &subscription.of).next().is_some();
             let is_connected = busy.legs(view, &extension_key).any(|leg| is_connected(view, leg));
             (
                 "presence",
@@ -341,7 +343,7 @@ pub(crate) fn contact(state: &State, subscription: &Subscription, flow: &Flow) -
 fn binding_of<'a>(state: &'a State, tenant: TenantId, subscription: &Subscription) -> Option<&'a Binding> {
     let host_port = |uri: &str| Uri::parse(uri).ok().map(|uri| (uri.host.to_ascii_lowercase(), uri.port));
     let there = host_port(&subscription.contact);
-    let bound = || state.bindings_of(tenant, &subscription.by);
+    let bound = || state.registrations.bindings_of(tenant, &subscription.by);
     let same = bound().find(|binding| there.is_some() && host_port(&binding.spec.contact) == there);
     let found = same.or_else(|| bound().max_by_key(|binding| binding.revision))?;
     // The phone may have a flow at another site.

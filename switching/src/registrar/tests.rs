@@ -43,7 +43,7 @@ fn apply_change(state: &mut State, at: u64, change: Change) -> &'static str {
 }
 
 fn keys(state: &State) -> Vec<BindingKey> {
-    state.bindings_of(TenantId(1), "101").map(|binding| binding.spec.key.clone()).collect()
+    state.registrations.bindings_of(TenantId(1), "101").map(|binding| binding.spec.key.clone()).collect()
 }
 
 fn refusal(status: u16) -> Plan {
@@ -60,7 +60,11 @@ fn several_contacts_are_several_bindings_of_one_address() {
     let mut state = state();
     assert_eq!(done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, B])), ["bind", "bind"]);
     assert_eq!(keys(&state).len(), 2);
-    assert_eq!(state.bindings_of(TenantId(2), "101").count(), 0, "the other tenant's 101 has no bindings");
+    assert_eq!(
+        state.registrations.bindings_of(TenantId(2), "101").count(),
+        0,
+        "the other tenant's 101 has no bindings"
+    );
 }
 
 #[test]
@@ -92,7 +96,7 @@ fn a_binding_notes_the_device_whose_credentials_it_has() {
     assert_eq!(done(&mut state, 2_000, &request(2)), ["refresh"], "version 2 cannot hold the device");
     state.apply_version = 3;
     assert_eq!(done(&mut state, 2_000, &request(3)), ["bind"]);
-    assert_eq!(state.bindings_of(TenantId(1), "101").next().unwrap().spec.device, MAC);
+    assert_eq!(state.registrations.bindings_of(TenantId(1), "101").next().unwrap().spec.device, MAC);
     assert_eq!(done(&mut state, 2_000, &request(4)), ["refresh"]);
     assert_eq!(done(&mut state, 2_000, &register("101", "acme.example", 5, &[A])), ["refresh"]);
 }
@@ -229,8 +233,12 @@ fn expires_0_unbinds_only_an_existing_revision() {
     let mut state = state();
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, B]));
     let leave = register("101", "acme.example", 2, &["Contact: <sip:101@192.0.2.2>;expires=0"]);
-    let revision =
-        state.bindings_of(TenantId(1), "101").find(|b| b.spec.contact.ends_with(".2")).unwrap().revision;
+    let revision = state
+        .registrations
+        .bindings_of(TenantId(1), "101")
+        .find(|b| b.spec.contact.ends_with(".2"))
+        .unwrap()
+        .revision;
     let Plan::Changes(changes) = planned(&state, 3_000, &leave) else { panic!("refused") };
     let [Change::Unbind { command, .. }] = &changes[..] else { panic!("{changes:?}") };
     assert!(matches!(**command, Command::Unbind { revision: r, .. } if r == revision));
@@ -331,8 +339,11 @@ fn the_200_lists_every_binding_with_its_remaining_lifetime() {
     let mut state = state();
     let instance = "Contact: <sip:101@192.0.2.9>;+sip.instance=\"<urn:uuid:1>\";reg-id=1";
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, instance, OUTBOUND]));
-    let bindings: Vec<_> =
-        state.bindings_of(TenantId(1), "101").map(|b| (b.clone(), ClusterTime(62_000))).collect();
+    let bindings: Vec<_> = state
+        .registrations
+        .bindings_of(TenantId(1), "101")
+        .map(|b| (b.clone(), ClusterTime(62_000)))
+        .collect();
     let values = contact_values(&bindings, ClusterTime(2_500));
     assert_eq!(
         values,

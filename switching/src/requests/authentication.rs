@@ -133,6 +133,7 @@ impl<'a> Claim<'a> {
             binding.flow.remote.ip() == from && user_agent.starts_with(&binding.user_agent)
         };
         state
+            .registrations
             .bindings_of(tenant, number)
             .any(|binding| binding.spec.uses_sha256 && is_same_phone(&binding.spec))
     }
@@ -225,7 +226,7 @@ impl Nonces<'_> {
             Contacts::Star => None,
             Contacts::List(contacts) => contacts.first().and_then(|contact| host(contact.uri)),
         };
-        state.bindings_of(tenant, &extension.number).any(|binding| {
+        state.registrations.bindings_of(tenant, &extension.number).any(|binding| {
             let is_there = contact.is_none() || host(&binding.spec.contact) == contact;
             is_there && binding.spec.flow.remote.ip() == from
         })

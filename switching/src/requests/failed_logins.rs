@@ -2,7 +2,7 @@
 //! and bans.
 //!
 //! After a few wrong passwords from one host or for one account, only one attempt per second gets a response; the rest
-//! are dropped. The replicated state counts failures across nodes and bans a host that persists ([`State::is_banned`]).
+//! are dropped. The replicated state counts failures across nodes and bans a host that persists ([`tandem_state::registrations::Registrations::is_banned`]).
 //! Two kinds of sender are exempt, whatever others do:
 //! - A registered phone. Neither devices behind the same NAT nor attacks on its account from elsewhere slow it down.
 //! - A host that has not yet failed for this account and has tried few accounts. This admits a new phone next to
@@ -74,11 +74,12 @@ enum SourceKind {
 impl LoginSource<'_> {
     fn kind(&self, state: &State) -> SourceKind {
         let Some((tenant, number)) = self.account else { return SourceKind::Unknown };
-        let seen = state.bindings_of(tenant, number).map(|binding| &binding.spec).filter_map(|spec| {
-            let is_itself = spec.flow.remote == self.from || spec.call_id == self.call_id;
-            let is_near = spec.flow.remote.ip() == self.from.ip();
-            is_near.then_some(if is_itself { SourceKind::RegisteredPhone } else { SourceKind::SameHost })
-        });
+        let seen =
+            state.registrations.bindings_of(tenant, number).map(|binding| &binding.spec).filter_map(|spec| {
+                let is_itself = spec.flow.remote == self.from || spec.call_id == self.call_id;
+                let is_near = spec.flow.remote.ip() == self.from.ip();
+                is_near.then_some(if is_itself { SourceKind::RegisteredPhone } else { SourceKind::SameHost })
+            });
         seen.min_by_key(|seen| *seen == SourceKind::SameHost).unwrap_or(SourceKind::Unknown)
     }
 
@@ -113,7 +114,7 @@ impl FailedLogins {
         match source.kind(state) {
             SourceKind::RegisteredPhone => false,
             SourceKind::SameHost => has_credentials && is_throttled(source.host_account_key()),
-            SourceKind::Unknown if state.is_banned(source.from.ip(), now.1) => true,
+            SourceKind::Unknown if state.registrations.is_banned(source.from.ip(), now.1) => true,
             SourceKind::Unknown => {
                 has_credentials
                     && (is_throttled(source.host_key())

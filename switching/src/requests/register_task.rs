@@ -47,7 +47,7 @@ pub(super) fn accepted(ctx: &NodeContext<'_>, user: &User, request: &Request, gr
         let exact = || ctx.local.exact_expiry(&BindingId::of(binding));
         granted.or_else(exact).unwrap_or(binding.spec.expires)
     };
-    let bound = ctx.view.bindings_of(user.tenant, &user.party.number);
+    let bound = ctx.view.registrations.bindings_of(user.tenant, &user.party.number);
     let mut bindings: Vec<(&Binding, ClusterTime)> = bound.map(|b| (b, expires(b))).collect();
     registrar::put_own_first(&mut bindings, |binding| {
         granted.iter().any(|(id, _)| id.key == binding.spec.key)

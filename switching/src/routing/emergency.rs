@@ -77,6 +77,7 @@ fn phone_of_invite<'a>(
         }
         // A replicated INVITE may lack its credentials.
         None => view
+            .registrations
             .bindings_of(tenant, extension)
             .find(|one| one.spec.flow.remote == flow.remote)
             .map(|one| &one.spec.device),
@@ -95,8 +96,9 @@ fn phone_in_call<'a>(view: &'a State, tenant: TenantId, extension: &'a str) -> C
     let legs = calls.flat_map(|call| &call.legs).filter_map(|leg| view.calls.legs.get(leg));
     let own = legs.filter(|leg| leg.party.number == extension && !linked_calls::is_loopback_flow(&leg.flow));
     let remotes: Vec<_> = own.map(|leg| leg.flow.remote).collect();
-    let mut bindings =
-        view.ringing_extensions(tenant, extension).flat_map(|desk| view.bindings_of(tenant, desk));
+    let mut bindings = view
+        .ringing_extensions(tenant, extension)
+        .flat_map(|desk| view.registrations.bindings_of(tenant, desk));
     let talking = bindings.find(|binding| remotes.contains(&binding.spec.flow.remote));
     talking.map_or_else(|| CallingPhone::of_extension(view, tenant, extension), CallingPhone::of_binding)
 }

@@ -43,7 +43,7 @@ pub(crate) fn is_reachable(ctx: &NodeContext<'_>, tenant: TenantId, extension: &
 fn registered(state: &State, here: &ThisNode, tenant: TenantId, number: &str) -> Vec<Target> {
     let desks: Vec<&str> = state.ringing_extensions(tenant, number).collect();
     let mut bindings: Vec<&Binding> =
-        desks.iter().copied().flat_map(|desk| state.bindings_of(tenant, desk)).collect();
+        desks.iter().copied().flat_map(|desk| state.registrations.bindings_of(tenant, desk)).collect();
     bindings.sort_by_key(|b| Reverse((state.nodes.is_flow_up(&b.spec.flow), b.spec.q_milli, b.revision)));
     let mut phones: Vec<Target> = Vec::with_capacity(bindings.len());
     let mut first_bindings: Vec<&Binding> = Vec::new();
@@ -124,8 +124,11 @@ pub fn signalling_paths(
         (flow.node != here.node || flow.is_connection() || outlives_its_node(state, flow)) && is_up(flow)
     };
     let own = Some(phone.flow.clone()).filter(lasts);
-    let bound =
-        || state.ringing_extensions(tenant, phone.number).flat_map(|desk| state.bindings_of(tenant, desk));
+    let bound = || {
+        state
+            .ringing_extensions(tenant, phone.number)
+            .flat_map(|desk| state.registrations.bindings_of(tenant, desk))
+    };
     // In a dialog, a phone adds parameters such as `ob` (RFC 5626) to the Contact that it has registered.
     let contact = Uri::parse(phone.contact).ok();
     let has_contact = |binding: &&Binding| {

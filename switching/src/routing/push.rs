@@ -75,8 +75,10 @@ fn newest_binding<'a>(state: &'a State, tenant: TenantId, push: &'a PushTarget) 
         let mut own = state.push_bindings_of(tenant, &push.number);
         own.any(|one| one.address == push.address && one.last.spec.key == binding.spec.key)
     };
-    let bindings =
-        state.bindings_of(tenant, &push.number).filter(|binding| binding.revision > push.routed_at);
+    let bindings = state
+        .registrations
+        .bindings_of(tenant, &push.number)
+        .filter(|binding| binding.revision > push.routed_at);
     bindings.filter(has_token).max_by_key(|binding| binding.revision)
 }
 

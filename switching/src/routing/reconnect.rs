@@ -39,8 +39,10 @@ fn registered_flow(
     target: &Uri<'_>,
 ) -> Option<Flow> {
     let (tenant, number) = addressee(ctx, request)?;
-    let bindings =
-        ctx.view.ringing_extensions(tenant, &number).flat_map(|desk| ctx.view.bindings_of(tenant, desk));
+    let bindings = ctx
+        .view
+        .ringing_extensions(tenant, &number)
+        .flat_map(|desk| ctx.view.registrations.bindings_of(tenant, desk));
     let likeness = |binding: &Binding| {
         let contact = Uri::parse(&binding.spec.contact).ok();
         (

@@ -46,7 +46,7 @@ pub(super) fn never_resurrect(history: &History, replicas: &[&Replica]) -> Check
         return Err(format!("{fresh} binds were accepted as new and {added} bindings were added"));
     }
     match replicas.first() {
-        Some(replica) if !replica.state.registrations.bindings.keys().eq(live.keys()) => {
+        Some(replica) if !replica.state.registrations.bindings().keys().eq(live.keys()) => {
             Err("the table and the events have different bindings".to_owned())
         }
         Some(_) | None => Ok(()),

@@ -97,7 +97,7 @@ impl Workload for Machines {
 
     fn settle(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
         self.remaining
-            .insert(view.node, (view.state.calls.active.len(), view.state.registrations.bindings.len()));
+            .insert(view.node, (view.state.calls.active.len(), view.state.registrations.bindings().len()));
         self.run(view, random)
     }
 

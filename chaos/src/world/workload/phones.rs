@@ -21,7 +21,7 @@ impl Phones {
         let (extension, phone) = (random.between(101, 100 + EXTENSIONS), random.between(1, 2));
         let key = BindingKey::Contact(format!("sip:{extension}@192.0.2.{phone}"));
         let number = extension.to_string();
-        let known = view.state.registrations.bindings.get(&(tenant, number.clone(), key.clone()));
+        let known = view.state.registrations.bindings().get(&(tenant, number.clone(), key.clone()));
         if let Some(binding) = known
             && random.chance(350)
         {

@@ -76,8 +76,8 @@ fn the_first_refusal_undoes_everything() {
     assert_eq!((applied.events.len(), applied.archive.len()), (0, 0));
     assert_eq!((&state.config, &state.index.by_name), (&before.config, &before.index.by_name));
     assert_eq!(
-        (&state.registrations.bindings, &state.index.claims),
-        (&before.registrations.bindings, &before.index.claims)
+        (state.registrations.bindings(), &state.index.claims),
+        (before.registrations.bindings(), &before.index.claims)
     );
 }
 
@@ -105,11 +105,11 @@ fn a_changed_secret_removes_the_bindings_and_a_changed_name_does_not() {
     let renamed = Extension { name: "Jane".into(), ..extension("101") };
     let put = |extension| ConfigChange::put("acme", extension);
     assert_eq!(outcome(&mut state, 90, vec![put(renamed.clone())]), configured(&["extension acme/101"]));
-    assert_eq!(state.registrations.bindings.len(), 2);
+    assert_eq!(state.registrations.bindings().len(), 2);
     let secret = Digests { md5: "e".repeat(32), ..renamed.secret.clone() };
     let applied = run(&mut state, propose(1, 91, configure(vec![put(Extension { secret, ..renamed })])));
     assert_eq!(applied.events[0].kind.name(), "registration.removed");
-    assert_eq!(state.registrations.bindings.keys().map(|row| row.1.as_str()).collect::<Vec<_>>(), ["102"]);
+    assert_eq!(state.registrations.bindings().keys().map(|row| row.1.as_str()).collect::<Vec<_>>(), ["102"]);
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn a_changed_domain_removes_the_bindings_and_frees_the_old_one() {
     run(&mut state, propose(1, 80, bind("101", 1)));
     let moved = Tenant { domain: "new.example".into(), ..tenant("acme") };
     assert_eq!(outcome(&mut state, 90, vec![ConfigChange::tenant(moved)]), configured(&["tenant acme"]));
-    assert!(state.registrations.bindings.is_empty());
+    assert!(state.registrations.bindings().is_empty());
     assert_eq!(state.tenant_by_domain("ACME.example"), None);
     assert_eq!(state.tenant_by_domain("NEW.example").unwrap().0, TenantId(1));
 }
@@ -156,7 +156,7 @@ fn removing_a_tenant_removes_its_resources_and_is_refused_during_calls() {
     let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
     assert_eq!(names, ["registration.removed", "tenant.removed"]);
     assert!(state.index.by_name.is_empty() && state.config.is_empty() && state.index.claims.is_empty());
-    assert!(state.registrations.bindings.is_empty());
+    assert!(state.registrations.bindings().is_empty());
     assert_eq!(outcome(&mut state, 93, vec![remove_tenant("acme")]), Err(Refusal::NoTenant("acme".into())));
 }
 

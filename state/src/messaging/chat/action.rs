@@ -2,6 +2,7 @@
 
 use tandem_encoding::Record;
 
+use super::phones::relay_to_phones;
 use super::{
     ConversationKey, MESSAGES_PER_MINUTE_MAX, NewMessage, PhoneBody, RATE_LIMIT, RateWindow, TEXT_BYTES_MAX,
 };
@@ -129,7 +130,9 @@ impl State {
                 self.mark_read(step, *tenant, extension, conversation, *number);
             }
             ChatAction::Delivered(tenant, id) => drop(self.take_resource::<InstantMessage>(*tenant, id)),
-            ChatAction::Relay(tenant, text) => self.relay_to_phones(*tenant, text)?,
+            ChatAction::Relay(tenant, text) => {
+                relay_to_phones(&mut self.common, &self.registrations, *tenant, text)?
+            }
         }
         Ok(Reply::Done)
     }

@@ -7,7 +7,7 @@ use crate::bounds::{INSTANT_MESSAGE_BYTES_MAX, INSTANT_MESSAGES_MAX, excerpt, in
 use crate::config::{Common, InstantMessage, Kind, Reference, Resource as _};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
-use crate::tables::State;
+use crate::registrations::Registrations;
 
 /// The messages that wait for one extension's phones. Older ones are then only in the chat.
 const WAITING_MAX: usize = 100;
@@ -25,59 +25,6 @@ pub struct PhoneBody {
     pub body: String,
 }
 
-impl State {
-    /// `seq` is the message's sequence number in the archive, which makes the IDs unique.
-    pub(super) fn queue_for_phones(
-        &mut self,
-        new: &NewMessage<'_>,
-        members: &[String],
-        seq: u64,
-        now: ClusterTime,
-    ) {
-        let Some((from, PhoneBody { content_type, body })) = phone_form(&self.common, new) else { return };
-        let is_direct = matches!(new.conversation, ConversationKey::Direct(..));
-        let is_to_self = is_direct && members.len() == 1;
-        for (index, to) in members.iter().enumerate().filter(|(_, to)| is_to_self || *to != new.from) {
-            let text = InstantMessage {
-                id: format!("{:012x}{seq:012x}{index:04x}", now.0),
-                from: from.clone(),
-                to: to.clone(),
-                time: now,
-                kind: content_type.clone(),
-                body: truncate(&body, INSTANT_MESSAGE_BYTES_MAX).to_owned(),
-                relayed: !is_direct,
-            };
-            self.queue_text(new.tenant, text);
-        }
-    }
-
-    /// Queues a notification, unless that would displace a message.
-    pub(super) fn relay_to_phones(&mut self, tenant: TenantId, text: &InstantMessage) -> Result<(), Refusal> {
-        text.check().map_err(|error| invalid(error.field, error.why))?;
-        if let Some(missing) = text.refers_to().iter().find(|party| !self.has(tenant, party)) {
-            return Err(Refusal::NoExtension(excerpt(&missing.key)));
-        }
-        if self.waiting_for_phones(tenant, &text.to).len() < WAITING_MAX {
-            self.queue_text(tenant, text.clone());
-        }
-        Ok(())
-    }
-
-    fn queue_text(&mut self, tenant: TenantId, text: InstantMessage) {
-        let waiting = self.waiting_for_phones(tenant, &text.to);
-        let displaced =
-            waiting.first().filter(|_| waiting.len() >= WAITING_MAX).map(|oldest| oldest.id.clone());
-        let is_registered = self.bindings_of(tenant, &text.to).next().is_some();
-        let limit = if is_registered { INSTANT_MESSAGES_MAX } else { OFFLINE_MAX };
-        if let Some(id) = displaced {
-            self.take_resource::<InstantMessage>(tenant, &id);
-        } else if self.config().texts.len() >= limit {
-            return;
-        }
-        self.put_resource(tenant, text);
-    }
-}
-
 impl Common {
     /// The messages that no phone of an extension has accepted yet, oldest first.
     pub fn waiting_for_phones(&self, tenant: TenantId, number: &str) -> Vec<&InstantMessage> {
@@ -85,6 +32,32 @@ impl Common {
         let texts = self.referring_to(tenant, &own).filter(|by| by.kind == Kind::InstantMessage);
         let texts = texts.filter_map(|by| self.find::<InstantMessage>(tenant, &by.key));
         texts.filter(|text| text.to == number).collect()
+    }
+}
+
+/// `seq` is the message's sequence number in the archive, which makes the IDs unique.
+pub(super) fn queue_for_phones(
+    common: &mut Common,
+    registrations: &Registrations,
+    new: &NewMessage<'_>,
+    members: &[String],
+    seq: u64,
+    now: ClusterTime,
+) {
+    let Some((from, PhoneBody { content_type, body })) = phone_form(common, new) else { return };
+    let is_direct = matches!(new.conversation, ConversationKey::Direct(..));
+    let is_to_self = is_direct && members.len() == 1;
+    for (index, to) in members.iter().enumerate().filter(|(_, to)| is_to_self || *to != new.from) {
+        let text = InstantMessage {
+            id: format!("{:012x}{seq:012x}{index:04x}", now.0),
+            from: from.clone(),
+            to: to.clone(),
+            time: now,
+            kind: content_type.clone(),
+            body: truncate(&body, INSTANT_MESSAGE_BYTES_MAX).to_owned(),
+            relayed: !is_direct,
+        };
+        queue_text(common, registrations, new.tenant, text);
     }
 }
 
@@ -104,6 +77,36 @@ fn phone_form(common: &Common, new: &NewMessage<'_>) -> Option<(String, PhoneBod
             new.is_inbound().then(|| (sip_user(remote), plain(new.text.to_owned())))
         }
     }
+}
+
+/// Queues a notification, unless that would displace a message.
+pub(super) fn relay_to_phones(
+    common: &mut Common,
+    registrations: &Registrations,
+    tenant: TenantId,
+    text: &InstantMessage,
+) -> Result<(), Refusal> {
+    text.check().map_err(|error| invalid(error.field, error.why))?;
+    if let Some(missing) = text.refers_to().iter().find(|party| !common.has(tenant, party)) {
+        return Err(Refusal::NoExtension(excerpt(&missing.key)));
+    }
+    if common.waiting_for_phones(tenant, &text.to).len() < WAITING_MAX {
+        queue_text(common, registrations, tenant, text.clone());
+    }
+    Ok(())
+}
+
+fn queue_text(common: &mut Common, registrations: &Registrations, tenant: TenantId, text: InstantMessage) {
+    let waiting = common.waiting_for_phones(tenant, &text.to);
+    let displaced = waiting.first().filter(|_| waiting.len() >= WAITING_MAX).map(|oldest| oldest.id.clone());
+    let is_registered = registrations.bindings_of(tenant, &text.to).next().is_some();
+    let limit = if is_registered { INSTANT_MESSAGES_MAX } else { OFFLINE_MAX };
+    if let Some(id) = displaced {
+        common.take_resource::<InstantMessage>(tenant, &id);
+    } else if common.config().texts.len() >= limit {
+        return;
+    }
+    common.put_resource(tenant, text);
 }
 
 /// An SMS sender as the user part of a SIP URI. An alphanumeric sender can have any characters.
@@ -129,7 +132,7 @@ mod tests {
         for to in ["101", "102"] {
             let text =
                 InstantMessage { id: to.into(), to: to.into(), relayed: true, ..InstantMessage::default() };
-            state.queue_text(acme, text);
+            queue_text(&mut state.common, &state.registrations, acme, text);
         }
         assert_eq!(["101", "102"].map(|to| state.waiting_for_phones(acme, to).len()), [1, 0]);
     }

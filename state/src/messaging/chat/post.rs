@@ -1,5 +1,6 @@
 //! Adds messages, and later changes of their delivery state, to conversations.
 
+use super::phones::queue_for_phones;
 use super::{
     CONVERSATIONS_MAX, ChatEvent, ChatEventKind, ChatMessage, ChatRecord, Conversation, ConversationKey,
     Membership, MessageId, NewMessage, SmsDetails, SmsUpdate,
@@ -34,7 +35,7 @@ impl State {
         if let Some(own) = self.chat.memberships.get_mut(&(tenant, new.from.to_owned(), key.clone())) {
             own.read = id.number;
         }
-        self.queue_for_phones(&new, &conversation.members, seq, step.now);
+        queue_for_phones(&mut self.common, &self.registrations, &new, &conversation.members, seq, step.now);
         self.chat.conversations.insert((tenant, key.clone()), conversation);
         publish_message(&self.common, step, id, new);
         Ok(id)

@@ -102,9 +102,9 @@ fn a_step_neither_extends_nor_ends_a_lease_or_a_registration() {
         cluster.step(T, TimeStep::Set, to);
         assert_eq!(cluster.state.nodes.leases[&NodeId(1)].end(), ClusterTime(to + 1_800));
         cluster.run(T + 59_000, Command::Tick);
-        assert_eq!(cluster.state.registrations.bindings.len(), 1);
+        assert_eq!(cluster.state.registrations.bindings().len(), 1);
         cluster.run(T + 60_000, Command::Tick);
-        assert!(cluster.state.registrations.bindings.is_empty());
+        assert!(cluster.state.registrations.bindings().is_empty());
     }
 }
 

@@ -58,7 +58,8 @@ fn the_token_is_stored_apart_from_the_contact_and_a_refresh_commits_nothing() {
     let mut state = state();
     assert_eq!(registers(&mut state, 1, &format!("<{APNS};transport=tcp>"), 1), Ok(2));
     assert_eq!(tokens(&state), ["00fc"]);
-    let contacts: Vec<&str> = state.bindings_of(ACME, "101").map(|one| one.spec.contact.as_str()).collect();
+    let contacts: Vec<&str> =
+        state.registrations.bindings_of(ACME, "101").map(|one| one.spec.contact.as_str()).collect();
     assert_eq!(contacts, ["sip:101@192.0.2.1;transport=tcp"]);
     assert_eq!(registers(&mut state, 2, &format!("<{APNS};transport=tcp>"), 1), Ok(0));
 }
@@ -97,7 +98,7 @@ fn an_unknown_service_or_app_gets_555_and_an_invalid_token_gets_400() {
 fn a_provider_without_push_services_keeps_the_parameters_in_the_contact() {
     let mut state = fixture::state();
     assert_eq!(registers(&mut state, 1, &format!("<{APNS}>"), 1), Ok(1));
-    assert_eq!(state.bindings_of(ACME, "101").next().unwrap().spec.contact, APNS);
+    assert_eq!(state.registrations.bindings_of(ACME, "101").next().unwrap().spec.contact, APNS);
 }
 
 #[test]

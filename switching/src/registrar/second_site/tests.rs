@@ -29,7 +29,7 @@ fn flow(node: u64) -> Flow {
 
 /// Registers 101 at a node, and returns the nodes of its bindings.
 fn register(state: &mut State, node: u64, call_id: &str, key: &BindingKey, device: &str) -> Vec<u64> {
-    let (flow, bound) = (flow(node), state.bindings_of(TenantId(1), "101").collect::<Vec<_>>());
+    let (flow, bound) = (flow(node), state.registrations.bindings_of(TenantId(1), "101").collect::<Vec<_>>());
     let key =
         Registration { key: key.clone(), call_id, flow: &flow, is_removal: false }.resolve(state, &bound);
     state.position += 1;
@@ -37,7 +37,7 @@ fn register(state: &mut State, node: u64, call_id: &str, key: &BindingKey, devic
     let spec = NewBinding { key: key.clone(), call_id, flow, device, ..fixture::binding() };
     let binding = Binding { spec, revision: Revision(state.position), since: ClusterTime(0) };
     state.registrations.bindings.insert((TenantId(1), "101".into(), key), binding);
-    state.bindings_of(TenantId(1), "101").map(|binding| binding.spec.flow.node.0).collect()
+    state.registrations.bindings_of(TenantId(1), "101").map(|binding| binding.spec.flow.node.0).collect()
 }
 
 fn identified() -> [(BindingKey, &'static str); 2] {
@@ -52,7 +52,11 @@ fn a_phone_with_an_instance_or_a_device_keeps_one_binding_at_each_site() {
         for (node, call_id) in [(WEST, "b"), (EAST, "a"), (WEST, "b"), (WEST, "rebooted"), (EAST, "too")] {
             assert_eq!(register(&mut state, node, call_id, &key, device), [EAST, WEST], "{call_id}");
         }
-        let expiring = state.bindings_of(TenantId(1), "101").cloned().zip([9_000, 60_000].map(ClusterTime));
+        let expiring = state
+            .registrations
+            .bindings_of(TenantId(1), "101")
+            .cloned()
+            .zip([9_000, 60_000].map(ClusterTime));
         let listed = contact_values(&expiring.collect::<Vec<_>>(), ClusterTime(0));
         assert!(
             matches!(&listed[..], [one] if one.contains("expires=60") && !one.contains("reg-id")),
@@ -65,7 +69,7 @@ fn a_phone_with_an_instance_or_a_device_keeps_one_binding_at_each_site() {
 fn listed_at_west(state: &State) -> Vec<String> {
     let is_own = |binding: &Binding| binding.spec.flow.node == NodeId(WEST);
     let expires = |binding: &Binding| ClusterTime(if is_own(binding) { 60_000 } else { 480_000 });
-    let bound = state.bindings_of(TenantId(1), "101");
+    let bound = state.registrations.bindings_of(TenantId(1), "101");
     let mut bindings: Vec<_> = bound.map(|binding| (binding.clone(), expires(binding))).collect();
     put_own_first(&mut bindings, is_own);
     contact_values(&bindings, ClusterTime(0))

@@ -61,7 +61,7 @@ fn action_for(
         }
         Content::Other if !is_direct => Err(415),
         Content::Typing | Content::Disposition if !is_direct => Err(200),
-        Content::Typing if state.bindings_of(tenant, &message.to).next().is_none() => Err(200),
+        Content::Typing if state.registrations.bindings_of(tenant, &message.to).next().is_none() => Err(200),
         Content::Typing | Content::Disposition | Content::Other => {
             Ok(ChatAction::Relay(tenant, message.clone()))
         }

@@ -101,7 +101,7 @@ mod tests {
             1_000,
             Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None },
         );
-        let binding = state.registrations.bindings.values().next().unwrap().clone();
+        let binding = state.registrations.bindings().values().next().unwrap().clone();
         (state, binding)
     }
 

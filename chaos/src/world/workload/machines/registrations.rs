@@ -98,7 +98,7 @@ impl Registrations {
         if std::mem::replace(&mut self.has_adopted, true) {
             return;
         }
-        for binding in view.state.registrations.bindings.values() {
+        for binding in view.state.registrations.bindings().values() {
             self.sync_binding(view, now, binding);
         }
     }
@@ -112,7 +112,7 @@ impl Registrations {
             EventKind::RegistrationRemoved(binding, _) => {
                 let id = id_of(&binding.spec);
                 let row = (id.tenant, id.number.clone(), id.key.clone());
-                if !view.state.registrations.bindings.contains_key(&row) {
+                if !view.state.registrations.bindings().contains_key(&row) {
                     self.gone(now, &id);
                 }
             }

@@ -90,7 +90,7 @@ fn an_expired_node_is_down_its_calls_end_with_its_lease_and_its_connections_are_
     assert_eq!((cdr.cause, cdr.end, cdr.billed_s), (Cause::NodeLost, ClusterTime(3_800), 2));
     assert_eq!(state.calls.active.keys().collect::<Vec<_>>(), [&CallId(2)]);
     assert_eq!(
-        state.registrations.bindings.values().map(|b| b.spec.number.as_str()).collect::<Vec<_>>(),
+        state.registrations.bindings().values().map(|b| b.spec.number.as_str()).collect::<Vec<_>>(),
         ["101"]
     );
     assert!(!lease(&state, 1).is_active && lease(&state, 2).is_active);
