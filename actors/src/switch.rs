@@ -147,7 +147,7 @@ impl Switch {
     /// be committed. Then stops the actors and closes the sockets.
     pub async fn shutdown(&self, wait: Duration) {
         self.refuse_new_work();
-        let has_calls = !self.handles.client.node.cluster.view().calls.active.is_empty();
+        let has_calls = !self.handles.client.node.cluster.view().calls.active().is_empty();
         let has_successor = has_calls && drain::drain_for_shutdown(&self.handles.calls).await;
         let until = Instant::now() + wait;
         for id in self.handles.calls.registry.ids().into_iter().filter(|_| !has_successor) {

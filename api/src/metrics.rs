@@ -16,9 +16,9 @@ pub(crate) async fn refresh(api: &Api) {
     let view = api.cluster.view();
     let own = api.cluster.node_id();
     api.cluster.refresh_gauges();
-    gauge!("tandem_state_calls").set(saturating_u32(view.calls.active.len()));
+    gauge!("tandem_state_calls").set(saturating_u32(view.calls.active().len()));
     gauge!("tandem_state_registrations").set(saturating_u32(view.registrations.bindings().len()));
-    let calls = view.calls.active.values().filter(|call| call.owner == own).count();
+    let calls = view.calls.active().values().filter(|call| call.owner == own).count();
     gauge!("tandem_node_calls").set(saturating_u32(calls));
     gauge!("tandem_node_registrations").set(view.registrations.bindings_at(own));
     gauge!("tandem_state_position").set(u32::try_from(view.position).unwrap_or(u32::MAX));

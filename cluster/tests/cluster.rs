@@ -472,7 +472,7 @@ async fn a_silent_leader_is_declared_down_and_the_election_fences_no_other_node(
     world.crash(leader);
     world.until_known("the silent node is down", lost, |view| view.nodes.records()[&lost].epoch.0 == 2).await;
     let view = world.node(survivors[0]).view();
-    assert!(!has_lease(&view, lost) && view.calls.active.is_empty());
+    assert!(!has_lease(&view, lost) && view.calls.active().is_empty());
     for at in survivors {
         let node = world.node(at);
         assert_eq!((node.node_epoch().0, node.lease().holds()), (1, true));

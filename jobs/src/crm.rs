@@ -69,10 +69,10 @@ impl Job<RemoteError> for CallLogging {
 
     fn keys(&self) -> Vec<Key> {
         let view = self.egress.cluster().view();
-        self.deferred().retain(|(_, call)| view.calls.active.contains_key(call));
+        self.deferred().retain(|(_, call)| view.calls.active().contains_key(call));
         let mut keys: BTreeSet<Key> =
             view.crms.cursors.keys().map(|name| (name.clone(), Part::Log)).collect();
-        for call in view.calls.active.values().take_while(|_| !view.config().crms.is_empty()) {
+        for call in view.calls.active().values().take_while(|_| !view.config().crms.is_empty()) {
             let due = view.all_of::<Crm>(call.tenant).filter(|crm| self.is_due(&view, crm, call));
             keys.extend(due.map(|crm| ((call.tenant, crm.name.clone()), Part::LiveEvents)));
         }
@@ -159,7 +159,7 @@ impl Client<'_> {
     ) -> Result<(), RemoteError> {
         let (tenant, crm) = (self.name.0, &self.session.connection.crm);
         let calls =
-            view.calls.active.values().filter(|call| call.tenant == tenant && job.is_due(view, crm, call));
+            view.calls.active().values().filter(|call| call.tenant == tenant && job.is_due(view, crm, call));
         for call in calls.filter_map(|call| CallFacts::of_active(view, call)).collect::<Vec<_>>() {
             if !self.is_current() {
                 break;

@@ -40,7 +40,7 @@ impl Job for Invoicing {
             due_months(&self.0.view()).map(|(tenant, month)| (tenant, month.clone())).collect();
         let (mut result, mut next_batch) = (Ok(()), Instant::now());
         for batch in due.chunks(BATCH) {
-            if !self.0.view().calls.active.is_empty() {
+            if !self.0.view().calls.active().is_empty() {
                 tokio::time::sleep_until(next_batch).await;
             }
             next_batch = Instant::now() + BATCH_PACE;

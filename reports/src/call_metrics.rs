@@ -102,7 +102,7 @@ impl CallMetrics {
         let labels = self.labels().follow(state).clone();
         let mut tenants: BTreeMap<&str, u32> = labels.tenants.all().map(|name| (name, 0)).collect();
         let mut trunks: BTreeMap<&str, u32> = labels.trunks.all().map(|name| (name, 0)).collect();
-        for call in state.calls.active.values().filter(|call| Some(call.owner) == owner) {
+        for call in state.calls.active().values().filter(|call| Some(call.owner) == owner) {
             *tenants.entry(labels.tenant(state, call.tenant)).or_default() += 1;
             channels(state, call).for_each(|trunk| *trunks.entry(labels.trunks.of(trunk)).or_default() += 1);
         }
@@ -215,7 +215,7 @@ fn answered_s(cdrs: &[&Cdr]) -> u64 {
 
 /// The trunk of each channel that a call occupies.
 fn channels<'a>(state: &'a State, call: &'a Call) -> impl Iterator<Item = &'a str> {
-    let legs = call.legs.iter().filter_map(|leg| state.calls.legs.get(leg));
+    let legs = call.legs.iter().filter_map(|leg| state.calls.legs().get(leg));
     let inbound = legs.filter(|leg| leg.direction == LegDirection::In).map(|leg| leg.trunk.as_str());
     let open = call.attempts.values().filter(|attempt| attempt.end.is_none());
     let outbound = open.filter(|attempt| attempt.by.is_some() || call.direction == CallDirection::Outbound);

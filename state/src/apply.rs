@@ -144,7 +144,9 @@ impl State {
                 self.create_call(step, *node_epoch, call, invite.as_ref())
             }
             Command::MoveCall { call, epoch, to, change } => self.hand_over(step, *call, *epoch, *to, change),
-            Command::Drain { node, on, reason } => self.drain(step, *node, *on, reason),
+            Command::Drain { node, on, reason } => {
+                self.nodes.drain(&self.calls, &mut self.registrations, step, *node, *on, reason)
+            }
             Command::ReportAuthFailures { node_epoch, phones } => {
                 self.registrations.record_auth_failures(&self.common, &self.nodes, step, *node_epoch, phones)
             }
@@ -174,7 +176,9 @@ impl State {
             Command::Moderate { tenant, room, change } => self.moderate(step, *tenant, room, change),
             Command::SetRecording { call, by, on } => self.set_recording(step, *call, by.as_deref(), *on),
             Command::OpenPeriods { periods } => self.open_periods(step, periods),
-            Command::ServeSip { node_epoch, addresses } => self.serve_sip(step, *node_epoch, addresses),
+            Command::ServeSip { node_epoch, addresses } => {
+                self.nodes.serve_sip(&self.calls, &mut self.registrations, step, *node_epoch, addresses)
+            }
             Command::Checkpoint { call, epoch, change } => self.checkpoint(step, *call, *epoch, change),
             Command::EndCall { call, epoch, change } => self.end_call(step, *call, *epoch, change),
             Command::RefuseCall { node_epoch, refused } => self.refuse_call(step, *node_epoch, refused),

@@ -24,10 +24,10 @@ pub(crate) mod scheduler;
 use imbl::OrdMap;
 
 use crate::bounds::EXTENSION_CALLS;
-use crate::config::Pbx;
+use crate::config::{Common, Pbx};
 use crate::ids::{CallId, LegId, TenantId};
 use crate::privacy::Person;
-use crate::tables::{SharedRows, State, TextKey, subject_tables};
+use crate::tables::{SharedRows, TextKey, subject_tables};
 
 pub use after_restore::hold_scheduled_calls;
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
@@ -69,11 +69,11 @@ subject_tables! {
     }
 }
 
-impl State {
+impl Calls {
     /// The number of active calls that an extension has placed, and its limit.
-    pub fn calls_placed(&self, tenant: TenantId, number: &str) -> (u32, u32) {
-        let placed = self.calls.per_extension.get(&(tenant, TextKey::from(number))).copied().unwrap_or(0);
-        let limit = self
+    pub fn calls_placed(&self, common: &Common, tenant: TenantId, number: &str) -> (u32, u32) {
+        let placed = self.per_extension.get(&(tenant, TextKey::from(number))).copied().unwrap_or(0);
+        let limit = common
             .extension(tenant, number)
             .and_then(|extension| extension.calls.or(extension.pbx.as_deref().map(Pbx::calls_max)));
         (placed, limit.unwrap_or(EXTENSION_CALLS))
@@ -81,32 +81,31 @@ impl State {
 
     /// The call that a leg belongs to.
     pub fn call_of(&self, leg: LegId) -> Option<&Call> {
-        self.calls.active.get(&self.calls.legs.get(&leg)?.call)
+        self.active.get(&self.legs.get(&leg)?.call)
     }
 
     /// The party that is in the call flow: the caller, or the party that was transferred into it.
     pub fn party_in_flow<'a>(&'a self, call: &'a Call) -> &'a Party {
-        let leg =
-            call.bridge.keys().next().filter(|_| call.is_in_flow()).and_then(|leg| self.calls.legs.get(leg));
+        let leg = call.bridge.keys().next().filter(|_| call.is_in_flow()).and_then(|leg| self.legs.get(leg));
         leg.map_or(&call.from, |leg| &leg.party)
     }
 
     /// The calls that began with an INVITE with this Call-ID. There is rarely more than one.
     pub fn calls_by_sip_call_id(&self, call_id: &str) -> impl Iterator<Item = &Call> {
         let key = TextKey::from(call_id);
-        let legs = self.calls.by_sip_call_id.range((key, LegId(0))..=(key, LegId(u128::MAX)));
+        let legs = self.by_sip_call_id.range((key, LegId(0))..=(key, LegId(u128::MAX)));
         legs.filter_map(|((_, leg), ())| self.call_of(*leg))
     }
 }
 
-impl State {
+impl Calls {
     /// Whether the person is in an active call, whose CDR and recording would come after an erasure.
     pub fn is_in_call(&self, person: &Person) -> bool {
         let has_person = |call: &Call| {
             let attempts = call.attempts.values().flat_map(|attempt| attempt.by.iter().chain([&attempt.to]));
-            let legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg)).map(|leg| &leg.party);
+            let legs = call.legs.iter().filter_map(|leg| self.legs.get(leg)).map(|leg| &leg.party);
             [&call.from, &call.to].into_iter().chain(attempts).chain(legs).any(|party| person.is_party(party))
         };
-        self.calls.active.values().any(|call| call.tenant == person.tenant && has_person(call))
+        self.active.values().any(|call| call.tenant == person.tenant && has_person(call))
     }
 }

@@ -114,7 +114,7 @@ impl State {
     }
 
     fn name_caller(&mut self, id: CallId, name: &str) -> Outcome {
-        let mut call = self.calls.active.get(&id).cloned().ok_or(Refusal::NoCall)?;
+        let mut call = self.calls.active().get(&id).cloned().ok_or(Refusal::NoCall)?;
         for leg in &call.legs {
             if let Some(leg) = self.calls.legs.get_mut(leg).filter(|leg| leg.party == call.from) {
                 name.clone_into(&mut leg.party.name);

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::bounds::*;
+use crate::calls::Calls;
 use crate::commerce::NumberState;
 use crate::config::*;
 use crate::ids::*;
@@ -56,11 +57,11 @@ impl State {
             &self.nodes,
             &self.registrations,
         )?;
-        self.calls_and_legs_refer_to_each_other()?;
-        self.calls_have_an_owner_and_a_tenant()?;
-        self.times_of_calls_are_in_order()?;
+        calls_and_legs_refer_to_each_other(&self.calls)?;
+        calls_have_an_owner_and_a_tenant(&self.common, &self.calls, &self.nodes)?;
+        times_of_calls_are_in_order(&self.common, &self.calls)?;
         windows_are_trimmed_and_bounded(&self.nodes)?;
-        self.tables_are_bounded()?;
+        tables_are_bounded(&self.common, &self.calls, &self.nodes, &self.registrations)?;
         leases_match_nodes_and_are_not_from_the_future(&self.common, &self.nodes)?;
         service_addresses_belong_to_nodes(&self.nodes)?;
         self.queue_positions_and_offers_are_unique()?;
@@ -111,78 +112,10 @@ impl State {
         self.other_derived_table(&rebuilt).map_or(Ok(()), |table| ensure(1, false, || table.to_owned()))
     }
 
-    /// 5: a call's legs are in the leg table and refer back to the call, and every leg has a call.
-    fn calls_and_legs_refer_to_each_other(&self) -> Checked {
-        let mut legs = 0;
-        for (id, call) in self.calls.active.iter() {
-            let mine = |leg: &LegId| {
-                self.calls.legs.get(leg).is_some_and(|record| record.call == *id && record.id == *leg)
-            };
-            let bridged = call.bridge.keys().all(|leg| call.legs.contains(leg));
-            ensure(5, call.id == *id && bridged && call.legs.iter().all(mine), || format!("call {id}"))?;
-            legs += call.legs.len();
-        }
-        let inside = self.calls.legs.values().filter(|leg| leg.is_own_party()).count();
-        let engaged: usize = self
-            .calls
-            .legs_per_number
-            .values()
-            .map(|legs| usize::try_from(*legs).unwrap_or(usize::MAX))
-            .sum();
-        ensure(5, inside == engaged, || format!("{inside} legs of own parties, {engaged} by number"))?;
-        ensure(5, legs == self.calls.legs.len(), || {
-            format!("{} leg rows, {legs} in calls", self.calls.legs.len())
-        })
-    }
-
-    /// 6: a call's owner and tenant exist.
-    fn calls_have_an_owner_and_a_tenant(&self) -> Checked {
-        for (id, call) in self.calls.active.iter() {
-            let known = self.nodes.records().contains_key(&call.owner) && self.tenant(call.tenant).is_some();
-            ensure(6, known, || format!("call {id}"))?;
-        }
-        Ok(())
-    }
-
-    /// 7: start, answer and end are in order, and none is in the future.
-    fn times_of_calls_are_in_order(&self) -> Checked {
-        for (id, call) in self.calls.active.iter() {
-            let answer = call.answer.unwrap_or(self.time);
-            ensure(7, call.start <= answer && answer <= self.time, || format!("call {id}"))?;
-            for (number, attempt) in &call.attempts {
-                let answer = attempt.answer.unwrap_or(attempt.start);
-                let end = attempt.end.as_ref().map_or(self.time, |end| end.at);
-                let ordered = call.start <= attempt.start && attempt.start <= answer && answer <= end;
-                let is_ok = ordered && end <= self.time && attempt.number == *number;
-                ensure(7, is_ok, || format!("attempt {number} of call {id}"))?;
-            }
-        }
-        Ok(())
-    }
-
-    /// 9: tables stay within their size limits.
-    fn tables_are_bounded(&self) -> Checked {
-        ensure(9, self.nodes.records().len() <= NODES_MAX, || "nodes".to_owned())?;
-        ensure(9, self.nodes.windows().len() <= WINDOWS_MAX, || "windows".to_owned())?;
-        ensure(9, self.config().tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
-        let clients = self.nodes.idempotency().len().saturating_sub(*self.nodes.node_keys());
-        ensure(9, self.registrations.failures().len() <= AUTH_FAILURES_MAX, || {
-            "failed authentications".to_owned()
-        })?;
-        ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
-        ensure(9, *self.nodes.node_keys() <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
-        for (id, call) in self.calls.active.iter() {
-            let attempts =
-                call.attempts.values().all(|one| (1..=ATTEMPTS_MAX).contains(&one.number) || one.is_stream());
-            ensure(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;
-        }
-        Ok(())
-    }
-
     /// 12: queue positions are unique, and no agent is offered two callers at once.
     fn queue_positions_and_offers_are_unique(&self) -> Checked {
         let (mut positions, mut offers) = (BTreeSet::new(), BTreeSet::new());
-        for call in self.calls.active.values() {
+        for call in self.calls.active().values() {
             let Some(queued) = &call.queued else { continue };
             let is_known = queued.position <= self.queues.last_position && positions.insert(queued.position);
             ensure(12, is_known, || format!("queue position {} of call {}", queued.position, call.id))?;
@@ -224,12 +157,76 @@ fn bindings_have_an_extension_and_are_not_from_the_future(
     Ok(())
 }
 
+/// 5: a call's legs are in the leg table and refer back to the call, and every leg has a call.
+fn calls_and_legs_refer_to_each_other(calls: &Calls) -> Checked {
+    let mut legs = 0;
+    for (id, call) in calls.active().iter() {
+        let mine =
+            |leg: &LegId| calls.legs().get(leg).is_some_and(|record| record.call == *id && record.id == *leg);
+        let bridged = call.bridge.keys().all(|leg| call.legs.contains(leg));
+        ensure(5, call.id == *id && bridged && call.legs.iter().all(mine), || format!("call {id}"))?;
+        legs += call.legs.len();
+    }
+    let inside = calls.legs().values().filter(|leg| leg.is_own_party()).count();
+    let engaged: usize =
+        calls.legs_per_number().values().map(|legs| usize::try_from(*legs).unwrap_or(usize::MAX)).sum();
+    ensure(5, inside == engaged, || format!("{inside} legs of own parties, {engaged} by number"))?;
+    ensure(5, legs == calls.legs().len(), || format!("{} leg rows, {legs} in calls", calls.legs().len()))
+}
+
+/// 6: a call's owner and tenant exist.
+fn calls_have_an_owner_and_a_tenant(common: &Common, calls: &Calls, nodes: &Nodes) -> Checked {
+    for (id, call) in calls.active().iter() {
+        let known = nodes.records().contains_key(&call.owner) && common.tenant(call.tenant).is_some();
+        ensure(6, known, || format!("call {id}"))?;
+    }
+    Ok(())
+}
+
+/// 7: start, answer and end are in order, and none is in the future.
+fn times_of_calls_are_in_order(common: &Common, calls: &Calls) -> Checked {
+    for (id, call) in calls.active().iter() {
+        let answer = call.answer.unwrap_or(common.time);
+        ensure(7, call.start <= answer && answer <= common.time, || format!("call {id}"))?;
+        for (number, attempt) in &call.attempts {
+            let answer = attempt.answer.unwrap_or(attempt.start);
+            let end = attempt.end.as_ref().map_or(common.time, |end| end.at);
+            let ordered = call.start <= attempt.start && attempt.start <= answer && answer <= end;
+            let is_ok = ordered && end <= common.time && attempt.number == *number;
+            ensure(7, is_ok, || format!("attempt {number} of call {id}"))?;
+        }
+    }
+    Ok(())
+}
+
 /// 8: a window has no outcome below its low-water mark, and stays within its size limit.
 fn windows_are_trimmed_and_bounded(nodes: &Nodes) -> Checked {
     for (node, window) in nodes.windows() {
         let lowest = window.outcomes.get_min().map_or(u64::MAX, |(seq, _)| *seq);
         let is_ok = lowest >= window.low_water && window.outcomes.len() <= OUTCOMES_MAX;
         ensure(8, is_ok, || format!("window of node {node}"))?;
+    }
+    Ok(())
+}
+
+/// 9: tables stay within their size limits.
+fn tables_are_bounded(
+    common: &Common,
+    calls: &Calls,
+    nodes: &Nodes,
+    registrations: &Registrations,
+) -> Checked {
+    ensure(9, nodes.records().len() <= NODES_MAX, || "nodes".to_owned())?;
+    ensure(9, nodes.windows().len() <= WINDOWS_MAX, || "windows".to_owned())?;
+    ensure(9, common.config().tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
+    let clients = nodes.idempotency().len().saturating_sub(*nodes.node_keys());
+    ensure(9, registrations.failures().len() <= AUTH_FAILURES_MAX, || "failed authentications".to_owned())?;
+    ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
+    ensure(9, *nodes.node_keys() <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
+    for (id, call) in calls.active().iter() {
+        let attempts =
+            call.attempts.values().all(|one| (1..=ATTEMPTS_MAX).contains(&one.number) || one.is_stream());
+        ensure(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The phones in calls: their models and firmware, their own quality reports, and the deny list.
 
 mod deny;
-mod endpoint;
+pub(crate) mod endpoint;
 mod model;
 mod report;
 

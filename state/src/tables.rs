@@ -98,6 +98,6 @@ impl State {
     /// The total number of rows in the larger tables.
     pub(crate) fn rows(&self) -> usize {
         let outcomes: usize = self.nodes.windows().values().map(|window| window.outcomes.len()).sum();
-        self.config().len() + self.registrations.bindings().len() + self.calls.active.len() + outcomes
+        self.config().len() + self.registrations.bindings().len() + self.calls.active().len() + outcomes
     }
 }

@@ -11,6 +11,7 @@ use imbl::OrdMap;
 use crate::config::Trunk;
 use crate::tables::{Counts, subject_tables};
 
+pub use channels::is_pbx_full;
 pub use health::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
 
 subject_tables! {

@@ -149,7 +149,7 @@ fn rejection_cause(state: &State, tenant: TenantId, extension: &Extension, from:
     if extension.refuses(from) || extension.refuses.iter().any(is_written) {
         return Some(Cause::Declined);
     }
-    let talks = || state.calls.legs_per_number.contains_key(&(tenant, extension.number.as_str().into()));
+    let talks = || state.calls.legs_per_number().contains_key(&(tenant, extension.number.as_str().into()));
     // A call that Tandem originates for the extension itself was requested, so it overrides DND.
     let is_dnd = from != extension.number && extension.is_dnd(state.time, from);
     (is_dnd || (extension.one_call && talks())).then_some(Cause::Busy)
@@ -251,7 +251,9 @@ pub fn route(
         return Err(NoRoute { to, cause: Cause::Busy });
     }
     let targets = targets_of(state, here, (tenant, extension), dialled);
-    if targets.is_empty() && state.is_pbx_full(tenant, extension, None) {
+    if targets.is_empty()
+        && tandem_state::trunks::is_pbx_full(&state.common, &state.calls, tenant, extension, None)
+    {
         return Err(NoRoute { to, cause: Cause::LimitReached });
     }
     if targets.is_empty() {

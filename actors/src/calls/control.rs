@@ -39,7 +39,7 @@ pub(crate) async fn send_to_owner(
 ) -> Result<(), CallControlError> {
     // A call that the replicated state has, but that its owner does not, is being taken over or has just ended.
     let unsettled = CallControlError::Refused(ControlRefusal::Unsettled);
-    let owner = node.cluster.view().calls.active.get(&call).map(|call| call.owner);
+    let owner = node.cluster.view().calls.active().get(&call).map(|call| call.owner);
     let owner = owner.ok_or(CallControlError::NotFound)?;
     if owner == node.id {
         return Err(unsettled);

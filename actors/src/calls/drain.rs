@@ -109,7 +109,7 @@ pub(crate) async fn drain_for_shutdown(calls: &Arc<Calls>) -> bool {
     };
     let _ = tokio::time::timeout(SHUTDOWN_DRAIN_TIMEOUT, drained).await;
     let view = calls.node.cluster.view();
-    view.successor(calls.node.id).is_some()
+    view.calls.successor(&view.nodes, calls.node.id).is_some()
 }
 
 /// When all nodes stop at once, keeps this one running until the others have ended their calls. They may reach their
@@ -117,7 +117,7 @@ pub(crate) async fn drain_for_shutdown(calls: &Arc<Calls>) -> bool {
 pub(crate) async fn wait_for_other_nodes(calls: &Calls, until: Instant) {
     let others_are_ending_calls = || {
         let view = calls.node.cluster.view();
-        view.successor(calls.node.id).is_none() && !view.calls.active.is_empty()
+        view.calls.successor(&view.nodes, calls.node.id).is_none() && !view.calls.active().is_empty()
     };
     while others_are_ending_calls() && Instant::now() < until {
         tokio::time::sleep(HANDOVER_INTERVAL).await;

@@ -31,7 +31,7 @@ pub(crate) async fn hang_up_on_owner(
     call: CallId,
     cause: Cause,
 ) -> Result<(), CallHangupError> {
-    let owner = node.cluster.view().calls.active.get(&call).map(|call| call.owner);
+    let owner = node.cluster.view().calls.active().get(&call).map(|call| call.owner);
     let owner = owner.filter(|owner| *owner != node.id).ok_or(CallHangupError::NotFound)?;
     let request = match cause {
         // Older releases understand only this request.

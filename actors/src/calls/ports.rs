@@ -106,7 +106,7 @@ impl CallPorts {
     /// Logs that the call has ended, or where it went. The view may not show a planned move yet.
     fn log_departure(&self, successor: Option<NodeId>) {
         let (call, tenant, view) = (self.call, self.tenant, self.calls.node.cluster.view());
-        let owner = view.calls.active.get(&call).map(|record| record.owner);
+        let owner = view.calls.active().get(&call).map(|record| record.owner);
         let Some(to) = owner.filter(|owner| *owner != self.calls.node.id).or(successor) else {
             return tracing::info!(%call, %tenant, "call ended");
         };
@@ -240,7 +240,7 @@ impl CallPorts {
         let (calls, media, slot) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(slot));
         tokio::spawn(async move {
             // A consultation rings before its creation is committed, so catching up alone may not find it.
-            let is_known = |leg| calls.node.cluster.view().call_of(leg).is_some();
+            let is_known = |leg| calls.node.cluster.view().calls.call_of(leg).is_some();
             let until = tokio::time::Instant::now() + CREATION_WAIT;
             while target_request.replaces_leg.is_some_and(|(_, leg)| !is_known(leg))
                 && tokio::time::Instant::now() < until

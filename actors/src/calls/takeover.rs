@@ -19,7 +19,9 @@ use crate::media::ends;
 /// exited.
 pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
     let view = calls.node.cluster.view();
-    let Some(record) = view.calls.active.get(&id).filter(|call| call.owner == calls.node.id) else { return };
+    let Some(record) = view.calls.active().get(&id).filter(|call| call.owner == calls.node.id) else {
+        return;
+    };
     if let Some(slot) = calls.call(id) {
         if slot.with(Call::epoch) == record.epoch {
             return;

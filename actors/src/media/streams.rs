@@ -66,7 +66,7 @@ pub(crate) fn sync(calls: &Arc<Calls>, id: CallId) {
     let Some(member) = calls.registry.get(&id) else { return };
     let mut guard = member.ports.streams.lock();
     let (Some(connected), view) = (guard.as_mut(), calls.node.cluster.view()) else { return };
-    let call = view.calls.active.get(&id);
+    let call = view.calls.active().get(&id);
     if call.is_some_and(|call| call.owner != calls.node.id) {
         return;
     }

@@ -133,7 +133,7 @@ pub(crate) fn name_late(calls: &Arc<Calls>, id: CallId, name: String) {
     let node = Arc::clone(&calls.node);
     tokio::spawn(async move {
         for _ in 0..COMMIT_POLLS.0 {
-            if node.cluster.view().calls.active.contains_key(&id) {
+            if node.cluster.view().calls.active().contains_key(&id) {
                 node.propose(CrmAction::NameCaller(id, name).into()).await;
                 return;
             }

@@ -64,7 +64,8 @@ pub(crate) async fn busy(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, _| {
         let (tenant, _) = session.tenant(&tenant)?;
         let view = &session.view;
-        let legs = view.calls.legs.values().filter_map(|leg| Some((leg, view.calls.active.get(&leg.call)?)));
+        let legs =
+            view.calls.legs().values().filter_map(|leg| Some((leg, view.calls.active().get(&leg.call)?)));
         let mut found: BTreeMap<&str, bool> = BTreeMap::new();
         for (leg, call) in legs.filter(|(_, call)| call.tenant == tenant) {
             if view.extension(tenant, &leg.party.number).is_some() {
@@ -176,7 +177,7 @@ const AUDIT_TRIES_MAX: u32 = 60;
 const AUDIT_RETRY: Duration = Duration::from_secs(2);
 
 fn find<'a>(state: &'a State, tenant: Option<TenantId>, id: &str) -> Result<&'a Call, Problem> {
-    let call = id.parse().ok().and_then(|id: CallId| state.calls.active.get(&id));
+    let call = id.parse().ok().and_then(|id: CallId| state.calls.active().get(&id));
     let call = call.filter(|call| tenant.is_none_or(|tenant| call.tenant == tenant));
     call.ok_or_else(|| Problem::not_found("no such active call; if it has ended, see `tandem cdrs`"))
 }
@@ -211,7 +212,7 @@ pub(super) fn find_controllable<'a>(
 }
 
 pub(super) fn involves(state: &State, call: &Call, extension: &str) -> bool {
-    let mut legs = call.legs.iter().filter_map(|leg| state.calls.legs.get(leg));
+    let mut legs = call.legs.iter().filter_map(|leg| state.calls.legs().get(leg));
     legs.any(|leg| leg.party.number == extension)
 }
 
@@ -223,7 +224,7 @@ fn page_of_calls(
 ) -> Result<List<CallView>, Problem> {
     let after: Option<CallId> = page.after::<String>()?.and_then(|id| id.parse().ok());
     let from = after.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = state.calls.active.range((from, Bound::Unbounded)).map(|(_, call)| call);
+    let following = state.calls.active().range((from, Bound::Unbounded)).map(|(_, call)| call);
     let following = following.filter(|call| tenant.is_none_or(|tenant| call.tenant == tenant));
     let following = following.filter(|call| only.is_none_or(|extension| involves(state, call, extension)));
     let (calls, next_cursor) = page.paginate(following, |call| call.id.to_string())?;

@@ -91,8 +91,8 @@ async fn people(api: Shared, list: Listing, Path(tenant): Path<String>) -> Liste
 /// The numbers that have placed or answered an active call.
 fn parties_on_call(view: &State, tenant: TenantId) -> BTreeSet<&str> {
     let legs =
-        view.calls.legs.values().filter(|leg| leg.answered.is_some() || leg.direction == LegDirection::In);
-    let own = legs.filter(|leg| view.calls.active.get(&leg.call).is_some_and(|call| call.tenant == tenant));
+        view.calls.legs().values().filter(|leg| leg.answered.is_some() || leg.direction == LegDirection::In);
+    let own = legs.filter(|leg| view.calls.active().get(&leg.call).is_some_and(|call| call.tenant == tenant));
     own.map(|leg| leg.party.number.as_str()).collect()
 }
 

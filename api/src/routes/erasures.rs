@@ -102,7 +102,7 @@ async fn erase(
             "this is your own extension; ask another administrator to erase it",
         ));
     }
-    if session.view.is_in_call(&person) {
+    if session.view.calls.is_in_call(&person) {
         return Err(Problem::conflict(
             "nothing was erased: the person is in a call; try again when it has ended",
         ));

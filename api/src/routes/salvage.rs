@@ -81,7 +81,7 @@ fn is_refused(session: &Session, cdr: &Cdr, report: &mut SalvageView) -> Result<
         report.of_no_tenant.push(cdr.id.clone());
         return Ok(true);
     }
-    if view.calls.active.contains_key(&cdr.call) {
+    if view.calls.active().contains_key(&cdr.call) {
         report.different.push(cdr.id.clone());
         return Ok(true);
     }

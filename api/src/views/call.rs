@@ -134,8 +134,8 @@ pub struct MoveView {
 
 impl CallView {
     pub(crate) fn of(state: &State, call: &Call) -> CallView {
-        let (from, to) = state.present_parties(call);
-        let legs = call.legs.iter().filter_map(|id| state.calls.legs.get(id));
+        let (from, to) = state.calls.present_parties(call);
+        let legs = call.legs.iter().filter_map(|id| state.calls.legs().get(id));
         // The other party may be a user, who must not learn the number of a mobile that rings for a handover.
         let legs = legs.filter(|leg| !leg.control().is_handover_target);
         CallView {

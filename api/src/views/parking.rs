@@ -28,7 +28,7 @@ impl ParkedCallView {
     /// `None` if the call is not parked.
     pub(crate) fn of(state: &State, call: &Call) -> Option<ParkedCallView> {
         let (slot, parked_by) = call.program.parking()?;
-        let party = state.party_in_flow(call);
+        let party = state.calls.party_in_flow(call);
         let parked = call.attempts.values().rev().find(|attempt| attempt.to.number == slot);
         Some(ParkedCallView {
             slot: slot.to_owned(),

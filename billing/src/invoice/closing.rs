@@ -28,7 +28,7 @@ pub fn due_months(view: &State) -> impl Iterator<Item = (TenantId, &ClosedMonth)
 /// The start of the oldest active call that each tenant pays for.
 fn oldest_active_calls(view: &State) -> BTreeMap<TenantId, ClusterTime> {
     let mut starts: BTreeMap<TenantId, ClusterTime> = BTreeMap::new();
-    for call in view.calls.active.values() {
+    for call in view.calls.active().values() {
         for payer in std::iter::once(call.tenant).chain(view.reseller(call.tenant)) {
             starts.entry(payer).and_modify(|start| *start = call.start.min(*start)).or_insert(call.start);
         }

@@ -71,7 +71,7 @@ impl Sim {
         let connected = |sim: &Sim| {
             let dialog = sim.work.phones.get(nth)?.dialog(message.call_id())?;
             let leg = dialog.leg().filter(|leg| sim.work.observer.bridged_legs.contains(leg))?;
-            let call = sim.newest().calls.active.get(&sim.work.observer.call_of(leg)?)?.id;
+            let call = sim.newest().calls.active().get(&sim.work.observer.call_of(leg)?)?.id;
             (dialog.stage == Stage::Confirmed && sim.both_connected(call)).then_some(call)
         };
         let talked = connected(self);
@@ -141,7 +141,7 @@ impl Sim {
         let mut silent: Vec<(NodeId, CallId, CallEpoch)> = Vec::new();
         for (id, process) in &self.work.processes {
             let stale =
-                |call: &CallId| newest.calls.active.get(call).is_some_and(|record| record.owner != *id);
+                |call: &CallId| newest.calls.active().get(call).is_some_and(|record| record.owner != *id);
             let receives_media =
                 |call: &CallId| self.dialogs_of(*call).any(|(_, dialog)| dialog.media == Some(*id));
             let calls = process.calls.iter().filter(|(call, _)| stale(call) && !receives_media(call));

@@ -16,7 +16,7 @@ impl Sim {
         self.work.observer.applied_position = position;
         for event in &applied.events {
             if let EventKind::CallAnswered(facts) = &event.kind
-                && let Some(call) = self.state(id).calls.active.get(&facts.id)
+                && let Some(call) = self.state(id).calls.active().get(&facts.id)
             {
                 let joined: Vec<_> = call.bridge.keys().copied().collect();
                 self.work.observer.bridged_legs.extend(joined);
@@ -53,7 +53,7 @@ impl Sim {
     pub(super) fn check_final_state(&self) -> Result<(), String> {
         let mut hashes = Vec::new();
         for (id, node) in &self.nodes {
-            if let Some(call) = node.state.calls.active.values().next() {
+            if let Some(call) = node.state.calls.active().values().next() {
                 return Err(format!("after the fault-free period n{id} has a call in the log: {call:?}"));
             }
             let held = self.work.processes.get(id).and_then(|process| process.calls.values().next());

@@ -199,13 +199,13 @@ impl Sim {
 
     /// Resumes a call that the log has assigned to this node.
     fn take_over(&mut self, id: NodeId, call: CallId, is_proven: bool) {
-        let is_own = |sim: &Sim| sim.state(id).calls.active.get(&call).is_some_and(|call| call.owner == id);
+        let is_own = |sim: &Sim| sim.state(id).calls.active().get(&call).is_some_and(|call| call.owner == id);
         if !is_own(self) || self.process(id).calls.contains_key(&call) {
             return;
         }
         let mutant = self.work.mutant;
         let begun = self.decide(id, |_, ctx| {
-            let record = ctx.view.calls.active.get(&call)?;
+            let record = ctx.view.calls.active().get(&call)?;
             let mut takeover = TakeoverPlan::new(ctx, record, is_proven)?;
             takeover.record.epoch = mutant.cseq_epoch(record.epoch);
             let media = media(id, takeover.ends());

@@ -33,7 +33,7 @@ impl Mutant {
         }
         for (proposal, nth) in batch.proposals.iter_mut().zip(0..) {
             let Command::EndCall { call, epoch, .. } = &mut proposal.command else { continue };
-            let Some(owned) = state.calls.active.get(call).filter(|owned| owned.epoch != *epoch) else {
+            let Some(owned) = state.calls.active().get(call).filter(|owned| owned.epoch != *epoch) else {
                 continue;
             };
             let Some(owner) = state.nodes.records().get(&owned.owner) else { continue };

@@ -179,7 +179,7 @@ impl Sim {
                 self.schedule_for_node(1, 30, id, NodeEvent::Input(call, epoch, stats));
             }
             Err(Effect::ForwardHangUp(cause)) => {
-                let owner = self.state(id).calls.active.get(&call).map(|call| call.owner);
+                let owner = self.state(id).calls.active().get(&call).map(|call| call.owner);
                 if let Some(owner) = owner.filter(|owner| *owner != id) {
                     self.send_to_peer(id, owner, PeerMessage::HangUp(call, cause));
                 }

@@ -75,7 +75,7 @@ impl Sim {
             return self.holds(id) && self.may_send_request(id, &packet.message);
         };
         let process = self.work.processes.get(&id);
-        let is_own = match self.state(id).calls.active.get(&call) {
+        let is_own = match self.state(id).calls.active().get(&call) {
             Some(call) => call.owner == id && call.epoch == epoch,
             None => {
                 process.and_then(|process| process.moved.get(&call)).is_none_or(|latest| *latest <= epoch)

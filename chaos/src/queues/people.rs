@@ -184,7 +184,7 @@ impl QueueSimulation {
             let queue = self
                 .state
                 .calls
-                .active
+                .active()
                 .get(&id)
                 .and_then(|call| call.queued.as_ref())
                 .map(|one| one.queue.clone());
@@ -226,7 +226,7 @@ impl QueueSimulation {
     }
 
     fn request_callback(&mut self, id: CallId) -> Result<(), String> {
-        let queued = self.state.calls.active.get(&id).and_then(|call| call.queued.as_ref());
+        let queued = self.state.calls.active().get(&id).and_then(|call| call.queued.as_ref());
         let Some(queued) = queued else { return self.hang_up(id) };
         self.observer.on_callback_requested(id, ScheduledCall::callback_id(&queued.queue, queued.position));
         let program = Some(queue_program(QueueStepState::awaiting_callback(&queued.queue)));

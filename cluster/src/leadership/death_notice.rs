@@ -116,7 +116,7 @@ fn next_lease_to_end(view: &State, deaths: &BTreeMap<NodeId, Incarnation>) -> Op
     let is_dead = |node: NodeId| {
         view.nodes.records().get(&node).map(|record| record.incarnation) == deaths.get(&node).copied()
     };
-    let calls = |node: NodeId| view.calls.active.values().filter(|call| call.owner == node).count();
+    let calls = |node: NodeId| view.calls.active().values().filter(|call| call.owner == node).count();
     let dead = deaths.keys().copied().filter(|node| is_dead(*node) && !view.nodes.is_down(*node));
     dead.min_by_key(|node| (calls(*node), *node))
 }

@@ -209,7 +209,7 @@ pub(crate) async fn run(node: Arc<Node>) {
         let view = node.shared.view.load();
         let idle = view.registrations.expiries().is_empty()
             && view.nodes.idempotency().is_empty()
-            && view.calls.active.is_empty();
+            && view.calls.active().is_empty();
         let due = if idle { node.timing.tick_idle } else { node.timing.tick };
         if ticked.elapsed() + POLL_INTERVAL / 2 >= due {
             ticked = Instant::now();

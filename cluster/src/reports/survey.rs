@@ -128,7 +128,7 @@ impl Node {
             applied: pong.as_ref().map_or(0, |pong| pong.applied),
             epoch: view.nodes.records().get(&id).map_or(1, |record| record.epoch.0),
             lease_ms,
-            calls: view.calls.active.values().filter(|call| call.owner == id).count() as u64,
+            calls: view.calls.active().values().filter(|call| call.owner == id).count() as u64,
             registrations: u64::from(view.registrations.bindings_at(id)),
             joining: pong
                 .as_ref()

@@ -78,7 +78,7 @@ impl CallFacts {
             CallDirection::Outbound => &call.to,
             CallDirection::Internal => dialled()?,
         };
-        let legs = call.legs.iter().filter_map(|leg| view.calls.legs.get(leg));
+        let legs = call.legs.iter().filter_map(|leg| view.calls.legs().get(leg));
         let mut callees = legs.filter(|leg| leg.direction == LegDirection::Out && leg.answered.is_some());
         let callee = callees.find(|leg| is_inbound || leg.party.number == remote.number);
         let own = if is_inbound { &call.to } else { &call.from };

@@ -24,7 +24,7 @@ impl State {
                     (Stream::Audit, ArchivePayload::Audit(record))
                 }
                 Publication::Event(tenant, mut kind) => {
-                    self.name_parties(&mut kind);
+                    self.calls.name_parties(&self.common, &mut kind);
                     let index = u32::try_from(applied.events.len()).unwrap_or(u32::MAX);
                     let id = EventId { position: self.position, index };
                     let event = Event { id, at: self.time, tenant, kind };

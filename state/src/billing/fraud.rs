@@ -73,7 +73,7 @@ impl State {
     /// Counts a change towards the fraud thresholds. Must run before the changed call is stored.
     pub(crate) fn count_calls_for_fraud(&mut self, step: &mut ApplyStep<'_>, call: &Call) {
         for AddedUsage { payer, calls, countries, counters } in
-            self.added_usage(self.calls.active.get(&call.id), call)
+            self.added_usage(self.calls.active().get(&call.id), call)
         {
             let Some(account) = self.billing.accounts.get_mut(&call.tenant) else { return };
             let known = account.caller_mut(&payer, call.initiator(&payer), step.now);
@@ -112,7 +112,7 @@ impl State {
         for attempt in call.attempts.values().filter(is_barred) {
             let is_known = self
                 .calls
-                .active
+                .active()
                 .get(&call.id)
                 .is_some_and(|former| former.attempts.contains_key(&attempt.number));
             let is_usual =

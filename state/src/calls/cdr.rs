@@ -6,10 +6,14 @@ use super::lifecycle::{call_info, clamp_time};
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::nearest_second;
 use crate::bounds::truncate_party;
-use crate::calls::{Attempt, AttemptEnd, Call, CallDirection, Cause, Cdr, LegDirection, Party, RefusedCall};
+use crate::calls::{
+    Attempt, AttemptEnd, Call, CallDirection, Calls, Cause, Cdr, LegDirection, Party, RefusedCall,
+};
+use crate::config::Common;
 use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
+use crate::phones::endpoint::endpoints;
 use crate::tables::{FIRST_APPLY_VERSION, State};
 use crate::trunks::CarrierResponse;
 
@@ -23,7 +27,7 @@ impl State {
         cause: Option<Cause>,
         at: ClusterTime,
     ) -> u32 {
-        let parties = self.event_parties(id);
+        let parties = self.calls.event_parties(&self.common, id);
         let count = self.close_call(step, id, cause, at);
         step.name_last_parties(parties);
         count
@@ -38,9 +42,9 @@ impl State {
         at: ClusterTime,
     ) -> u32 {
         let inbound_trunk =
-            self.calls.active.get(&id).map_or_else(String::new, |call| self.inbound_trunk(call));
+            self.calls.active.get(&id).map_or_else(String::new, |call| self.calls.inbound_trunk(call));
         self.remove_streams(step, id);
-        let mut endpoints = self.endpoints(id);
+        let mut endpoints = endpoints(&self.common, &self.calls, &self.registrations, id);
         let Some(mut call) = self.take_call(id) else { return 0 };
         let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());
         self.leave_queue(step, &mut call);
@@ -99,12 +103,6 @@ impl State {
         u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
     }
 
-    /// The trunk on which the call arrived.
-    fn inbound_trunk(&self, call: &Call) -> String {
-        let mut legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg));
-        legs.find(|leg| leg.direction == LegDirection::In).map_or_else(String::new, |leg| leg.trunk.clone())
-    }
-
     pub(crate) fn refuse_call(
         &mut self,
         step: &mut ApplyStep<'_>,
@@ -129,7 +127,8 @@ impl State {
             to: cdr.to.clone(),
             connected: None,
         };
-        let limit_hit = refused.cause == Cause::LimitReached && !self.is_at_calls_limit(refused.tenant);
+        let limit_hit = refused.cause == Cause::LimitReached
+            && !self.calls.is_at_calls_limit(&self.common, refused.tenant);
         step.effects.push(Publication::Cdr(Box::new(cdr)));
         let ended = if refused.answer.is_some() { EventKind::CallEnded } else { EventKind::CallRefused };
         step.event(Some(refused.tenant), ended(facts, refused.cause));
@@ -138,12 +137,20 @@ impl State {
         }
         Ok(Reply::Ended(1))
     }
+}
+
+impl Calls {
+    /// The trunk on which the call arrived.
+    fn inbound_trunk(&self, call: &Call) -> String {
+        let mut legs = call.legs.iter().filter_map(|leg| self.legs.get(leg));
+        legs.find(|leg| leg.direction == LegDirection::In).map_or_else(String::new, |leg| leg.trunk.clone())
+    }
 
     /// Tells the two limits apart. `CreateCall` has already emitted the event for the concurrent call limit. Otherwise
     /// the call hit the call rate limit, which the receiving node enforces locally.
-    fn is_at_calls_limit(&self, tenant: TenantId) -> bool {
-        let used = self.calls.count_of(tenant);
-        let limits = self.tenant(tenant).map(|tenant| tenant.limits).unwrap_or_default();
+    fn is_at_calls_limit(&self, common: &Common, tenant: TenantId) -> bool {
+        let used = self.count_of(tenant);
+        let limits = common.tenant(tenant).map(|tenant| tenant.limits).unwrap_or_default();
         limits.calls.is_some_and(|limit| used >= limit) || limits.calls_per_second.is_none()
     }
 }

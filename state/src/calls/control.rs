@@ -8,10 +8,10 @@ use super::lifecycle::call_info;
 use super::{Call, Cause, LegRecord};
 use crate::apply::ApplyStep;
 use crate::bounds::{PARTY_NUMBER_MAX, URI_MAX, check_len};
+use crate::calls::Calls;
 use crate::config::Common;
 use crate::event::{CallInfo, EventKind};
 use crate::outcome::Refusal;
-use crate::tables::State;
 
 /// The state machine version from which legs have a [`LegControl`].
 const CONTROL_SINCE: u16 = 4;
@@ -178,12 +178,19 @@ impl LegRecord {
     }
 }
 
-impl State {
+impl Common {
+    /// Whether the active state machine version stores a [`LegControl`].
+    pub fn controls_calls(&self) -> bool {
+        self.apply_version >= CONTROL_SINCE
+    }
+}
+
+impl Calls {
     /// Emits the events for changed legs, and keeps the recording going across a handover. The leg table still has the
     /// former records.
     pub(crate) fn follow_leg_controls(&self, step: &mut ApplyStep<'_>, call: &mut Call, legs: &[LegRecord]) {
         for leg in legs {
-            let former = self.replaced_leg(call, leg).or_else(|| self.calls.legs.get(&leg.id));
+            let former = self.replaced_leg(call, leg).or_else(|| self.legs.get(&leg.id));
             if leg.control.is_none() && former.is_none_or(|former| former.control.is_none()) {
                 continue;
             }
@@ -202,16 +209,9 @@ impl State {
     /// The leg whose place in the bridge `leg` takes by a handover.
     fn replaced_leg(&self, call: &Call, leg: &LegRecord) -> Option<&LegRecord> {
         leg.control.as_ref().filter(|control| control.is_handed_over)?;
-        let before = self.calls.active.get(&call.id).filter(|before| !before.bridge.contains_key(&leg.id))?;
+        let before = self.active.get(&call.id).filter(|before| !before.bridge.contains_key(&leg.id))?;
         let left = before.bridge.keys().filter(|id| !call.bridge.contains_key(id));
-        left.filter_map(|id| self.calls.legs.get(id)).find(|former| former.party.number == leg.party.number)
-    }
-}
-
-impl Common {
-    /// Whether the active state machine version stores a [`LegControl`].
-    pub fn controls_calls(&self) -> bool {
-        self.apply_version >= CONTROL_SINCE
+        left.filter_map(|id| self.legs.get(id)).find(|former| former.party.number == leg.party.number)
     }
 }
 

@@ -2,10 +2,10 @@
 
 use super::{Call, Cdr, Party};
 use crate::apply::{ApplyStep, Publication};
+use crate::calls::Calls;
 use crate::config::Common;
 use crate::event::{CallInfo, ConnectedParties, EventKind};
 use crate::ids::{CallId, InteractionId};
-use crate::tables::State;
 
 /// The state machine version from which events have the connected parties.
 const EVENT_PARTIES_SINCE: u16 = 4;
@@ -42,24 +42,24 @@ impl ApplyStep<'_> {
     }
 }
 
-impl State {
+impl Calls {
     /// Names the parties in an event of an active call.
-    pub(crate) fn name_parties(&self, kind: &mut EventKind) {
+    pub(crate) fn name_parties(&self, common: &Common, kind: &mut EventKind) {
         if let Some(info) = kind.call_mut()
-            && let Some(parties) = self.event_parties(info.id)
+            && let Some(parties) = self.event_parties(common, info.id)
         {
             parties.write_to(info);
         }
     }
 
     /// `None` if the call is not active, or if its record already has the right parties.
-    pub(crate) fn event_parties(&self, id: CallId) -> Option<EventParties> {
-        if self.apply_version < EVENT_PARTIES_SINCE {
+    pub(crate) fn event_parties(&self, common: &Common, id: CallId) -> Option<EventParties> {
+        if common.apply_version < EVENT_PARTIES_SINCE {
             return None;
         }
-        let call = self.calls.active.get(&id)?;
-        let originated = is_originated_by_api(&self.common, call)
-            .then(|| (call.to.clone(), destination_of(&self.common, call)));
+        let call = self.active.get(&id)?;
+        let originated =
+            is_originated_by_api(common, call).then(|| (call.to.clone(), destination_of(common, call)));
         let first = originated.as_ref().map_or((&call.from, &call.to), |(from, to)| (from, to));
         let (from, to) = if call.bridge.is_empty() { first } else { self.present_parties(call) };
         // The first party of an originated call is alone until its destination is dialled.

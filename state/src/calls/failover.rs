@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use super::lifecycle::call_info;
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
-use crate::calls::{Attempt, Call, CallChange, CallPhase, Cause};
+use crate::calls::{Attempt, Call, CallChange, CallPhase, Calls, Cause};
 use crate::event::{CallMove, EventKind};
 use crate::ids::*;
 use crate::nodes::{LeaseRecord, NodeRecord, Nodes, Role};
@@ -37,11 +37,12 @@ impl State {
         at: ClusterTime,
         exit_confirmed: bool,
     ) {
-        let mut candidates = self.failover_candidates(node);
+        let mut candidates = self.calls.failover_candidates(&self.nodes, node);
         let can_wait = candidates.is_empty();
-        for id in self.calls_of(|owner| owner == node) {
-            let is_late = exit_confirmed && self.is_takeover_too_late(id, at, step.now);
-            let is_movable = !is_late && self.calls.active.get(&id).is_some_and(|call| self.is_movable(call));
+        for id in self.calls.calls_of(|owner| owner == node) {
+            let is_late = exit_confirmed && self.calls.is_takeover_too_late(id, at, step.now);
+            let is_movable =
+                !is_late && self.calls.active.get(&id).is_some_and(|call| self.calls.is_movable(call));
             // Keep the participants of a conference on one node.
             let others = self.node_of_other_participant(id, |other| candidates.contains_key(&other));
             match others.or_else(|| least_loaded(&self.nodes, &candidates, node)).filter(|_| is_movable) {
@@ -68,12 +69,12 @@ impl State {
         if node.role != Role::Full {
             return;
         }
-        for id in self.calls_of(|owner| owner == node.id || self.nodes.is_down(owner)) {
+        for id in self.calls.calls_of(|owner| owner == node.id || self.nodes.is_down(owner)) {
             let Some(owner) = self.calls.active.get(&id).map(|call| call.owner) else { continue };
             let lease = if owner == node.id { Some(former) } else { self.nodes.leases().get(&owner) };
             let lease = lease.copied().unwrap_or_default();
             let lost = lease.end().min(step.now);
-            if self.is_takeover_too_late(id, lost, step.now) {
+            if self.calls.is_takeover_too_late(id, lost, step.now) {
                 self.finish_call_at(step, id, Some(Cause::NodeLost), lost);
             } else {
                 // A lease that was reset by a restart shows that the previous process is dead.
@@ -84,66 +85,15 @@ impl State {
 
     /// Ends the remaining calls of a node that is removed from the cluster.
     pub(crate) fn end_calls(&mut self, step: &mut ApplyStep<'_>, node: NodeId, at: ClusterTime) {
-        for id in self.calls_of(|owner| owner == node) {
+        for id in self.calls.calls_of(|owner| owner == node) {
             self.finish_call_at(step, id, Some(Cause::NodeLost), at);
         }
     }
 
-    fn calls_of(&self, filter: impl Fn(NodeId) -> bool) -> Vec<CallId> {
-        self.calls.active.values().filter(|call| filter(call.owner)).map(|call| call.id).collect()
-    }
-
-    /// The nodes that can take over a lost node's calls. Draining nodes qualify only if there are no others.
-    fn failover_candidates(&self, lost: NodeId) -> Successors {
-        let successors = self.successors(lost);
-        if !successors.is_empty() {
-            return successors;
-        }
-        self.with_loads(|node| node != lost && self.nodes.is_live(node))
-    }
-
-    fn successors(&self, lost: NodeId) -> Successors {
-        self.with_loads(|node| node != lost && self.nodes.takes_calls(node))
-    }
-
-    fn with_loads(&self, filter: impl Fn(NodeId) -> bool) -> Successors {
-        let selected = self.nodes.records().keys().filter(|node| filter(**node));
-        let mut successors: Successors = selected.map(|node| (*node, 0)).collect();
-        for call in self.calls.active.values() {
-            if let Some(load) = successors.get_mut(&call.owner) {
-                *load += 1;
-            }
-        }
-        successors
-    }
-
-    /// The node with the fewest calls among those that take calls.
-    pub(crate) fn least_busy(&self) -> Option<NodeId> {
-        self.with_loads(|node| self.nodes.takes_calls(node))
-            .into_iter()
-            .min_by_key(|(id, load)| (*load, *id))
-            .map(|(id, _)| id)
-    }
-
-    /// Whether another node can take over the call. An answered call, also on hold or in a call flow, needs its dialogs
-    /// replicated. A ringing call needs its INVITE replicated.
-    pub fn is_movable(&self, call: &Call) -> bool {
-        let is_known = || call.bridge.keys().all(|leg| self.calls.legs.contains_key(leg));
-        match call.phase {
-            CallPhase::Answered | CallPhase::Held => call.is_bridged() && is_known(),
-            CallPhase::Trying | CallPhase::Ringing => call.invite.is_some(),
-        }
-    }
-
-    /// The node to move a draining node's calls to: preferably at the same site, and with the fewest calls.
-    pub fn successor(&self, of: NodeId) -> Option<NodeId> {
-        least_loaded(&self.nodes, &self.successors(of), of)
-    }
-
-    /// Like [`State::successor`], for one call. It keeps the participants of a conference on one node.
+    /// Like [`crate::calls::Calls::successor`], for one call. It keeps the participants of a conference on one node.
     pub fn successor_for(&self, call: CallId, of: NodeId) -> Option<NodeId> {
         let others = self.node_of_other_participant(call, |node| node != of && self.nodes.takes_calls(node));
-        others.or_else(|| self.successor(of))
+        others.or_else(|| self.calls.successor(&self.nodes, of))
     }
 
     pub(crate) fn hand_over(
@@ -154,7 +104,7 @@ impl State {
         to: NodeId,
         change: &CallChange,
     ) -> Outcome {
-        let call = self.owned_call(step, id, epoch)?;
+        let call = self.calls.owned_call(step, id, epoch)?;
         if to == call.owner || !self.nodes.takes_calls(to) {
             return Err(invalid("to", "is not a node that takes calls"));
         }
@@ -190,13 +140,66 @@ impl State {
         self.put_call(call);
         self.distribute_calls(step, tenant);
     }
+}
+
+impl Calls {
+    fn calls_of(&self, filter: impl Fn(NodeId) -> bool) -> Vec<CallId> {
+        self.active.values().filter(|call| filter(call.owner)).map(|call| call.id).collect()
+    }
+
+    /// The nodes that can take over a lost node's calls. Draining nodes qualify only if there are no others.
+    fn failover_candidates(&self, nodes: &Nodes, lost: NodeId) -> Successors {
+        let successors = self.successors(nodes, lost);
+        if !successors.is_empty() {
+            return successors;
+        }
+        self.with_loads(nodes, |node| node != lost && nodes.is_live(node))
+    }
+
+    fn successors(&self, nodes: &Nodes, lost: NodeId) -> Successors {
+        self.with_loads(nodes, |node| node != lost && nodes.takes_calls(node))
+    }
+
+    fn with_loads(&self, nodes: &Nodes, filter: impl Fn(NodeId) -> bool) -> Successors {
+        let selected = nodes.records().keys().filter(|node| filter(**node));
+        let mut successors: Successors = selected.map(|node| (*node, 0)).collect();
+        for call in self.active.values() {
+            if let Some(load) = successors.get_mut(&call.owner) {
+                *load += 1;
+            }
+        }
+        successors
+    }
+
+    /// The node with the fewest calls among those that take calls.
+    pub(crate) fn least_busy(&self, nodes: &Nodes) -> Option<NodeId> {
+        self.with_loads(nodes, |node| nodes.takes_calls(node))
+            .into_iter()
+            .min_by_key(|(id, load)| (*load, *id))
+            .map(|(id, _)| id)
+    }
+
+    /// Whether another node can take over the call. An answered call, also on hold or in a call flow, needs its dialogs
+    /// replicated. A ringing call needs its INVITE replicated.
+    pub fn is_movable(&self, call: &Call) -> bool {
+        let is_known = || call.bridge.keys().all(|leg| self.legs.contains_key(leg));
+        match call.phase {
+            CallPhase::Answered | CallPhase::Held => call.is_bridged() && is_known(),
+            CallPhase::Trying | CallPhase::Ringing => call.invite.is_some(),
+        }
+    }
+
+    /// The node to move a draining node's calls to: preferably at the same site, and with the fewest calls.
+    pub fn successor(&self, nodes: &Nodes, of: NodeId) -> Option<NodeId> {
+        least_loaded(nodes, &self.successors(nodes, of), of)
+    }
 
     /// Whether the takeover window has passed. It never does for a connected, charged call, whose successor must send
     /// the carrier a BYE.
     fn is_takeover_too_late(&self, id: CallId, lost: ClusterTime, now: ClusterTime) -> bool {
         let is_paid = |one: &Attempt| one.charge.is_some() && one.answer.is_some() && one.end.is_none();
         now.since_ms(lost) > TAKEOVER_WINDOW_MS
-            && !self.calls.active.get(&id).is_some_and(|call| call.attempts.values().any(is_paid))
+            && !self.active.get(&id).is_some_and(|call| call.attempts.values().any(is_paid))
     }
 }
 

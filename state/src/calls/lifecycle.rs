@@ -9,14 +9,17 @@ use crate::apply::ApplyStep;
 use crate::billing::reservation::SPEND_CAP_SUFFIX;
 use crate::bounds::*;
 use crate::calls::{
-    Attempt, AttemptEnd, Call, CallChange, CallDirection, CallEvent, CallPhase, Invite, LegRecord, NewCall,
+    Attempt, AttemptEnd, Call, CallChange, CallDirection, CallEvent, CallPhase, Calls, Invite, LegRecord,
+    NewCall,
 };
 use crate::config::ScheduledCall;
 use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
+use crate::phones::endpoint::remember_endpoints;
 use crate::tables::{FIRST_APPLY_VERSION, State};
 use crate::trunks::CarrierResponse;
+use crate::trunks::channels::check_pbx_channels;
 
 impl State {
     pub(crate) fn create_call(
@@ -84,7 +87,7 @@ impl State {
         {
             return Err(step.limit_hit(new_call.tenant, "calls", limit));
         }
-        let (placed, limit) = self.calls_placed(new_call.tenant, &call.from.number);
+        let (placed, limit) = self.calls.calls_placed(&self.common, new_call.tenant, &call.from.number);
         // The first state machine version has no per-extension limit.
         let is_counted = call.direction != CallDirection::Inbound && !call.is_callback() && !is_emergency;
         if self.apply_version > FIRST_APPLY_VERSION && is_counted && placed >= limit {
@@ -107,7 +110,7 @@ impl State {
         epoch: CallEpoch,
         change: &CallChange,
     ) -> Outcome {
-        let call = self.owned_call(step, id, epoch)?;
+        let call = self.calls.owned_call(step, id, epoch)?;
         let changed = self.validate_change(call, change, step.now);
         // A refused extension of the reservation emits no event: the call ends with that cause.
         let is_longer = change.attempts.is_empty();
@@ -133,7 +136,7 @@ impl State {
         epoch: CallEpoch,
         change: &CallChange,
     ) -> Outcome {
-        let former = self.owned_call(step, id, epoch)?;
+        let former = self.calls.owned_call(step, id, epoch)?;
         check::attempts(&change.attempts)?;
         let mut call = former.clone();
         merge_attempts(&mut call, &change.attempts, step.now);
@@ -145,27 +148,14 @@ impl State {
             step.event(Some(call.tenant), event_kind(event, call_info(&call)));
         }
         self.count_barred_attempts(step, &call);
-        self.record_carrier_responses(step, &call);
+        self.trunks.record_carrier_responses(&self.common, &self.calls, step, &call);
         // The stored call still has its open attempts, which name the destination of a party in a call flow.
-        let parties = self.event_parties(id);
+        let parties = self.calls.event_parties(&self.common, id);
         self.put_call(call);
         let count = self.close_call(step, id, None, step.now);
         super::media_fault::add_to_cdrs(step, id, &change.faults);
         step.name_last_parties(parties);
         Ok(Reply::Ended(count))
-    }
-
-    pub(crate) fn owned_call(
-        &self,
-        step: &ApplyStep<'_>,
-        id: CallId,
-        epoch: CallEpoch,
-    ) -> Result<&Call, Refusal> {
-        let call = self.calls.active.get(&id).ok_or(Refusal::NoCall)?;
-        if call.epoch != epoch || call.owner != step.origin.node {
-            return Err(Refusal::StaleCallEpoch { owner: call.owner, epoch: call.epoch });
-        }
-        Ok(call)
     }
 
     /// Validates a change, and returns the changed call with the legs to store and to remove. Modifies no table.
@@ -212,7 +202,7 @@ impl State {
             let charge = call.attempts.get_mut(number).and_then(|attempt| attempt.charge.as_mut());
             charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));
         }
-        self.check_pbx_channels(former, &call)?;
+        check_pbx_channels(&self.common, &self.calls, former, &call)?;
         self.trunks.check_trunk_channels(&self.common, former, &call, &legs)?;
         self.check_credit(former, &mut call)?;
         Ok(ChangedCall { call, legs, removed_legs })
@@ -224,8 +214,14 @@ impl State {
         mut changed: ChangedCall,
         event: Option<CallEvent>,
     ) {
-        self.follow_leg_controls(step, &mut changed.call, &changed.legs);
-        self.remember_endpoints(&mut changed.call, &changed.removed_legs);
+        self.calls.follow_leg_controls(step, &mut changed.call, &changed.legs);
+        remember_endpoints(
+            &self.common,
+            &self.calls,
+            &self.registrations,
+            &mut changed.call,
+            &changed.removed_legs,
+        );
         let tenant = changed.call.tenant;
         let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
         let left = self.calls.active.get(&changed.call.id).and_then(room);
@@ -240,12 +236,12 @@ impl State {
         }
         self.count_calls_for_fraud(step, &changed.call);
         self.count_barred_attempts(step, &changed.call);
-        self.record_carrier_responses(step, &changed.call);
+        self.trunks.record_carrier_responses(&self.common, &self.calls, step, &changed.call);
         let mut call = changed.call;
         self.sync_queue(step, &mut call);
         self.sync_conference(step, &mut call);
         self.sync_recording(step, &mut call);
-        self.sync_monitor(step, &mut call);
+        self.calls.sync_monitor(&self.common, step, &mut call);
         let (entered, id) = (room(&call), call.id);
         let former_step = self.calls.active.get(&id).and_then(Call::streaming_step);
         self.put_call(call);
@@ -254,6 +250,21 @@ impl State {
             left.iter().chain(&entered).for_each(|room| self.start_conference_recording(step, tenant, room));
         }
         self.distribute_calls(step, tenant);
+    }
+}
+
+impl Calls {
+    pub(crate) fn owned_call(
+        &self,
+        step: &ApplyStep<'_>,
+        id: CallId,
+        epoch: CallEpoch,
+    ) -> Result<&Call, Refusal> {
+        let call = self.active.get(&id).ok_or(Refusal::NoCall)?;
+        if call.epoch != epoch || call.owner != step.origin.node {
+            return Err(Refusal::StaleCallEpoch { owner: call.owner, epoch: call.epoch });
+        }
+        Ok(call)
     }
 }
 
@@ -318,7 +329,7 @@ fn set_phase(call: &mut Call, phase: Option<CallPhase>, now: ClusterTime) {
     }
 }
 
-/// The fields of a call that events carry. [`State::name_parties`] completes them when the event is published.
+/// The fields of a call that events carry. [`crate::calls::Calls::name_parties`] completes them when the event is published.
 pub(crate) fn call_info(call: &Call) -> CallInfo {
     CallInfo {
         id: call.id,

@@ -5,11 +5,10 @@ use tandem_callflow::{MonitorMode, StepState};
 
 use super::lifecycle::call_info;
 use crate::apply::{ApplyStep, Publication};
-use crate::calls::{Call, MonitorSession, StepKind};
+use crate::calls::{Call, Calls, MonitorSession, StepKind};
 use crate::config::{Common, User};
 use crate::event::{EventKind, MonitorEvent};
 use crate::ids::*;
-use crate::tables::State;
 
 impl Call {
     /// The monitor session that the current call-flow step describes, if any.
@@ -45,18 +44,18 @@ fn audit(common: &Common, call: &Call, verb: &str, session: &MonitorSession) -> 
     Publication::Audit(format!("{supervisor} {verb} {agent} in call {of}"))
 }
 
-impl State {
+impl Calls {
     /// Starts, changes or ends the call's monitor session to match its current step.
-    pub(crate) fn sync_monitor(&self, step: &mut ApplyStep<'_>, call: &mut Call) {
+    pub(crate) fn sync_monitor(&self, common: &Common, step: &mut ApplyStep<'_>, call: &mut Call) {
         let now = call
             .requested_monitor()
-            .filter(|now| self.calls.active.get(&now.call).is_some_and(|of| of.tenant == call.tenant));
+            .filter(|now| self.active.get(&now.call).is_some_and(|of| of.tenant == call.tenant));
         if now == call.monitor || call.monitor.as_ref().is_some_and(|observer| observer.took_over) {
             return;
         }
         if let (Some(former), None) = (&call.monitor, &now) {
             let former = former.clone();
-            return self.replace_agent(step, call, former);
+            return self.replace_agent(common, step, call, former);
         }
         let former = std::mem::replace(&mut call.monitor, now.clone());
         let Some(of) = now.as_ref().or(former.as_ref()) else { return };
@@ -66,7 +65,7 @@ impl State {
                 MonitorMode::Whisper => "whispers to",
                 MonitorMode::Barge => "joins",
             };
-            step.effects.push(audit(&self.common, call, verb, session));
+            step.effects.push(audit(common, call, verb, session));
         }
         let event = MonitorEvent {
             call: call_info(call),
@@ -79,12 +78,18 @@ impl State {
 
     /// The supervisor replaces the agent in the monitored call. The conversation keeps its interaction ID, and is
     /// recorded if the monitored call was to be.
-    fn replace_agent(&self, step: &mut ApplyStep<'_>, call: &mut Call, former: MonitorSession) {
+    fn replace_agent(
+        &self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+        former: MonitorSession,
+    ) {
         let MonitorSession { call: of, agent, .. } = &former;
-        step.effects.push(audit(&self.common, call, "takes the place of", &former));
+        step.effects.push(audit(common, call, "takes the place of", &former));
         let event = MonitorEvent { call: call_info(call), monitored: *of, agent: agent.clone(), mode: None };
         step.event(Some(call.tenant), EventKind::Monitor(Box::new(event)));
-        let monitored = self.calls.active.get(of);
+        let monitored = self.active.get(of);
         call.interaction = monitored.map_or(call.interaction, |monitored| monitored.interaction);
         let queue =
             monitored.and_then(|monitored| monitored.queued.as_ref()).map(|queued| queued.queue.clone());
@@ -93,13 +98,9 @@ impl State {
 
     /// The supervisors' calls that monitor this call.
     pub fn monitors_of(&self, of: CallId) -> impl Iterator<Item = (&Call, &MonitorSession)> {
-        let rows = self
-            .calls
-            .monitors
-            .range((of, CallId(0))..)
-            .take_while(move |((monitored, _), ())| *monitored == of);
-        rows.filter_map(|((_, by), ())| self.calls.active.get(by))
-            .filter_map(|by| Some((by, by.monitor.as_ref()?)))
+        let rows =
+            self.monitors.range((of, CallId(0))..).take_while(move |((monitored, _), ())| *monitored == of);
+        rows.filter_map(|((_, by), ())| self.active.get(by)).filter_map(|by| Some((by, by.monitor.as_ref()?)))
     }
 }
 

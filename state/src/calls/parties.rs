@@ -2,6 +2,7 @@
 //! conversation's calls. BLF and the list of active calls both follow from this.
 
 use super::{Call, LegDirection, LegRecord, Party};
+use crate::calls::Calls;
 use crate::config::Common;
 use crate::ids::{CallId, LegId};
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -11,10 +12,24 @@ use crate::tables::State;
 const JOIN_INTERACTION_SINCE: u16 = 3;
 
 impl State {
+    /// Gives a call and the call of `leg` the interaction of the older one. Calls that were joined before follow.
+    pub(crate) fn join_interaction(&mut self, call: CallId, leg: LegId) -> Outcome {
+        let both = self.calls.active.get(&call).zip(self.calls.call_of(leg));
+        let (one, other) = both.filter(|(one, other)| one.tenant == other.tenant).ok_or(Refusal::NoCall)?;
+        let (older, younger) = if one.start <= other.start { (one, other) } else { (other, one) };
+        let (interaction, former) = (older.interaction, younger.interaction);
+        let joined = self.calls.active.values().filter(|call| call.interaction == former);
+        for call in joined.cloned().collect::<Vec<Call>>() {
+            self.put_call(Call { interaction, ..call });
+        }
+        Ok(Reply::Done)
+    }
+}
+
+impl Calls {
     /// The present calling and called party. An original party that is still in the call keeps its side.
     pub fn present_parties<'a>(&'a self, call: &'a Call) -> (&'a Party, &'a Party) {
-        let mut legs: Vec<&LegRecord> =
-            call.bridge.keys().filter_map(|leg| self.calls.legs.get(leg)).collect();
+        let mut legs: Vec<&LegRecord> = call.bridge.keys().filter_map(|leg| self.legs.get(leg)).collect();
         legs.sort_by_key(|leg| {
             let number = &leg.party.number;
             (
@@ -33,11 +48,11 @@ impl State {
 
     /// The party that a leg is connected to, or whose call it rings for.
     pub fn peer_party<'a>(&'a self, leg: &LegRecord) -> Option<&'a Party> {
-        let call = self.calls.active.get(&leg.call)?;
+        let call = self.active.get(&leg.call)?;
         let others = call.bridge.keys().filter(|other| **other != leg.id);
-        let other = others.filter_map(|other| self.calls.legs.get(other)).next();
+        let other = others.filter_map(|other| self.legs.get(other)).next();
         let caller = || {
-            let mut legs = call.legs.iter().filter_map(|other| self.calls.legs.get(other));
+            let mut legs = call.legs.iter().filter_map(|other| self.legs.get(other));
             legs.find(|other| other.direction == LegDirection::In && other.id != leg.id)
         };
         Some(match other.or_else(|| caller().filter(|_| call.bridge.is_empty())) {
@@ -46,19 +61,6 @@ impl State {
             _ if leg.direction == LegDirection::In => &call.to,
             _ => &call.from,
         })
-    }
-
-    /// Gives a call and the call of `leg` the interaction of the older one. Calls that were joined before follow.
-    pub(crate) fn join_interaction(&mut self, call: CallId, leg: LegId) -> Outcome {
-        let both = self.calls.active.get(&call).zip(self.call_of(leg));
-        let (one, other) = both.filter(|(one, other)| one.tenant == other.tenant).ok_or(Refusal::NoCall)?;
-        let (older, younger) = if one.start <= other.start { (one, other) } else { (other, one) };
-        let (interaction, former) = (older.interaction, younger.interaction);
-        let joined = self.calls.active.values().filter(|call| call.interaction == former);
-        for call in joined.cloned().collect::<Vec<Call>>() {
-            self.put_call(Call { interaction, ..call });
-        }
-        Ok(Reply::Done)
     }
 }
 

@@ -11,7 +11,7 @@ use tandem_callflow::{QueueStepState, StepState};
 
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, SCHEDULED_CALLS_MAX, truncate};
-use crate::calls::{Call, Cause, Initiator, Party, StepKind};
+use crate::calls::{Call, Calls, Cause, Initiator, Party, StepKind};
 use crate::config::{Callback, Common, Conference, Queue, Resource, ScheduledCall, ScheduledTarget};
 use crate::event::{CallInfo, EventKind, QueueEventKind};
 use crate::ids::*;
@@ -94,7 +94,7 @@ impl State {
         if self.is_emergency(tenant, &one.calls) {
             return self.give_up(step, tenant, &one);
         }
-        let node = self.least_busy();
+        let node = self.calls.least_busy(&self.nodes);
         if let Some(node) = node {
             step.event(Some(tenant), EventKind::ScheduledCallDue { tenant, id: one.id.clone(), node });
         }
@@ -147,7 +147,7 @@ impl State {
         {
             return;
         }
-        let caller_number = self.party_in_flow(call).number.clone();
+        let caller_number = self.calls.party_in_flow(call).number.clone();
         let payer = &call.program.payer.as_deref().unwrap_or(&call.from).number;
         let own = self.extension(call.tenant, payer).map(|_| payer.clone());
         for number in room.calls.iter().filter(|number| **number != caller_number) {
@@ -181,7 +181,7 @@ impl State {
         queued: Queued,
         step_state: &QueueStepState,
     ) {
-        let party = self.party_in_flow(call).clone();
+        let party = self.calls.party_in_flow(call).clone();
         let is_match = |one: &ScheduledCall| {
             one.callback.as_ref().is_some_and(|other| other.queued.queue == queued.queue)
                 && one.calls == party.number
@@ -209,19 +209,6 @@ impl State {
             ..ScheduledCall::default()
         };
         self.put_resource(call.tenant, one);
-    }
-
-    /// Removes the caller's callback and returns its queue entry, whether Tandem called back or the caller called
-    /// again. The maximum wait starts over.
-    pub(crate) fn take_callback(&mut self, now: ClusterTime, call: &Call, queue: &str) -> Option<Queued> {
-        let number = &self.party_in_flow(call).number;
-        let is_same_caller = |one: &&ScheduledCall| {
-            let is_match = one.callback.as_ref().is_some_and(|callback| callback.queued.queue == queue);
-            is_match && (one.call == Some(call.id) || !number.is_empty() && one.calls == *number)
-        };
-        let known = self.callbacks(call.tenant).find(is_same_caller).cloned()?;
-        self.take_resource::<ScheduledCall>(call.tenant, &known.id);
-        known.callback.map(|callback| Queued { since: now, ..callback.queued })
     }
 
     /// Places the callbacks that are next in their queues, while there are idle agents for them.
@@ -261,6 +248,27 @@ impl Common {
         let one = ScheduledCall { call: Some(call.id), ..known.cloned().ok_or_else(missing)? };
         self.put_resource(call.tenant, one);
         Ok(())
+    }
+}
+
+impl Calls {
+    /// Removes the caller's callback and returns its queue entry, whether Tandem called back or the caller called
+    /// again. The maximum wait starts over.
+    pub(crate) fn take_callback(
+        &self,
+        common: &mut Common,
+        now: ClusterTime,
+        call: &Call,
+        queue: &str,
+    ) -> Option<Queued> {
+        let number = &self.party_in_flow(call).number;
+        let is_same_caller = |one: &&ScheduledCall| {
+            let is_match = one.callback.as_ref().is_some_and(|callback| callback.queued.queue == queue);
+            is_match && (one.call == Some(call.id) || !number.is_empty() && one.calls == *number)
+        };
+        let known = common.callbacks(call.tenant).find(is_same_caller).cloned()?;
+        common.take_resource::<ScheduledCall>(call.tenant, &known.id);
+        known.callback.map(|callback| Queued { since: now, ..callback.queued })
     }
 }
 

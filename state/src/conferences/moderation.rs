@@ -73,7 +73,8 @@ impl State {
         let pages = self.find::<Conference>(call.tenant, &participant.room).is_some_and(|room| room.pages);
         let others =
             || self.participants_of(call.tenant, &participant.room).filter(|(other, _)| other.id != call.id);
-        let is_own = |other: &Call| self.extension(call.tenant, &self.party_in_flow(other).number).is_some();
+        let is_own =
+            |other: &Call| self.extension(call.tenant, &self.calls.party_in_flow(other).number).is_some();
         let is_over = pages && !participant.muted;
         // PSTN legs that Tandem originated cost money, so they end when the tenant's last extension leaves.
         let is_left_alone = !others().any(|(other, _)| is_own(other));
@@ -144,7 +145,7 @@ impl State {
                 for id in participants {
                     self.update_participant(id, |participant| participant.holds_lock = *on);
                 }
-                if let Some(call) = self.calls.active.get(&by) {
+                if let Some(call) = self.calls.active().get(&by) {
                     emit_conference_event(step, call, room, ConferenceEventKind::Locked(*on));
                 }
             }
@@ -153,7 +154,7 @@ impl State {
     }
 
     fn mute_unless_moderator(&mut self, step: &mut ApplyStep<'_>, id: CallId) {
-        let participant = self.calls.active.get(&id).and_then(|call| call.participant.as_ref());
+        let participant = self.calls.active().get(&id).and_then(|call| call.participant.as_ref());
         if participant.is_some_and(|participant| !participant.is_moderator) {
             self.mute(step, id, true);
         }
@@ -161,7 +162,7 @@ impl State {
 
     /// Mutes or unmutes a participant. Emits no event if nothing changes.
     fn mute(&mut self, step: &mut ApplyStep<'_>, id: CallId, on: bool) {
-        let call = self.calls.active.get(&id);
+        let call = self.calls.active().get(&id);
         let participant =
             call.and_then(|call| call.participant.as_ref()).filter(|participant| participant.muted != on);
         if let Some((call, participant)) = call.zip(participant) {
@@ -171,7 +172,7 @@ impl State {
     }
 
     fn update_participant(&mut self, id: CallId, change: impl Fn(&mut ParticipantRecord)) {
-        if let Some(mut call) = self.calls.active.get(&id).cloned() {
+        if let Some(mut call) = self.calls.active().get(&id).cloned() {
             call.participant.iter_mut().for_each(change);
             self.put_call(call);
         }
@@ -186,7 +187,7 @@ impl State {
         let (start, room) = ((tenant, room.to_owned(), ClusterTime(0), CallId(0)), room.to_owned());
         let rows = self.conferences.participants.range(start..).map(|(row, ())| row);
         let rows = rows.take_while(move |(of, name, ..)| *of == tenant && *name == room);
-        rows.filter_map(|(.., id)| self.calls.active.get(id))
+        rows.filter_map(|(.., id)| self.calls.active().get(id))
             .filter_map(|call| Some((call, call.participant.as_ref()?)))
     }
 
@@ -198,7 +199,7 @@ impl State {
     /// The node on which this call must be mixed: that of its conference, or that of the call it monitors.
     pub fn mixing_node(&self, call: &Call) -> Option<NodeId> {
         if let Some(monitor) = call.monitor.as_ref().filter(|monitor| !monitor.took_over) {
-            return self.calls.active.get(&monitor.call).map(|of| of.owner);
+            return self.calls.active().get(&monitor.call).map(|of| of.owner);
         }
         self.participants_of(call.tenant, &call.participant.as_ref()?.room)
             .map(|(first, _)| first.owner)
@@ -211,7 +212,7 @@ impl State {
         call: CallId,
         is_good: impl Fn(NodeId) -> bool,
     ) -> Option<NodeId> {
-        let call = self.calls.active.get(&call)?;
+        let call = self.calls.active().get(&call)?;
         let mut others =
             self.participants_of(call.tenant, &call.participant.as_ref()?.room).map(|(other, _)| other.owner);
         others.find(|node| is_good(*node))

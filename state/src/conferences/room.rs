@@ -186,7 +186,7 @@ impl Resource for Conference {
 
 fn present(state: &State, tenant: TenantId, room: &str) -> Value {
     let participants = state.participants_of(tenant, room).map(|(call, participant)| {
-        let party = state.party_in_flow(call);
+        let party = state.calls.party_in_flow(call);
         json!({"call": call.id.to_string(), "from": party.number, "from_name": party.name,
             "since": participant.since.rfc3339(), "moderates": participant.is_moderator, "muted": participant.muted})
     });

@@ -60,14 +60,14 @@ impl State {
         cursor.next = cursor.next.max(next);
         if cursor.next >= cursor.until {
             self.crms.cursors.remove(&key);
-            self.crms.forget_announced(tenant, crm, |call| !self.calls.active.contains_key(&call));
+            self.crms.forget_announced(tenant, crm, |call| !self.calls.active().contains_key(&call));
         }
         Ok(Reply::Done)
     }
 
     pub(super) fn note_announced(&mut self, key: (TenantId, String, CallId), stage: CallStage) -> Outcome {
         let (tenant, crm, call) = &key;
-        let is_unlogged = self.calls.active.get(call).is_some_and(|call| call.tenant == *tenant)
+        let is_unlogged = self.calls.active().get(call).is_some_and(|call| call.tenant == *tenant)
             || self.crms.cursors.contains_key(&(*tenant, crm.clone()));
         if !is_unlogged || !self.logs_calls_to(*tenant, crm) {
             return Ok(Reply::Done);

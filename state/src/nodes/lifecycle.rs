@@ -75,7 +75,7 @@ impl State {
         self.registrations.shorten_bindings_at(&self.nodes, node, step.now);
         self.nodes.fail_over_addresses(&mut self.registrations, step, node);
         let lost = |binding: &Binding| binding.spec.flow.node == node && is_lost(&binding.spec.flow);
-        self.move_legs_to_other_flows(node, &lost);
+        self.registrations.move_legs_to_other_flows(&self.common, &mut self.calls, &self.nodes, node, &lost);
         self.fail_over_calls(step, node, at, exit_confirmed);
         self.nodes.remove_bindings(&mut self.registrations, step, UnbindReason::ConnectionLost, lost);
     }
@@ -148,7 +148,7 @@ mod tests {
         let applied = run(&mut state, propose(1, 90, Command::NodeStarted { node: again }));
         assert_eq!(applied.events, []);
         assert_eq!(
-            (state.nodes.records[&NodeId(1)].version.as_str(), state.calls.active.len()),
+            (state.nodes.records[&NodeId(1)].version.as_str(), state.calls.active().len()),
             ("0.2.0", 1)
         );
     }
@@ -165,7 +165,7 @@ mod tests {
         assert_eq!(names, ["node.down", "call.ended", "registration.removed"]);
         let cdrs = cdrs(&applied);
         assert_eq!((cdrs.len(), cdrs[0].cause, cdrs[0].node), (1, Cause::NodeLost, NodeId(1)));
-        assert_eq!(state.calls.active.keys().collect::<Vec<_>>(), [&CallId(2)]);
+        assert_eq!(state.calls.active().keys().collect::<Vec<_>>(), [&CallId(2)]);
         assert_eq!(
             state.registrations.bindings().values().map(|b| b.spec.number.as_str()).collect::<Vec<_>>(),
             ["101"]
@@ -232,7 +232,7 @@ mod tests {
         let applied = run(&mut state, propose(2, 90, Command::NodeRemoved { node: NodeId(1) }));
         let names: Vec<&str> = applied.events.iter().map(|e| e.kind.name()).collect();
         assert_eq!(names, ["call.ended", "registration.removed", "node.removed"]);
-        assert!(state.calls.active.is_empty() && state.registrations.bindings().is_empty());
+        assert!(state.calls.active().is_empty() && state.registrations.bindings().is_empty());
         assert_eq!(run(&mut state, restarted(1, 9)).outcomes, [Err(Refusal::StaleIncarnation)]);
         let again = run(&mut state, propose(2, 91, Command::NodeRemoved { node: NodeId(1) })).outcomes;
         assert!(matches!(again[0], Err(Refusal::Invalid { .. })));

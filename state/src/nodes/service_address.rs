@@ -8,94 +8,99 @@ use std::net::IpAddr;
 
 use crate::apply::ApplyStep;
 use crate::bounds::{ADDRESSES_MAX, DISPLAY_NAME_MAX, check_len, invalid};
+use crate::calls::Calls;
 use crate::event::{AddressMove, EventKind};
 use crate::ids::*;
 use crate::nodes::{NodeRecord, Nodes, ServiceAddress};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::Registrations;
-use crate::tables::State;
 
-impl State {
+impl Nodes {
     pub(crate) fn serve_sip(
         &mut self,
+        calls: &Calls,
+        registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         node_epoch: NodeEpoch,
         addresses: &[IpAddr],
     ) -> Outcome {
-        let node = self.nodes.acting_node(step, node_epoch)?.id;
+        let node = self.acting_node(step, node_epoch)?.id;
         if addresses.len() > ADDRESSES_MAX {
             return Err(invalid("addresses", format!("are more than {ADDRESSES_MAX}")));
         }
-        let taken = |address: &&IpAddr| {
-            self.nodes.service_addresses.get(*address).is_some_and(|known| known.home != node)
-        };
+        let taken =
+            |address: &&IpAddr| self.service_addresses.get(*address).is_some_and(|known| known.home != node);
         if let Some(address) = addresses.iter().find(taken) {
-            let home = self.nodes.service_addresses.get(address).map_or(node, |known| known.home);
+            let home = self.service_addresses.get(address).map_or(node, |known| known.home);
             return Err(Refusal::Taken { what: format!("address {address}"), owner: format!("node {home}") });
         }
         for former in
-            self.nodes.addresses_where(|address, known| known.home == node && !addresses.contains(&address))
+            self.addresses_where(|address, known| known.home == node && !addresses.contains(&address))
         {
-            self.nodes.service_addresses.remove(&former);
+            self.service_addresses.remove(&former);
         }
         for address in addresses {
-            self.nodes
-                .service_addresses
-                .entry(*address)
-                .or_insert(ServiceAddress { home: node, holder: node });
+            self.service_addresses.entry(*address).or_insert(ServiceAddress { home: node, holder: node });
         }
-        self.return_addresses(step, node);
+        self.return_addresses(calls, registrations, step, node);
         if !addresses.is_empty() {
-            let is_left = |_, known: &ServiceAddress| {
-                self.nodes.is_down(known.holder) && self.nodes.share_a_site(known.home, node)
-            };
-            for address in self.nodes.addresses_where(is_left) {
-                self.nodes.move_address(step, address, node);
+            let is_left =
+                |_, known: &ServiceAddress| self.is_down(known.holder) && self.share_a_site(known.home, node);
+            for address in self.addresses_where(is_left) {
+                self.move_address(step, address, node);
             }
         }
-        self.registrations.recount_bindings(&self.nodes);
+        registrations.recount_bindings(self);
         step.event(None, EventKind::NodeServing(node));
         Ok(Reply::Done)
     }
 
     /// Moves the addresses of a drained node to a node of the same site that accepts calls, if there is one.
-    pub(crate) fn drain_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
-        if !self.is_node_draining(node) {
+    pub(crate) fn drain_addresses(
+        &mut self,
+        calls: &Calls,
+        registrations: &mut Registrations,
+        step: &mut ApplyStep<'_>,
+        node: NodeId,
+    ) {
+        if !self.is_node_draining(calls, node) {
             return;
         }
-        let held = self.nodes.addresses_where(|_, known| known.holder == node);
+        let held = self.addresses_where(|_, known| known.holder == node);
         for address in &held {
-            if let Some(successor) = self
-                .nodes
-                .address_successor(*address, node)
-                .filter(|successor| self.nodes.takes_calls(*successor))
+            if let Some(successor) =
+                self.address_successor(*address, node).filter(|successor| self.takes_calls(*successor))
             {
-                self.nodes.move_address(step, *address, successor);
+                self.move_address(step, *address, successor);
             }
         }
         if !held.is_empty() {
-            self.registrations.recount_bindings(&self.nodes);
+            registrations.recount_bindings(self);
         }
     }
 
     /// Returns a node's own addresses to it, unless it is drained and a live node holds them.
-    pub(crate) fn return_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
-        for address in self.nodes.addresses_where(|_, known| known.home == node) {
-            let holder = self.nodes.service_addresses.get(&address).map(|known| known.holder);
-            if !self.is_node_draining(node) || holder.is_none_or(|holder| !self.nodes.is_live(holder)) {
-                self.nodes.move_address(step, address, node);
+    pub(crate) fn return_addresses(
+        &mut self,
+        calls: &Calls,
+        registrations: &mut Registrations,
+        step: &mut ApplyStep<'_>,
+        node: NodeId,
+    ) {
+        for address in self.addresses_where(|_, known| known.home == node) {
+            let holder = self.service_addresses.get(&address).map(|known| known.holder);
+            if !self.is_node_draining(calls, node) || holder.is_none_or(|holder| !self.is_live(holder)) {
+                self.move_address(step, address, node);
             }
         }
-        self.registrations.recount_bindings(&self.nodes);
+        registrations.recount_bindings(self);
     }
 
-    fn is_node_draining(&self, node: NodeId) -> bool {
-        let is_draining = self.nodes.records.get(&node).is_some_and(|record| record.draining);
-        is_draining && !self.calls.active.values().any(|call| call.owner == node)
+    fn is_node_draining(&self, calls: &Calls, node: NodeId) -> bool {
+        let is_draining = self.records.get(&node).is_some_and(|record| record.draining);
+        is_draining && !calls.active().values().any(|call| call.owner == node)
     }
-}
 
-impl Nodes {
     /// Fails over the addresses that a lost node held. If the site has no candidate, they wait for the next node that
     /// starts serving.
     pub(crate) fn fail_over_addresses(
@@ -175,23 +180,25 @@ impl Nodes {
     }
 }
 
-impl State {
+impl Nodes {
     pub(crate) fn drain(
         &mut self,
+        calls: &Calls,
+        registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         node: NodeId,
         on: bool,
         reason: &str,
     ) -> Outcome {
         check_len("reason", reason, DISPLAY_NAME_MAX)?;
-        let record = self.nodes.records.get_mut(&node).ok_or_else(|| invalid("node", "no such node"))?;
+        let record = self.records.get_mut(&node).ok_or_else(|| invalid("node", "no such node"))?;
         record.drain_reason = if on { reason.to_owned() } else { String::new() };
         if std::mem::replace(&mut record.draining, on) != on {
             step.event(None, EventKind::NodeDraining(node, on));
         }
         match on {
-            true => self.drain_addresses(step, node),
-            false => self.return_addresses(step, node),
+            true => self.drain_addresses(calls, registrations, step, node),
+            false => self.return_addresses(calls, registrations, step, node),
         }
         Ok(Reply::Done)
     }
@@ -203,6 +210,7 @@ mod tests {
     use crate::calls::CallChange;
     use crate::command::Command;
     use crate::fixture::*;
+    use crate::tables::State;
 
     const OWN: [&str; 2] = ["192.0.2.11", "192.0.2.12"];
 

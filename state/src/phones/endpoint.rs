@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use tandem_encoding::Record;
 
 use super::PhoneMetrics;
-use crate::calls::{Call, Cdr, LegDirection, LegRecord, StreamQuality};
+use crate::calls::{Call, Calls, Cdr, LegDirection, LegRecord, StreamQuality};
+use crate::config::Common;
 use crate::ids::{CallId, LegId, TenantId};
 use crate::registrations::{Flow, Registrations};
-use crate::tables::State;
 
 /// Audio with a lower MOS counts as poor. This is an R-factor of 70, below which many users are dissatisfied (ITU-T
 /// G.109).
@@ -94,44 +94,51 @@ impl Call {
     }
 }
 
-impl State {
-    /// Remembers the endpoints of the answered legs that leave an active call.
-    pub(crate) fn remember_endpoints(&self, call: &mut Call, leaving: &[LegId]) {
-        if self.apply_version < SINCE || call.answer.is_none() {
-            return;
-        }
-        for leg in leaving.iter().filter_map(|id| self.calls.legs.get(id)).filter(|leg| is_answered(leg)) {
-            let is_caller = call.is_callers(leg, &call.former_endpoints);
-            let role = if is_caller { EndpointRole::Caller } else { EndpointRole::Former };
-            if call.former_endpoints.len() < FORMER_MAX {
-                call.former_endpoints.extend(endpoint(&self.registrations, call.tenant, leg, role));
-            }
+/// Remembers the endpoints of the answered legs that leave an active call.
+pub(crate) fn remember_endpoints(
+    common: &Common,
+    calls: &Calls,
+    registrations: &Registrations,
+    call: &mut Call,
+    leaving: &[LegId],
+) {
+    if common.apply_version < SINCE || call.answer.is_none() {
+        return;
+    }
+    for leg in leaving.iter().filter_map(|id| calls.legs().get(id)).filter(|leg| is_answered(leg)) {
+        let is_caller = call.is_callers(leg, &call.former_endpoints);
+        let role = if is_caller { EndpointRole::Caller } else { EndpointRole::Former };
+        if call.former_endpoints.len() < FORMER_MAX {
+            call.former_endpoints.extend(endpoint(registrations, call.tenant, leg, role));
         }
     }
+}
 
-    /// The endpoints that have taken part in an active call.
-    pub(crate) fn endpoints(&self, id: CallId) -> Vec<Endpoint> {
-        let call =
-            self.calls.active.get(&id).filter(|call| self.apply_version >= SINCE && call.answer.is_some());
-        let Some(call) = call else { return Vec::new() };
-        let legs = call.legs.iter().filter_map(|id| self.calls.legs.get(id));
-        let mut legs: Vec<&LegRecord> = legs.filter(|leg| is_answered(leg)).collect();
-        legs.sort_by_key(|leg| (leg.direction == LegDirection::Out, leg.answered));
-        let mut endpoints = call.former_endpoints.clone();
-        let caller = legs.iter().find(|leg| call.is_callers(leg, &endpoints)).map(|leg| leg.id);
-        let others = legs.iter().filter(|leg| Some(leg.id) != caller);
-        let callee =
-            others.max_by_key(|leg| (call.bridge.contains_key(&leg.id), leg.answered)).map(|leg| leg.id);
-        for leg in legs {
-            let role = match Some(leg.id) {
-                id if id == caller => EndpointRole::Caller,
-                id if id == callee => EndpointRole::Callee,
-                _ => EndpointRole::Former,
-            };
-            endpoints.extend(endpoint(&self.registrations, call.tenant, leg, role));
-        }
-        endpoints
+/// The endpoints that have taken part in an active call.
+pub(crate) fn endpoints(
+    common: &Common,
+    calls: &Calls,
+    registrations: &Registrations,
+    id: CallId,
+) -> Vec<Endpoint> {
+    let call = calls.active().get(&id).filter(|call| common.apply_version >= SINCE && call.answer.is_some());
+    let Some(call) = call else { return Vec::new() };
+    let legs = call.legs.iter().filter_map(|id| calls.legs().get(id));
+    let mut legs: Vec<&LegRecord> = legs.filter(|leg| is_answered(leg)).collect();
+    legs.sort_by_key(|leg| (leg.direction == LegDirection::Out, leg.answered));
+    let mut endpoints = call.former_endpoints.clone();
+    let caller = legs.iter().find(|leg| call.is_callers(leg, &endpoints)).map(|leg| leg.id);
+    let others = legs.iter().filter(|leg| Some(leg.id) != caller);
+    let callee = others.max_by_key(|leg| (call.bridge.contains_key(&leg.id), leg.answered)).map(|leg| leg.id);
+    for leg in legs {
+        let role = match Some(leg.id) {
+            id if id == caller => EndpointRole::Caller,
+            id if id == callee => EndpointRole::Callee,
+            _ => EndpointRole::Former,
+        };
+        endpoints.extend(endpoint(registrations, call.tenant, leg, role));
     }
+    endpoints
 }
 
 /// `None` for a leg that only links two of the cluster's own calls.

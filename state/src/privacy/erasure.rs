@@ -52,7 +52,7 @@ impl Erasure {
 impl State {
     pub(super) fn erase(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) -> Outcome {
         let person = self.person(tenant, number)?;
-        if self.is_in_call(&person) {
+        if self.calls.is_in_call(&person) {
             return Err(Refusal::Busy("the person".to_owned()));
         }
         if self.privacy.open_erasures().count() >= ERASURES_MAX as usize {

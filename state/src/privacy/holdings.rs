@@ -95,7 +95,7 @@ impl State {
         let (call, start) = audio.call_and_start();
         let later = self.privacy.open_erasures().filter(|(_, one)| one.tenant == tenant && start <= one.at);
         let mut people = later.filter_map(|(_, one)| one.person.as_ref());
-        !self.calls.active.contains_key(&call)
+        !self.calls.active().contains_key(&call)
             && people.any(|person| match audio {
                 StoredAudio::Message(message) => person.has_message(message),
                 StoredAudio::Call(recording) => person.is_recorded_in(recording),

@@ -85,7 +85,7 @@ impl State {
     }
 
     fn join_queue(&mut self, step: &mut ApplyStep<'_>, call: &mut Call, queue: String) {
-        if let Some(queued) = self.take_callback(step.now, call, &queue) {
+        if let Some(queued) = self.calls.take_callback(&mut self.common, step.now, call, &queue) {
             self.emit_queue_event(step, call, &queued, QueueEventKind::CallbackAnswered);
             call.queued = Some(queued);
             return;
@@ -148,7 +148,7 @@ impl State {
         let offered = match &queued.stage {
             QueueStage::Served(by, answered) => {
                 let (by, answered) = (by.clone(), *answered);
-                let mut legs = call.legs.iter().filter_map(|leg| self.calls.legs.get(leg));
+                let mut legs = call.legs.iter().filter_map(|leg| self.calls.legs().get(leg));
                 if legs.any(|leg| leg.party.number == by) {
                     call.queued = Some(queued);
                 } else {
@@ -287,7 +287,7 @@ impl State {
         let longest_ms = self.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
         // A caller who was called back is ahead of callers that have waited longer, so check them all.
         let is_late = |queued: &Queued| step.now.since_ms(queued.since) >= longest_ms;
-        let callers = self.callers_of(tenant, queue, None).filter_map(|call| self.calls.active.get(call));
+        let callers = self.callers_of(tenant, queue, None).filter_map(|call| self.calls.active().get(call));
         let late = callers.filter(|call| call.queued.as_ref().is_some_and(is_late));
         for mut call in late.cloned().collect::<Vec<Call>>() {
             if let Some(queued) = call.queued.take() {
@@ -325,7 +325,7 @@ impl State {
             return None;
         }
         let callers = self.callers_of(tenant, name, None).take(SKILL_SEARCH_MAX);
-        callers.filter_map(|call| self.calls.active.get(call)).find_map(|call| {
+        callers.filter_map(|call| self.calls.active().get(call)).find_map(|call| {
             let step_state = call.queue_step()?;
             let skilled =
                 idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
@@ -393,7 +393,7 @@ impl State {
         if self.queues.offers.contains_key(&row) {
             return (AgentState::Offered, since(|agent| agent.last_offered));
         }
-        if self.calls.legs_per_number.contains_key(&(tenant, number.into())) {
+        if self.calls.legs_per_number().contains_key(&(tenant, number.into())) {
             return (AgentState::Talking, since(|agent| agent.last_offered));
         }
         if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {
@@ -427,7 +427,8 @@ impl State {
         let rows = self.callers_of(tenant, queue, None);
         let offered =
             self.queues.offers.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
-        let calls = rows.chain(offered.map(|(_, call)| call)).filter_map(|call| self.calls.active.get(call));
+        let calls =
+            rows.chain(offered.map(|(_, call)| call)).filter_map(|call| self.calls.active().get(call));
         let mut waiting: Vec<(&Call, &Queued)> = calls
             .filter_map(|call| Some((call, call.queued.as_ref()?)))
             .filter(|(_, queued)| queued.queue == queue)

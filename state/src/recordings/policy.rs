@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
-use crate::calls::{Call, CallPhase};
+use crate::calls::{Call, CallPhase, Calls};
 use crate::config::{Common, Queue, Recording, RecordingMode, RecordingQuota, Resource};
 use crate::event::{EventKind, RecordingEvent, RecordingEventKind};
 use crate::ids::*;
@@ -42,23 +42,11 @@ impl State {
         call.recording =
             (is_connected || requested.is_some()).then_some(RecordingStatus { legs, since: None, requested });
         if is_connected
-            && (self.records_conference(call) || requested.unwrap_or_else(|| self.is_always_recorded(call)))
+            && (self.records_conference(call)
+                || requested.unwrap_or_else(|| is_always_recorded(&self.common, &self.calls, call)))
         {
             self.start_recording(step, call, &quota);
         }
-    }
-
-    fn is_always_recorded(&self, call: &Call) -> bool {
-        let queue = queue_of(call).and_then(|queue| self.find::<Queue>(call.tenant, queue));
-        queue.is_some_and(|queue| queue.record)
-            || self.recording_modes(call).any(|mode| mode == RecordingMode::Always)
-    }
-
-    /// The recording modes of the extensions that are connected in the call.
-    fn recording_modes(&self, call: &Call) -> impl Iterator<Item = RecordingMode> {
-        let legs = call.bridge.keys().filter_map(|leg| self.calls.legs.get(leg));
-        let own = legs.filter(|leg| leg.is_own_party());
-        own.filter_map(|leg| self.extension(call.tenant, &leg.party.number)?.record)
     }
 
     fn start_recording(&mut self, step: &mut ApplyStep<'_>, call: &mut Call, quota: &RecordingQuota) {
@@ -112,7 +100,7 @@ impl State {
             .active
             .range((tenant, CallId(0))..)
             .take_while(move |((of, _), ())| *of == tenant);
-        rows.filter_map(|((_, call), ())| self.calls.active.get(call)?.recording.as_ref()?.since)
+        rows.filter_map(|((_, call), ())| self.calls.active().get(call)?.recording.as_ref()?.since)
     }
 
     /// Stops the recording and clears its status, because the conversation ended or its parties changed.
@@ -136,7 +124,7 @@ impl State {
         by: Option<&str>,
         on: Option<bool>,
     ) -> Outcome {
-        let mut call = self.calls.active.get(&id).cloned().ok_or(crate::outcome::Refusal::NoCall)?;
+        let mut call = self.calls.active().get(&id).cloned().ok_or(crate::outcome::Refusal::NoCall)?;
         let Some(status) = call.recording.as_ref().filter(|status| !status.legs.is_empty()) else {
             let why = match self.recording_quota(call.tenant) {
                 Some(_) => "does not talk",
@@ -174,7 +162,7 @@ impl State {
             let recorded =
                 self.recordings.active.range((tenant, CallId(0))..).take_while(|((of, _), ())| *of == tenant);
             let recorded: Vec<Call> =
-                recorded.filter_map(|((_, call), ())| self.calls.active.get(call).cloned()).collect();
+                recorded.filter_map(|((_, call), ())| self.calls.active().get(call).cloned()).collect();
             for mut call in recorded {
                 self.pause_recording(step, &mut call);
                 emit_recording_event(step, &call, RecordingEventKind::Refused(MINUTES_QUOTA.to_owned()));
@@ -222,6 +210,19 @@ impl Common {
             .recording
             .or_else(|| self.addon_products(tenant).find_map(|addon| addon.recording))
     }
+}
+
+fn is_always_recorded(common: &Common, calls: &Calls, call: &Call) -> bool {
+    let queue = queue_of(call).and_then(|queue| common.find::<Queue>(call.tenant, queue));
+    queue.is_some_and(|queue| queue.record)
+        || recording_modes(common, calls, call).any(|mode| mode == RecordingMode::Always)
+}
+
+/// The recording modes of the extensions that are connected in the call.
+fn recording_modes(common: &Common, calls: &Calls, call: &Call) -> impl Iterator<Item = RecordingMode> {
+    let legs = call.bridge.keys().filter_map(|leg| calls.legs().get(leg));
+    let own = legs.filter(|leg| leg.is_own_party());
+    own.filter_map(|leg| common.extension(call.tenant, &leg.party.number)?.record)
 }
 
 /// The queue that connected the call's parties.

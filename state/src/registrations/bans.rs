@@ -249,7 +249,7 @@ mod tests {
         }
         let refused = run(&mut state, propose(1, 200, create_call(99)));
         assert!(matches!(refused.outcomes[0], Err(Refusal::LimitReached { .. })));
-        assert_eq!(state.calls.per_extension.values().copied().collect::<Vec<_>>(), [EXTENSION_CALLS]);
+        assert_eq!(state.calls.per_extension().values().copied().collect::<Vec<_>>(), [EXTENSION_CALLS]);
     }
 
     #[test]

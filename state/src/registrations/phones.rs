@@ -4,10 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::{Binding, BindingKey, Flow};
+use crate::calls::Calls;
+use crate::config::Common;
 use crate::ids::{LegId, NodeId, TenantId};
 use crate::nodes::Nodes;
 use crate::registrations::Registrations;
-use crate::tables::State;
 
 /// The state machine version from which a leg follows its phone's other flow.
 const OTHER_FLOW_SINCE: u16 = 4;
@@ -19,30 +20,6 @@ impl Binding {
         match (&one.key, &other.key) {
             (BindingKey::Instance(one, _), BindingKey::Instance(other, _)) if one == other => true,
             _ => one.key == other.key || (!one.device.is_empty() && one.device == other.device),
-        }
-    }
-}
-
-impl State {
-    /// Moves each leg whose flow is lost with a node to another flow of the same phone. The lost bindings are removed
-    /// next, and then nothing else relates the leg to that phone.
-    pub(crate) fn move_legs_to_other_flows(&mut self, node: NodeId, is_lost: &dyn Fn(&Binding) -> bool) {
-        if self.apply_version < OTHER_FLOW_SINCE || self.calls.legs.is_empty() {
-            return;
-        }
-        let lost = self.registrations.bindings.values().filter(|binding| is_lost(binding));
-        let others: BTreeMap<&Flow, &Flow> = lost
-            .filter_map(|binding| {
-                Some((&binding.spec.flow, self.registrations.other_flow(&self.nodes, binding, node)?))
-            })
-            .collect();
-        let legs = self.calls.legs.values();
-        let moves: Vec<(LegId, Flow)> =
-            legs.filter_map(|leg| Some((leg.id, Flow::clone(others.get(&leg.flow)?)))).collect();
-        for (id, flow) in moves {
-            if let Some(leg) = self.calls.legs.get_mut(&id) {
-                leg.flow = flow;
-            }
         }
     }
 }
@@ -60,6 +37,33 @@ impl Registrations {
             }
         }
         phones
+    }
+
+    /// Moves each leg whose flow is lost with a node to another flow of the same phone. The lost bindings are removed
+    /// next, and then nothing else relates the leg to that phone.
+    pub(crate) fn move_legs_to_other_flows(
+        &self,
+        common: &Common,
+        calls: &mut Calls,
+        nodes: &Nodes,
+        node: NodeId,
+        is_lost: &dyn Fn(&Binding) -> bool,
+    ) {
+        if common.apply_version < OTHER_FLOW_SINCE || calls.legs().is_empty() {
+            return;
+        }
+        let lost = self.bindings.values().filter(|binding| is_lost(binding));
+        let others: BTreeMap<&Flow, &Flow> = lost
+            .filter_map(|binding| Some((&binding.spec.flow, self.other_flow(nodes, binding, node)?)))
+            .collect();
+        let legs = calls.legs().values();
+        let moves: Vec<(LegId, Flow)> =
+            legs.filter_map(|leg| Some((leg.id, Flow::clone(others.get(&leg.flow)?)))).collect();
+        for (id, flow) in moves {
+            if let Some(leg) = calls.legs.get_mut(&id) {
+                leg.flow = flow;
+            }
+        }
     }
 
     /// The phone's newest flow at another node that is up. A proxy's flow carries many phones, so it identifies none.
@@ -82,6 +86,7 @@ mod tests {
     use crate::command::Command;
     use crate::fixture::*;
     use crate::registrations::Transport;
+    use crate::tables::State;
 
     /// Binds 101 over TCP at a node, as that flow of an instance.
     fn register(state: &mut State, node: u64, instance: &str) {
@@ -103,7 +108,7 @@ mod tests {
         state.calls.legs.get_mut(&LegId(1_002)).unwrap().flow = flow(1, Transport::Tcp);
         run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
         assert!(state.nodes.is_down(NodeId(1)));
-        state.calls.legs[&LegId(1_002)].flow.node
+        state.calls.legs()[&LegId(1_002)].flow.node
     }
 
     #[test]

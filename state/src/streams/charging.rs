@@ -51,7 +51,7 @@ impl StreamKey {
 impl State {
     /// Adds the stream's attempt with its first reservation.
     pub(super) fn begin_stream_charge(&mut self, key: StreamKey, now: ClusterTime) -> Result<(), Refusal> {
-        let tenant = self.calls.active.get(&key.call).ok_or(Refusal::NoCall)?.tenant;
+        let tenant = self.calls.active().get(&key.call).ok_or(Refusal::NoCall)?.tenant;
         let Some((charge, stream)) = stream_charge(&self.common, tenant).zip(self.streams.active.get(&key))
         else {
             return Ok(());
@@ -74,7 +74,7 @@ impl State {
 
     /// Stores the attempt with as long a further reservation as the funds cover.
     fn reserve_for_stream(&mut self, key: StreamKey, attempt: &Attempt) -> Result<(), Refusal> {
-        let former = self.calls.active.get(&key.call).ok_or(Refusal::NoCall)?;
+        let former = self.calls.active().get(&key.call).ok_or(Refusal::NoCall)?;
         let extended = |seconds: u32| {
             let (mut call, mut attempt) = (former.clone(), attempt.clone());
             attempt
@@ -95,7 +95,7 @@ impl State {
     /// Ends the stream's attempt. A stream that never connected costs nothing, and has no CDR.
     pub(super) fn end_stream_charge(&mut self, key: StreamKey, was_connected: bool, now: ClusterTime) {
         let charged =
-            self.calls.active.get(&key.call).filter(|call| call.attempts.contains_key(&key.attempt()));
+            self.calls.active().get(&key.call).filter(|call| call.attempts.contains_key(&key.attempt()));
         let Some(mut call) = charged.cloned() else { return };
         if let Some(attempt) = call.attempts.remove(&key.attempt()).filter(|_| was_connected) {
             let end = Some(AttemptEnd { at: now, cause: Cause::NormalClearing });
@@ -107,7 +107,7 @@ impl State {
     /// Runs on each tick: extends the reservations that end soon, and ends the streams whose paid time is over.
     pub(crate) fn extend_stream_charges(&mut self, step: &mut ApplyStep<'_>) {
         let due = |key: &StreamKey| {
-            let attempt = self.calls.active.get(&key.call)?.attempts.get(&key.attempt())?;
+            let attempt = self.calls.active().get(&key.call)?.attempts.get(&key.attempt())?;
             let paid_ms =
                 u64::from(attempt.charge.as_ref().filter(|_| attempt.end.is_none())?.paid_s) * 1_000;
             let left_ms = attempt.answer?.plus_ms(paid_ms).since_ms(step.now);

@@ -37,7 +37,7 @@ impl State {
             StreamAction::Fork(call, settings) => self.fork(step, *call, settings),
             StreamAction::Stop { key, epoch, cause, error } => {
                 match epoch {
-                    Some(epoch) => self.owned_call(step, key.call, *epoch).map(|_| ())?,
+                    Some(epoch) => self.calls.owned_call(step, key.call, *epoch).map(|_| ())?,
                     None => {
                         step.effects.push(Publication::Audit(format!("stop a stream of call {}", key.call)))
                     }
@@ -46,7 +46,7 @@ impl State {
                 Ok(Reply::Done)
             }
             StreamAction::Resumed(key, epoch) => {
-                self.owned_call(step, key.call, *epoch)?;
+                self.calls.owned_call(step, key.call, *epoch)?;
                 if let Some(stream) = self.open_stream_mut(*key) {
                     (stream.epoch, stream.resumed) = (*epoch, Some(step.now));
                     self.emit_stream_event(step, *key, StreamEventKind::Resumed);
@@ -57,7 +57,7 @@ impl State {
     }
 
     fn fork(&mut self, step: &mut ApplyStep<'_>, id: CallId, settings: &Stream) -> Outcome {
-        let tenant = self.calls.active.get(&id).ok_or(Refusal::NoCall)?.tenant;
+        let tenant = self.calls.active().get(&id).ok_or(Refusal::NoCall)?.tenant;
         let settings = Stream { listen_only: true, ..settings.clone() };
         settings.validate().map_err(|(field, why)| invalid(field, why))?;
         if !settings.token.is_empty() && self.find::<StreamToken>(tenant, &settings.token).is_none() {
@@ -81,7 +81,7 @@ impl State {
 
     /// Makes a call's streams match its step and its answer. `former` is its position before the change.
     pub(crate) fn sync_streams(&mut self, step: &mut ApplyStep<'_>, id: CallId, former: Option<Position>) {
-        let Some(call) = self.calls.active.get(&id) else { return };
+        let Some(call) = self.calls.active().get(&id) else { return };
         let (position, is_answered) = (call.streaming_step(), call.answer.is_some());
         let has_moved = position != former;
         let open = self.streams_of(id).filter(|(_, stream)| stream.end.is_none());
@@ -101,7 +101,7 @@ impl State {
 
     /// A step that gets no stream fails by its own timer.
     fn open_for_step(&mut self, step: &mut ApplyStep<'_>, id: CallId, position: Position) {
-        let Some(tenant) = self.calls.active.get(&id).map(|call| call.tenant) else { return };
+        let Some(tenant) = self.calls.active().get(&id).map(|call| call.tenant) else { return };
         let flow = self.find::<Callflow>(tenant, &position.0);
         let Some(settings) = flow.and_then(|flow| flow.steps.get(&position.1)?.as_stream()).cloned() else {
             return;
@@ -119,7 +119,7 @@ impl State {
         settings: Stream,
         (flow, step): Position,
     ) -> Result<StreamKey, Refusal> {
-        let epoch = self.calls.active.get(&id).ok_or(Refusal::NoCall)?.epoch;
+        let epoch = self.calls.active().get(&id).ok_or(Refusal::NoCall)?.epoch;
         let number = self.streams_of(id).last().map_or(1, |(key, _)| key.number + 1);
         let forks =
             self.streams_of(id).filter(|(_, one)| one.end.is_none() && one.settings.listen_only).count();
@@ -148,7 +148,7 @@ impl State {
 
     /// Starts the stream if its call is answered, and otherwise announces that it waits.
     fn start_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey) -> Result<(), Refusal> {
-        let call = self.calls.active.get(&key.call).ok_or(Refusal::NoCall)?;
+        let call = self.calls.active().get(&key.call).ok_or(Refusal::NoCall)?;
         let epoch = call.epoch;
         if call.answer.is_none() {
             self.emit_stream_event(step, key, StreamEventKind::Queued);
@@ -165,7 +165,7 @@ impl State {
     /// Ends a stream that the account cannot pay for, and tells its call flow why.
     pub(super) fn refuse_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, refusal: &Refusal) {
         let error = credit_error(refusal);
-        let tenant = self.calls.active.get(&key.call).map(|call| call.tenant);
+        let tenant = self.calls.active().get(&key.call).map(|call| call.tenant);
         if let Some((tenant, stream)) = tenant.zip(self.streams.active.get(&key).cloned()) {
             self.note_error(&Counterpart::of::<Callflow>(tenant, &stream.flow), error, step.now);
         }
@@ -178,7 +178,7 @@ impl State {
             Some(StreamEnd { at: step.now, cause, error: CounterpartError::stored(error).to_owned() });
         let was_connected = cause != StreamCause::Unreachable || stream.resumed.is_some();
         let epoch = stream.epoch;
-        let has_moved = self.calls.active.get(&key.call).is_some_and(|call| call.epoch != epoch);
+        let has_moved = self.calls.active().get(&key.call).is_some_and(|call| call.epoch != epoch);
         self.end_stream_charge(key, was_connected || has_moved, step.now);
         self.emit_stream_event(step, key, StreamEventKind::Stopped(cause));
     }
@@ -199,7 +199,7 @@ impl State {
     }
 
     fn emit_stream_event(&self, step: &mut ApplyStep<'_>, key: StreamKey, kind: StreamEventKind) {
-        let both = self.calls.active.get(&key.call).zip(self.streams.active.get(&key));
+        let both = self.calls.active().get(&key.call).zip(self.streams.active.get(&key));
         let Some((call, stream)) = both else { return };
         let is_of_step =
             call.streaming_step().is_some_and(|(flow, id)| flow == stream.flow && id == stream.step);

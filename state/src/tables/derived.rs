@@ -35,7 +35,7 @@ impl<K: Ord + Clone> Counts<K> for OrdMap<K, u32> {
 impl State {
     /// Inserts or replaces a call.
     pub(crate) fn put_call(&mut self, call: Call) {
-        let former = self.calls.active.get_shared(&call.id);
+        let former = self.calls.active().get_shared(&call.id);
         former.iter().for_each(|former| self.unindex_elsewhere(former));
         self.index_elsewhere(&call);
         self.calls.put(&mut self.trunks, former.as_deref(), call);
@@ -74,6 +74,6 @@ impl State {
         self.queues.clear_index();
         self.recordings.clear_index();
         self.conferences = Default::default();
-        self.calls.active.clone().values().for_each(|call| self.index_elsewhere(call));
+        self.calls.active().clone().values().for_each(|call| self.index_elsewhere(call));
     }
 }

@@ -3,56 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use crate::calls::{Attempt, Call, CallDirection, LegRecord};
+use crate::calls::{Attempt, Call, CallDirection, Calls, LegRecord};
 use crate::config::{Common, Extension, Trunk};
 use crate::ids::*;
 use crate::outcome::Refusal;
-use crate::tables::{FIRST_APPLY_VERSION, State};
+use crate::tables::FIRST_APPLY_VERSION;
 use crate::trunks::Trunks;
 
 /// How long a PBX may use its burst channels.
 const BURST_MS: u64 = 15 * 60_000;
-
-impl State {
-    /// Whether all channels of a PBX are in use, not counting the call `but`. Burst channels are available for 15
-    /// minutes from the start of the oldest excess call.
-    pub fn is_pbx_full(&self, tenant: TenantId, extension: &Extension, but: Option<CallId>) -> bool {
-        let Some(pbx) = extension.pbx.as_deref() else { return false };
-        let Some(channels) = pbx.channels.and_then(|channels| usize::try_from(channels).ok()) else {
-            return false;
-        };
-        let uses_pbx = |call: &&Call| {
-            let is_from = call.direction != CallDirection::Inbound && call.from.number == extension.number;
-            let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
-            let is_other = call.tenant == tenant && Some(call.id) != but;
-            is_other && (is_from || open.any(|attempt| attempt.to.number == extension.number))
-        };
-        let mut since: Vec<ClusterTime> =
-            self.calls.active.values().filter(uses_pbx).map(|call| call.start).collect();
-        if since.len() < channels {
-            return false;
-        }
-        since.sort_unstable();
-        let is_long = since.get(channels).is_some_and(|since| self.time.since_ms(*since) >= BURST_MS);
-        is_long || since.len() >= usize::try_from(pbx.calls_max()).unwrap_or(usize::MAX)
-    }
-
-    /// Checks that each PBX that the call starts to ring has a free channel.
-    pub(crate) fn check_pbx_channels(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
-        let new = call.attempts.values().filter(|attempt| !former.attempts.contains_key(&attempt.number));
-        for attempt in new.filter(|attempt| attempt.end.is_none()) {
-            let Some(extension) = self.extension(call.tenant, &attempt.to.number) else { continue };
-            if self.is_pbx_full(call.tenant, extension, Some(call.id)) {
-                let limit = extension.pbx.as_deref().map_or(0, |pbx| pbx.calls_max());
-                return Err(Refusal::LimitReached {
-                    name: format!("calls of PBX {}", extension.number),
-                    limit,
-                });
-            }
-        }
-        Ok(())
-    }
-}
 
 impl Trunks {
     /// Checks that each trunk has a free channel for a new outbound attempt or an inbound call. Emergency calls are
@@ -89,6 +48,53 @@ impl Trunks {
     }
 }
 
+/// Whether all channels of a PBX are in use, not counting the call `but`. Burst channels are available for 15
+/// minutes from the start of the oldest excess call.
+pub fn is_pbx_full(
+    common: &Common,
+    calls: &Calls,
+    tenant: TenantId,
+    extension: &Extension,
+    but: Option<CallId>,
+) -> bool {
+    let Some(pbx) = extension.pbx.as_deref() else { return false };
+    let Some(channels) = pbx.channels.and_then(|channels| usize::try_from(channels).ok()) else {
+        return false;
+    };
+    let uses_pbx = |call: &&Call| {
+        let is_from = call.direction != CallDirection::Inbound && call.from.number == extension.number;
+        let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
+        let is_other = call.tenant == tenant && Some(call.id) != but;
+        is_other && (is_from || open.any(|attempt| attempt.to.number == extension.number))
+    };
+    let mut since: Vec<ClusterTime> =
+        calls.active().values().filter(uses_pbx).map(|call| call.start).collect();
+    if since.len() < channels {
+        return false;
+    }
+    since.sort_unstable();
+    let is_long = since.get(channels).is_some_and(|since| common.time.since_ms(*since) >= BURST_MS);
+    is_long || since.len() >= usize::try_from(pbx.calls_max()).unwrap_or(usize::MAX)
+}
+
+/// Checks that each PBX that the call starts to ring has a free channel.
+pub(crate) fn check_pbx_channels(
+    common: &Common,
+    calls: &Calls,
+    former: &Call,
+    call: &Call,
+) -> Result<(), Refusal> {
+    let new = call.attempts.values().filter(|attempt| !former.attempts.contains_key(&attempt.number));
+    for attempt in new.filter(|attempt| attempt.end.is_none()) {
+        let Some(extension) = common.extension(call.tenant, &attempt.to.number) else { continue };
+        if is_pbx_full(common, calls, call.tenant, extension, Some(call.id)) {
+            let limit = extension.pbx.as_deref().map_or(0, |pbx| pbx.calls_max());
+            return Err(Refusal::LimitReached { name: format!("calls of PBX {}", extension.number), limit });
+        }
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -97,6 +103,7 @@ mod tests {
     use crate::config::{ConfigChange, Pbx, Tenant};
     use crate::fixture::*;
     use crate::outcome::Outcome;
+    use crate::tables::State;
 
     #[test]
     fn calls_to_a_pbx_never_exceed_its_channels() {

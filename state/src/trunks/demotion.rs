@@ -3,12 +3,11 @@
 
 use crate::apply::ApplyStep;
 use crate::bounds::excerpt;
-use crate::calls::{Attempt, Call};
+use crate::calls::{Attempt, Call, Calls};
 use crate::config::{Common, QualityThresholds, Trunk};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
 use crate::trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth, Trunks};
 
 /// The minimum number of calls from which a measure is judged.
@@ -30,34 +29,6 @@ const SMOOTHING_FACTOR: u32 = 8;
 /// The state machine version from which registration results are replicated, and a change resets a trunk's health.
 const TRUNK_REGISTRATION_SINCE: u16 = 3;
 
-impl State {
-    /// Updates trunk health with the carrier responses that are new in this version of the call.
-    pub(crate) fn record_carrier_responses(&mut self, step: &mut ApplyStep<'_>, call: &Call) {
-        for attempt in call.attempts.values() {
-            let former =
-                self.calls.active.get(&call.id).and_then(|former| former.attempts.get(&attempt.number));
-            let known =
-                former.map_or(0, |former| former.carriers.iter().filter(|one| one.is_decided()).count());
-            if former.is_none_or(|former| former.trunk != attempt.trunk)
-                && attempt.is_outbound(call.direction)
-            {
-                let next = step.now.plus_ms(PROBE_MS);
-                self.trunks.update_trunk_health(&self.common, step, &attempt.trunk, attempt, |health, _| {
-                    health.probe_at(next)
-                });
-            }
-            for CarrierResponse { trunk, pdd_ms, .. } in
-                attempt.carriers.iter().filter(|one| one.is_decided()).skip(known)
-            {
-                self.trunks.update_trunk_health(&self.common, step, trunk, attempt, |health, _| {
-                    health.accepted.add(pdd_ms.is_some());
-                    health.pdd_ms = moving_average(health.pdd_ms, pdd_ms.unwrap_or(health.pdd_ms));
-                });
-            }
-        }
-    }
-}
-
 impl Trunks {
     /// The trunks that are currently demoted. They rank last, except for probes.
     pub fn demoted(&self) -> impl Iterator<Item = (&str, Demotion)> {
@@ -75,6 +46,37 @@ impl Trunks {
     /// a probe.
     pub fn demotion_of(&self, trunk: &str, now: ClusterTime) -> Option<Demotion> {
         self.health.get(trunk)?.active_demotion().filter(|one| now < one.until.max(one.next_probe))
+    }
+
+    /// Updates trunk health with the carrier responses that are new in this version of the call.
+    pub(crate) fn record_carrier_responses(
+        &mut self,
+        common: &Common,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &Call,
+    ) {
+        for attempt in call.attempts.values() {
+            let former = calls.active().get(&call.id).and_then(|former| former.attempts.get(&attempt.number));
+            let known =
+                former.map_or(0, |former| former.carriers.iter().filter(|one| one.is_decided()).count());
+            if former.is_none_or(|former| former.trunk != attempt.trunk)
+                && attempt.is_outbound(call.direction)
+            {
+                let next = step.now.plus_ms(PROBE_MS);
+                self.update_trunk_health(common, step, &attempt.trunk, attempt, |health, _| {
+                    health.probe_at(next)
+                });
+            }
+            for CarrierResponse { trunk, pdd_ms, .. } in
+                attempt.carriers.iter().filter(|one| one.is_decided()).skip(known)
+            {
+                self.update_trunk_health(common, step, trunk, attempt, |health, _| {
+                    health.accepted.add(pdd_ms.is_some());
+                    health.pdd_ms = moving_average(health.pdd_ms, pdd_ms.unwrap_or(health.pdd_ms));
+                });
+            }
+        }
     }
 
     /// Updates the health of the trunk that accepted an attempt, when the attempt ends.
@@ -245,6 +247,7 @@ mod tests {
     use crate::calls::Quality;
     use crate::config::ConfigChange;
     use crate::fixture::*;
+    use crate::tables::State;
 
     /// Runs a call that the carrier accepts or refuses, and returns the names of the trunk events.
     fn call(state: &mut State, at: u64, id: u64, refused: Option<u16>) -> Vec<&'static str> {

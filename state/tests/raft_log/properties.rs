@@ -137,8 +137,8 @@ proptest! {
                 );
                 prop_assert!(first == again || gone, "{:?} then {:?}", first, again);
             }
-            prop_assert_eq!((&state.calls.active, state.registrations.bindings()),
-                (&before.calls.active, before.registrations.bindings()));
+            prop_assert_eq!((state.calls.active(), state.registrations.bindings()),
+                (before.calls.active(), before.registrations.bindings()));
             prop_assert_eq!((&state.index().by_name, state.config()), (&before.index().by_name, before.config()));
         }
     }

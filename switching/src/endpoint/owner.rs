@@ -94,7 +94,7 @@ impl Endpoint {
         let known = ctx.view.nodes.records().get(&ctx.node()).map(|node| node.epoch);
         let has_lease_ended = ctx.view.nodes.is_down(ctx.node()) || known > self.epoch;
         let is_orphaned = |dialog: DialogId| {
-            has_lease_ended && is_lost(dialog) && ctx.view.call_of(dialog.into()).is_none()
+            has_lease_ended && is_lost(dialog) && ctx.view.calls.call_of(dialog.into()).is_none()
         };
         let orphaned: Vec<(ServerKey, DialogId, Message)> = (self.invites.iter())
             .filter(|(_, dialog)| is_orphaned(**dialog))
@@ -153,8 +153,9 @@ impl Endpoint {
             None => match feature_codes::pickup_call_of(ctx.view, message)
                 .or_else(|| Some(linked_calls::replaced_leg(ctx.view, message)?.0))
                 // The CANCEL of a link that has joined a ringing call.
-                .or_else(|| ctx.view.calls_by_sip_call_id(message.call_id()).next().filter(|_| is_cancel))
-            {
+                .or_else(|| {
+                    ctx.view.calls.calls_by_sip_call_id(message.call_id()).next().filter(|_| is_cancel)
+                }) {
                 Some(call) if call.owner != ctx.node() => MessageOwner::At(call.owner),
                 _ => MessageOwner::Here,
             },
@@ -193,7 +194,7 @@ impl Endpoint {
         for forwarded in due {
             let Some(dialog) = DialogId::of_incoming(&forwarded.message) else { continue };
             let (flow, message) = (forwarded.flow.clone(), forwarded.message.clone());
-            match ctx.view.call_of(dialog.into()).map(|call| call.owner) {
+            match ctx.view.calls.call_of(dialog.into()).map(|call| call.owner) {
                 // The call has ended.
                 None => continue,
                 Some(owner) if owner != ctx.node() => self.forward(ctx, owner, flow, message),
@@ -250,7 +251,7 @@ impl Endpoint {
     /// Whether the message's call is assigned to this node, which has not resumed it yet. A 481 would make the phone
     /// end the call.
     pub(super) fn is_takeover_pending(&self, ctx: &NodeContext<'_>, message: &Message) -> bool {
-        let call = DialogId::of_incoming(message).and_then(|dialog| ctx.view.call_of(dialog.into()));
+        let call = DialogId::of_incoming(message).and_then(|dialog| ctx.view.calls.call_of(dialog.into()));
         call.is_some_and(|call| call.owner == ctx.node())
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn is_unclaimed(ctx: &NodeContext<'_>, host: IpAddr, message: &Messag
         let rang = dialog.origin_node();
         let is_gone = rang == ctx.node() || ctx.view.nodes.is_down(rang);
         let is_orphaned =
-            is_gone && !ctx.local.has_dialog(dialog) && ctx.view.call_of(dialog.into()).is_none();
+            is_gone && !ctx.local.has_dialog(dialog) && ctx.view.calls.call_of(dialog.into()).is_none();
         is_orphaned && could_have_invited(ctx, host, message)
     })
 }

@@ -30,7 +30,7 @@ pub struct RequestOrigin {
 /// member that generated the dialog ID. In the latter case a request is not routed to a node without a lease, which has
 /// lost all its calls and might not respond.
 pub fn owner_of(view: &State, dialog: DialogId, is_request: bool) -> Option<NodeId> {
-    view.call_of(dialog.into()).map(|call| call.owner).or_else(|| {
+    view.calls.call_of(dialog.into()).map(|call| call.owner).or_else(|| {
         let origin_node = dialog.origin_node();
         let is_live = view.nodes.leases().get(&origin_node).is_some_and(|lease| lease.is_active);
         (view.nodes.records().contains_key(&origin_node) && (is_live || !is_request)).then_some(origin_node)
@@ -39,7 +39,7 @@ pub fn owner_of(view: &State, dialog: DialogId, is_request: bool) -> Option<Node
 
 /// Whether the call has a later epoch than the request. False for a call that is not in the replicated state.
 pub fn is_outdated(view: &State, request_origin: &RequestOrigin) -> bool {
-    view.call_of(request_origin.leg).is_some_and(|call| request_origin.epoch < call.epoch)
+    view.calls.call_of(request_origin.leg).is_some_and(|call| request_origin.epoch < call.epoch)
 }
 
 /// Whether an INVITE that another node relayed `under` a lease is stale because that lease has since ended, as after a

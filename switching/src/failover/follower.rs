@@ -108,7 +108,7 @@ fn cancel_obsolete_originations<'a>(ctx: NodeContext<'a>) -> impl Iterator<Item 
     let rings = move |call: &&tandem_state::Call| {
         call.owner == node && !call.scheduled_call.is_empty() && call.answer.is_none()
     };
-    let calls = view.calls.active.values().filter(rings).filter(move |call| !is_wanted(call));
+    let calls = view.calls.active().values().filter(rings).filter(move |call| !is_wanted(call));
     calls.map(|call| Order::HangUp(call.id))
 }
 
@@ -141,7 +141,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
             gather_conference(ctx, facts.id).chain(follow_monitored_call(ctx, facts.id)).collect()
         }
         EventKind::CallEnded(facts, _) => {
-            let supervisors = ctx.view.monitors_of(facts.id).filter(|(by, _)| by.owner == ctx.node());
+            let supervisors = ctx.view.calls.monitors_of(facts.id).filter(|(by, _)| by.owner == ctx.node());
             supervisors.map(|(by, _)| Order::FlowEvent(by.id, Event::MonitoredCallEnded)).collect()
         }
         EventKind::Monitor(news) => monitoring_order(ctx, news.monitored)
@@ -248,30 +248,30 @@ fn conference_orders(ctx: &NodeContext<'_>, news: &ConferenceEvent) -> Vec<Order
 
 /// Updates the monitoring of a call, if this node owns it.
 fn monitoring_order(ctx: &NodeContext<'_>, of: CallId) -> Option<Order> {
-    let is_own = ctx.view.calls.active.get(&of).is_some_and(|call| call.owner == ctx.node());
+    let is_own = ctx.view.calls.active().get(&of).is_some_and(|call| call.owner == ctx.node());
     is_own.then(|| Order::Monitoring(of, monitoring::monitoring_of(ctx.view, of)))
 }
 
 /// Whether this call is mixed with an earlier call of its node: its conference's first participant, or the call that it
 /// monitors. It then moves as soon as that call does, and would have no audio if a drain moved it sooner.
 pub fn moves_with_another_call(view: &State, id: CallId) -> bool {
-    let Some(call) = view.calls.active.get(&id) else { return false };
+    let Some(call) = view.calls.active().get(&id) else { return false };
     let first = call.participant.as_ref().and_then(|own| view.participants_of(call.tenant, &own.room).next());
     view.mixing_node(call) == Some(call.owner) && first.is_none_or(|(first, _)| first.id != id)
 }
 
 /// Moves this node's supervisor calls to the node that owns the monitored call.
 fn follow_monitored_call(ctx: &NodeContext<'_>, of: CallId) -> Vec<Order> {
-    let at = ctx.view.calls.active.get(&of).map(|call| call.owner).filter(|at| *at != ctx.node());
+    let at = ctx.view.calls.active().get(&of).map(|call| call.owner).filter(|at| *at != ctx.node());
     let Some(at) = at else { return Vec::new() };
-    let supervisors = ctx.view.monitors_of(of).filter(|(by, _)| by.owner == ctx.node());
+    let supervisors = ctx.view.calls.monitors_of(of).filter(|(by, _)| by.owner == ctx.node());
     supervisors.map(|(by, _)| Order::ConferenceHost(by.id, at)).collect()
 }
 
 /// Moves this node's calls in the same conference as `call` to the conference's node, if that is another one.
 fn gather_conference(ctx: &NodeContext<'_>, call: CallId) -> impl Iterator<Item = Order> {
     let (view, node) = (ctx.view, ctx.node());
-    let call = view.calls.active.get(&call);
+    let call = view.calls.active().get(&call);
     let participant = call.and_then(|call| Some((call.tenant, call.participant.as_ref()?)));
     let at = call.and_then(|call| view.mixing_node(call)).filter(|at| *at != node);
     participant.zip(at).into_iter().flat_map(move |((tenant, participant), at)| {
@@ -305,14 +305,14 @@ pub struct RunningMachines {
 /// The orders that make this node's state machines match the replicated state.
 pub fn reconcile<'a>(ctx: NodeContext<'a>, running: &'a RunningMachines) -> impl Iterator<Item = Order> {
     let (view, node) = (ctx.view, ctx.node());
-    let is_owned = move |call: &CallId| view.calls.active.get(call).is_some_and(|call| call.owner == node);
+    let is_owned = move |call: &CallId| view.calls.active().get(call).is_some_and(|call| call.owner == node);
     let lost: Vec<CallId> = running.replicated_calls.iter().copied().filter(|call| !is_owned(call)).collect();
     let held = view
         .registrations
         .bindings()
         .values()
         .filter(move |binding| view.nodes.holder_of(&binding.spec.flow) == node);
-    let owned = view.calls.active.values().filter(move |call| call.owner == node);
+    let owned = view.calls.active().values().filter(move |call| call.owner == node);
     (!lost.is_empty())
         .then_some(Order::DropCalls(lost))
         .into_iter()
@@ -332,7 +332,7 @@ fn outdated(ctx: &NodeContext<'_>, id: &BindingId, flow: &Flow) -> Vec<Order> {
 }
 
 fn own(ctx: &NodeContext<'_>, call: &tandem_state::Call) -> Option<Order> {
-    match ctx.view.is_movable(call) {
+    match ctx.view.calls.is_movable(call) {
         // The call waits for a node that holds a lease, which then becomes its owner.
         true if ctx.view.nodes.is_down(ctx.node()) => None,
         // This node may have missed the event, so it cannot assume that the previous owner has exited.

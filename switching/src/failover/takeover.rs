@@ -347,7 +347,7 @@ pub fn on_flow_node_lost(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Ve
 
 /// When a connection is lost with its node, the replicated leg moves to the phone's other flow, if there is one.
 fn with_other_flow<'a>(view: &'a state::State, leg: LegId, phone: Phone<'a>) -> Phone<'a> {
-    let replicated = view.calls.legs.get(&leg).map(|record| &record.flow);
+    let replicated = view.calls.legs().get(&leg).map(|record| &record.flow);
     let other = replicated.filter(|flow| phone.flow.is_connection() && view.nodes.is_flow_up(flow));
     Phone { flow: other.unwrap_or(phone.flow), ..phone }
 }
@@ -357,7 +357,7 @@ fn with_other_flow<'a>(view: &'a state::State, leg: LegId, phone: Phone<'a>) -> 
 pub fn on_flow_node_back(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Vec<Input> {
     let leg_flows = call
         .legs_awaiting_refresh()
-        .filter_map(|leg| Some((leg.id, &ctx.view.calls.legs.get(&leg.id)?.flow)));
+        .filter_map(|leg| Some((leg.id, &ctx.view.calls.legs().get(&leg.id)?.flow)));
     let by_it = leg_flows
         .filter(|(_, flow)| flow.transport == Transport::Udp && ctx.view.nodes.holder_of(flow) == node);
     by_it.map(|(leg, flow)| Input::Reachable { leg, path: signalling_path(ctx, flow) }).collect()
@@ -382,6 +382,6 @@ pub fn on_phone_registered(ctx: &NodeContext<'_>, call: &Call, binding: &Binding
 pub fn has_media_at(view: &tandem_state::State, id: tandem_state::CallId, address: std::net::IpAddr) -> bool {
     let connection = format!("c=IN {} {address}", if address.is_ipv4() { "IP4" } else { "IP6" });
     let mut legs =
-        view.calls.active.get(&id).into_iter().flat_map(|record| crate::call::legs_of(view, record));
+        view.calls.active().get(&id).into_iter().flat_map(|record| crate::call::legs_of(view, record));
     legs.any(|leg| leg.media.local_sdp.lines().any(|line| line == connection))
 }

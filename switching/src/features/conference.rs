@@ -17,7 +17,7 @@ pub(crate) fn admission(
     let Some(conference) = state.find::<Conference>(tenant, name) else { return AdmissionResult::Locked };
     let participant = state
         .calls
-        .active
+        .active()
         .get(&call)
         .and_then(|call| call.participant.as_ref())
         .filter(|participant| participant.room == name);
@@ -89,13 +89,13 @@ pub(crate) fn wrong_pin_command(
 
 /// Whether a participant has brought this caller in by an attended transfer.
 fn is_transferred_by_participant(state: &State, (tenant, call): (TenantId, CallId), name: &str) -> bool {
-    let interaction = state.calls.active.get(&call).map(|call| call.interaction);
+    let interaction = state.calls.active().get(&call).map(|call| call.interaction);
     state.participants_of(tenant, name).any(|(other, _)| Some(other.interaction) == interaction)
 }
 
 /// Whether Tandem dialled this party into the conference, on behalf of the conference or of a moderator.
 fn was_dialled_out(state: &State, (tenant, call): (TenantId, CallId), conference: &Conference) -> bool {
-    let scheduled_call = state.calls.active.get(&call).map_or("", |call| &call.scheduled_call);
+    let scheduled_call = state.calls.active().get(&call).map_or("", |call| &call.scheduled_call);
     let Some(one) = state.find::<ScheduledCall>(tenant, scheduled_call) else { return false };
     let is_moderator = one.by != one.calls && conference.moderators.contains(&one.by);
     one.to == ScheduledTarget::Room(conference.name.clone()) && (one.is_conference_dial_out || is_moderator)
@@ -108,7 +108,7 @@ pub(crate) fn control_command(
     call: CallId,
     order: ConferenceCommand,
 ) -> Option<Command> {
-    let participant = state.calls.active.get(&call)?.participant.as_ref()?;
+    let participant = state.calls.active().get(&call)?.participant.as_ref()?;
     let change = match order {
         ConferenceCommand::Mute => ConferenceChange::Mute { call, on: !participant.muted },
         ConferenceCommand::MuteOthers => ConferenceChange::MuteOthers(call),

@@ -75,9 +75,9 @@ pub(crate) fn replaced_leg<'a>(view: &'a State, invite: &Message) -> Option<(&'a
     // Phones differ in which tag of a BLF dialog they send as `to-tag`.
     let tags =
         parts.filter_map(|part| part.strip_prefix("to-tag=").or_else(|| part.strip_prefix("from-tag=")));
-    let mut legs = tags.filter_map(|tag| view.calls.legs.get(&LegId::from(DialogId::of_tag(tag)?)));
+    let mut legs = tags.filter_map(|tag| view.calls.legs().get(&LegId::from(DialogId::of_tag(tag)?)));
     let leg = legs.find(|leg| leg.dialog.call_id == call_id)?;
-    Some((view.calls.active.get(&leg.call)?, leg))
+    Some((view.calls.active().get(&leg.call)?, leg))
 }
 
 /// Whether the INVITE's `Replaces` header names another active call of the same tenant as the requester.
@@ -85,7 +85,7 @@ pub(crate) fn is_requested_by_call(view: &State, call: &Call, invite: &Message) 
     let named = || {
         invite.header(Header::Replaces)?.split_once(BY_PARAMETER)?.1.split(';').next()?.trim().parse().ok()
     };
-    let by = named().and_then(|by: CallId| view.calls.active.get(&by));
+    let by = named().and_then(|by: CallId| view.calls.active().get(&by));
     by.is_some_and(|by| by.tenant == call.tenant && by.id != call.id)
 }
 
@@ -97,8 +97,8 @@ pub(crate) fn bridged_legs<'a>(
 ) -> impl Iterator<Item = (&'a Call, &'a LegRecord)> {
     let is_bridged =
         move |call: &&Call| call.tenant == tenant && call.phase >= CallPhase::Answered && !call.is_in_flow();
-    view.calls.active.values().filter(is_bridged).filter_map(move |call| {
-        let mut legs = call.bridge.keys().filter_map(|leg| view.calls.legs.get(leg));
+    view.calls.active().values().filter(is_bridged).filter_map(move |call| {
+        let mut legs = call.bridge.keys().filter_map(|leg| view.calls.legs().get(leg));
         Some((call, legs.find(|leg| leg.is_own_party() && leg.party.number == number)?))
     })
 }

@@ -51,8 +51,8 @@ pub(crate) fn refusal_audit(state: &State, tenant: TenantId, by: Option<&str>, o
 
 /// How a call is monitored, in the most intrusive mode among its supervisors. `None` if it is not monitored.
 pub(crate) fn monitoring_of(state: &State, call: CallId) -> Option<Monitoring> {
-    let (_, supervisor) = state.monitors_of(call).max_by_key(|(_, supervisor)| supervisor.mode)?;
-    let call = state.calls.active.get(&call)?;
+    let (_, supervisor) = state.calls.monitors_of(call).max_by_key(|(_, supervisor)| supervisor.mode)?;
+    let call = state.calls.active().get(&call)?;
     let queue = call.queued.as_ref().and_then(|queued| state.find::<Queue>(call.tenant, &queued.queue));
     let plays_beep = queue.is_some_and(|queue| queue.tells_agents);
     Some(Monitoring { agent: supervisor.agent.clone(), mode: supervisor.mode, plays_beep })

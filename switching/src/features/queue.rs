@@ -19,8 +19,12 @@ pub(crate) fn queue_status(
 ) -> Option<QueueStatus> {
     let state = ctx.view;
     let settings = state.find::<Queue>(tenant, queue)?;
-    let own =
-        state.calls.active.get(&call).and_then(|call| call.queued.as_ref()).filter(|own| own.queue == queue);
+    let own = state
+        .calls
+        .active()
+        .get(&call)
+        .and_then(|call| call.queued.as_ref())
+        .filter(|own| own.queue == queue);
     let before = state.waiting_before(tenant, queue, own.map(|own| own.position));
     Some(QueueStatus {
         music: settings.music.clone(),
@@ -46,12 +50,12 @@ fn can_call_back(
     (tenant, call): (TenantId, CallId),
     (from, to): &(Party, Party),
 ) -> bool {
-    let (view, call) = (ctx.view, ctx.view.calls.active.get(&call));
+    let (view, call) = (ctx.view, ctx.view.calls.active().get(&call));
     let Some(config) = view.tenant(tenant).filter(|_| call.is_none_or(|call| call.scheduled_call.is_empty()))
     else {
         return false;
     };
-    let number = &call.map_or(from, |call| view.party_in_flow(call)).number;
+    let number = &call.map_or(from, |call| view.calls.party_in_flow(call)).number;
     let is_usual = || NumberClass::ALLOWED_BY_DEFAULT.contains(&rating::class(config, None, number));
     let caller = Caller { own: Some(to), ..Caller::default() };
     let is_reachable = || is_usual() && trunks::route_for_caller(ctx, tenant, caller, number).is_ok();

@@ -34,12 +34,12 @@ const PRINCIPAL: &str = "voicemail";
 pub fn with_participants(state: &State, mut metadata: StoredAudio) -> StoredAudio {
     if state.apply_version >= 5
         && let StoredAudio::Call(recording) = &mut metadata
-        && let Some(call) = state.calls.active.get(&recording.call)
+        && let Some(call) = state.calls.active().get(&recording.call)
         && let Some(own) = &call.participant
     {
         let present = state.participants_of(call.tenant, &own.room);
         recording.participants =
-            present.map(|(other, _)| state.party_in_flow(other).number.clone()).collect();
+            present.map(|(other, _)| state.calls.party_in_flow(other).number.clone()).collect();
     }
     metadata
 }
@@ -90,7 +90,7 @@ pub fn is_outdated(state: &State, metadata: &StoredAudio) -> bool {
 
 /// Whether the recording's call has ended, so that no node will continue it.
 pub fn has_call_ended(state: &State, metadata: &StoredAudio) -> bool {
-    !state.calls.active.contains_key(&metadata.call_and_start().0)
+    !state.calls.active().contains_key(&metadata.call_and_start().0)
 }
 
 /// The idempotent command that stores a recording once, however many nodes have it. For voicemail it also queues the
@@ -143,7 +143,7 @@ mod tests {
         let mut chunks = Vec::new();
         for id in [101, 102] {
             crate::fixture::add_call(&mut view, CallId(id), LegId(id), NodeId(1), CallEpoch(1));
-            let mut call = view.calls.active.get(&CallId(id)).unwrap().clone();
+            let mut call = view.calls.active().get(&CallId(id)).unwrap().clone();
             let (room, since) = ("board".to_owned(), ClusterTime(0));
             call.participant =
                 Some(ParticipantRecord { room, since, is_moderator: false, muted: false, holds_lock: false });

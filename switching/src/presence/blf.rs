@@ -68,7 +68,7 @@ impl BusyExtensions {
     /// The extensions whose call, registration or DND state has changed.
     fn changed(&mut self, before: &State, now: &State) -> BTreeSet<ExtensionKey> {
         let (mut changed, mut renamed) = (BTreeSet::new(), Vec::new());
-        for item in before.calls.legs.diff(&now.calls.legs) {
+        for item in before.calls.legs().diff(now.calls.legs()) {
             let (old, new) = match item {
                 DiffItem::Add(_, leg) => (None, Some(leg)),
                 DiffItem::Remove(_, leg) => (Some(leg), None),
@@ -77,7 +77,7 @@ impl BusyExtensions {
             if old.map(blf_fields) == new.map(blf_fields) {
                 continue;
             }
-            let call = old.and(new).and_then(|leg| now.calls.active.get(&leg.call));
+            let call = old.and(new).and_then(|leg| now.calls.active().get(&leg.call));
             renamed.extend(call.into_iter().flat_map(|call| call.legs.iter().copied()));
             if let Some((extension_key, leg)) = old.and_then(|leg| Some((party(before, leg)?, leg.id))) {
                 let is_free = self.legs.get_mut(&extension_key).is_some_and(|legs| {
@@ -115,12 +115,12 @@ impl BusyExtensions {
             }));
         }
         // A leg's state and its peer also change with the rest of its call.
-        let calls = before.calls.active.diff(&now.calls.active).filter_map(|item| match item {
+        let calls = before.calls.active().diff(now.calls.active()).filter_map(|item| match item {
             DiffItem::Update { new: (_, call), .. } => Some(call),
             DiffItem::Add(..) | DiffItem::Remove(..) => None,
         });
         let legs = calls.flat_map(|call| &call.legs).chain(&renamed);
-        let pairs = legs.filter_map(|leg| before.calls.legs.get(leg).zip(now.calls.legs.get(leg)));
+        let pairs = legs.filter_map(|leg| before.calls.legs().get(leg).zip(now.calls.legs().get(leg)));
         let differing = pairs.filter(|(old, new)| shown(before, old) != shown(now, new));
         changed.extend(differing.filter_map(|(_, leg)| party(now, leg)));
         changed
@@ -132,7 +132,7 @@ impl BusyExtensions {
         state: &'a State,
         extension_key: &ExtensionKey,
     ) -> impl Iterator<Item = &'a LegRecord> {
-        self.legs.get(extension_key).into_iter().flatten().filter_map(|leg| state.calls.legs.get(leg))
+        self.legs.get(extension_key).into_iter().flatten().filter_map(|leg| state.calls.legs().get(leg))
     }
 }
 
@@ -166,7 +166,7 @@ fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)>
     fn slot(call: &Call) -> Option<(TenantId, &str)> {
         Some((call.tenant, FlowPosition::parking_slot(&call.program)?))
     }
-    let changed = before.calls.active.diff(&now.calls.active).flat_map(|item| match item {
+    let changed = before.calls.active().diff(now.calls.active()).flat_map(|item| match item {
         DiffItem::Add(_, call) | DiffItem::Remove(_, call) => [slot(call), None],
         DiffItem::Update { old: (_, old), new: (_, new) } if slot(old) != slot(new) => [slot(old), slot(new)],
         DiffItem::Update { .. } => [None, None],
@@ -204,17 +204,17 @@ fn blf_fields(leg: &LegRecord) -> (&str, bool) {
 fn is_connected(state: &State, leg: &LegRecord) -> bool {
     let has_called = leg.direction == LegDirection::In;
     leg.answered.is_some()
-        || (has_called && state.calls.active.get(&leg.call).is_some_and(|call| call.answer.is_some()))
+        || (has_called && state.calls.active().get(&leg.call).is_some_and(|call| call.answer.is_some()))
 }
 
 /// The parts of a leg's BLF state that come from the rest of its call.
 fn shown<'a>(state: &'a State, leg: &LegRecord) -> (bool, Option<&'a Party>) {
-    (is_connected(state, leg), state.peer_party(leg))
+    (is_connected(state, leg), state.calls.peer_party(leg))
 }
 
 /// The extension whose phone is on this leg. A link only stands for a party whose own leg is in another call.
 fn party(state: &State, leg: &LegRecord) -> Option<ExtensionKey> {
-    let call = state.calls.active.get(&leg.call).filter(|_| !linked_calls::is_loopback_flow(&leg.flow))?;
+    let call = state.calls.active().get(&leg.call).filter(|_| !linked_calls::is_loopback_flow(&leg.flow))?;
     Some((call.tenant, leg.party.number.clone()))
 }
 

@@ -392,11 +392,13 @@ impl RequestHandler {
             return Some(Cause::Internal);
         }
         let pbx = caller.and_then(|(_, extension)| extension);
-        if pbx.is_some_and(|pbx| ctx.view.is_pbx_full(tenant, pbx, None)) {
+        if pbx.is_some_and(|pbx| {
+            tandem_state::trunks::is_pbx_full(&ctx.view.common, &ctx.view.calls, tenant, pbx, None)
+        }) {
             return Some(Cause::LimitReached);
         }
         let is_within_rate = caller.is_none_or(|(caller, _)| {
-            let (made, limit) = ctx.view.calls_placed(tenant, caller);
+            let (made, limit) = ctx.view.calls.calls_placed(&ctx.view.common, tenant, caller);
             // An extension's calls per second equal its concurrent call limit, but are at least an ordinary phone's.
             let rate = limit.max(EXTENSION_CALLS);
             made < limit && self.rates.try_acquire(ctx.now.steady_ms, (tenant, Some(caller)), Some(rate))

@@ -21,7 +21,7 @@ pub(super) fn destination(resolver: &Resolver<'_>) -> Option<Destination> {
     let Resolver { ctx, tenant, request } = resolver;
     let (by, leg) = request.replaces_leg?;
     let failed = |cause| Destination::failed(Party::default(), cause);
-    let Some((call, leg)) = ctx.view.call_of(leg).zip(ctx.view.calls.legs.get(&leg)) else {
+    let Some((call, leg)) = ctx.view.calls.call_of(leg).zip(ctx.view.calls.legs().get(&leg)) else {
         return request.is_supervisor.then(|| failed(Cause::NotRegistered));
     };
     // BLF discloses leg IDs. A phone that has consulted from another of its lines proves that with its tag.
@@ -50,7 +50,7 @@ fn in_flow(resolver: &Resolver<'_>, call: &Call) -> Destination {
     let position = takeover::flow_position(resolver.ctx, call).and_then(FlowPosition::for_transferee);
     let mut destination = match position {
         Some(position) => {
-            let (_, to) = resolver.ctx.view.present_parties(call);
+            let (_, to) = resolver.ctx.view.calls.present_parties(call);
             Destination::new(to.clone(), Vec::new(), Some(position))
         }
         None => resolver.resolve(&call.to.number),
@@ -60,7 +60,7 @@ fn in_flow(resolver: &Resolver<'_>, call: &Call) -> Destination {
 }
 
 fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) -> Option<Destination> {
-    let other = ctx.view.calls.legs.get(call.bridge.keys().find(|other| **other != leg.id)?)?;
+    let other = ctx.view.calls.legs().get(call.bridge.keys().find(|other| **other != leg.id)?)?;
     let link = linked_calls::target(ctx, leg, &other.party, by);
     let is_phone = other.trunk.is_empty() && !linked_calls::is_loopback_flow(&other.flow);
     // Teams takes no INVITE with `Replaces`.

@@ -59,7 +59,7 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         steps.push(("caller", format!("{from} is not an extension of this tenant")));
         return Explanation { steps, outcome: Outcome::Refused(Cause::Forbidden, 403) };
     }
-    let (made, limit) = ctx.view.calls_placed(tenant, from);
+    let (made, limit) = ctx.view.calls.calls_placed(&ctx.view.common, tenant, from);
     steps.push(("caller", format!("{from} is using {made} of {limit} concurrent call(s)")));
     let is_emergency = ctx.view.is_emergency(tenant, dialled);
     if !ctx.lease.is_valid && !is_emergency {

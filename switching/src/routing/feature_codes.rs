@@ -139,11 +139,11 @@ pub(crate) fn find_pickup<'a>(
         _ => false,
     };
     let rings = |call: &&Call| {
-        let legs = call.legs.iter().filter_map(|leg| state.calls.legs.get(leg));
+        let legs = call.legs.iter().filter_map(|leg| state.calls.legs().get(leg));
         let mut ringing = legs.filter(|leg| is_ringing(leg));
         ringing.any(|leg| is_meant(&leg.party.number))
     };
-    let calls = || state.calls.active.values().filter(|call| call.tenant == tenant);
+    let calls = || state.calls.active().values().filter(|call| call.tenant == tenant);
     let whole = |call| PickupTarget { call, replaces_leg: None };
     match code {
         FeatureCode::Park(slot) => parked_call(state, tenant, slot).map(whole),
@@ -171,7 +171,7 @@ pub(crate) fn is_ringing(leg: &LegRecord) -> bool {
 pub(crate) fn parked_call<'a>(state: &'a State, tenant: TenantId, slot: &str) -> Option<&'a Call> {
     let is_there =
         |call: &&Call| call.tenant == tenant && FlowPosition::parking_slot(&call.program) == Some(slot);
-    state.calls.active.values().find(is_there)
+    state.calls.active().values().find(is_there)
 }
 
 /// The call that an INVITE would pick up, so that the INVITE can be forwarded to the call's owner. Only an INVITE with

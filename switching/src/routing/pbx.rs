@@ -48,7 +48,7 @@ pub(crate) fn targets(
     called: &str,
     registered: Vec<Target>,
 ) -> Vec<Target> {
-    if view.is_pbx_full(tenant, extension, None) {
+    if tandem_state::trunks::is_pbx_full(&view.common, &view.calls, tenant, extension, None) {
         return Vec::new();
     }
     let called = if routes_to(view, tenant, called, &extension.number) { called } else { &extension.number };

@@ -114,7 +114,7 @@ pub(super) fn inbound(view: &State, trunk: &Trunk, invite: &Message) -> StirLine
 /// The caller's part after a takeover, from the call's record.
 pub(crate) fn restored(view: &State, leg: &LegRecord) -> Option<StirLine> {
     let is_wanted = leg.direction == LegDirection::In && !view.config().stir_shaken.is_empty();
-    let call = view.calls.active.get(&leg.call).filter(|_| is_wanted)?;
+    let call = view.calls.active().get(&leg.call).filter(|_| is_wanted)?;
     let trunk = view.find::<Trunk>(TenantId::PROVIDER, &leg.trunk)?;
     let invite = crate::call::invite_of(call).filter(|invite| invite.call_id() == leg.dialog.call_id);
     let received = invite.and_then(|invite| received(view, trunk, &invite));

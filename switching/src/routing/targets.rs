@@ -231,7 +231,7 @@ impl Resolver<'_> {
         }
         // Transfers and forwards to external numbers count towards the extension's call limit.
         let is_requester = *from == request.from;
-        let (placed, limit) = view.calls_placed(tenant, &from.number);
+        let (placed, limit) = view.calls.calls_placed(&view.common, tenant, &from.number);
         let others = placed.saturating_sub((request.is_own_call && is_requester).into());
         if others >= limit && !view.is_emergency(tenant, number) {
             return Destination::failed(unknown(), Cause::LimitReached);

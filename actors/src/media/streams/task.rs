@@ -91,7 +91,7 @@ impl StreamTask {
             let _ = tokio::time::timeout(COMMIT_WAIT, stopped).await;
         }
         let view = self.calls.node.cluster.view();
-        let has_moved = view.calls.active.get(&self.key.call).is_some_and(|call| call.epoch != self.epoch);
+        let has_moved = view.calls.active().get(&self.key.call).is_some_and(|call| call.epoch != self.epoch);
         drop(view);
         conversation.close(if has_moved { Farewell::Moved } else { Farewell::Stop }).await;
     }

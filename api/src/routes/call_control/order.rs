@@ -92,7 +92,7 @@ impl ControlledCall {
                 "the call has not confirmed the action; get the call, and repeat the action if needed",
             )
         })?;
-        let body = match view.calls.active.get(&self.call.id) {
+        let body = match view.calls.active().get(&self.call.id) {
             Some(call) => CallView::of(&view, call),
             None => CallView::of(self.view(), &self.call),
         };
@@ -143,7 +143,7 @@ pub(super) async fn wait_for(
 
 /// Whether the view has the action's effect on the leg, whose record is from before the action.
 fn shows(view: &State, before: &LegRecord, action: &ControlAction) -> bool {
-    let Some(control) = view.calls.legs.get(&before.id).map(LegRecord::control) else { return true };
+    let Some(control) = view.calls.legs().get(&before.id).map(LegRecord::control) else { return true };
     match action {
         ControlAction::Hold(on) => control.is_on_hold == *on,
         ControlAction::Mute(on) => control.is_muted == *on,

@@ -44,7 +44,7 @@ impl ControlledCall {
 
     fn connected_legs(&self) -> Result<Vec<&LegRecord>, Problem> {
         let legs: Vec<_> =
-            self.call.bridge.keys().filter_map(|leg| self.view().calls.legs.get(leg)).collect();
+            self.call.bridge.keys().filter_map(|leg| self.view().calls.legs().get(leg)).collect();
         if legs.is_empty() {
             Err(Problem::conflict(ControlRefusal::NotAnswered.to_string()))
         } else {

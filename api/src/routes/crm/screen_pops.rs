@@ -74,21 +74,21 @@ pub(super) async fn list(
 }
 
 fn calls_of(view: &State, tenant: TenantId, extension: &str) -> Vec<ScreenPop> {
-    if !view.calls.legs_per_number.contains_key(&(tenant, extension.into())) {
+    if !view.calls.legs_per_number().contains_key(&(tenant, extension.into())) {
         return Vec::new();
     }
-    let calls = view.calls.active.values().filter(|call| call.tenant == tenant);
+    let calls = view.calls.active().values().filter(|call| call.tenant == tenant);
     calls.filter_map(|call| pop(view, call, extension)).take(POPS_MAX).collect()
 }
 
 fn pop(view: &State, call: &Call, extension: &str) -> Option<ScreenPop> {
-    let legs = call.legs.iter().filter_map(|leg| view.calls.legs.get(leg));
+    let legs = call.legs.iter().filter_map(|leg| view.calls.legs().get(leg));
     let own = legs
         .filter(|leg| leg.party.number == extension && leg.trunk.is_empty())
         .max_by_key(|leg| leg.answered)?;
     let facts = CallFacts::of_active(view, call);
     // After a transfer, the outside party is the peer in a call that began as an internal one.
-    let peer = view.peer_party(own).filter(|peer| peer.number.starts_with('+'));
+    let peer = view.calls.peer_party(own).filter(|peer| peer.number.starts_with('+'));
     let remote = facts.as_ref().map(|facts| &facts.remote).or(peer)?;
     Some(ScreenPop {
         call: call.id.to_string(),

@@ -69,7 +69,7 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
             .cloned()
             .collect(),
         configured_in: configured.concat(),
-        is_in_call: view.is_in_call(person),
+        is_in_call: view.calls.is_in_call(person),
         voicemail: (held.messages.len() - faxes) as u64,
         faxes: faxes as u64,
         recordings: held.recordings.len() as u64,

@@ -15,14 +15,14 @@ impl Search {
                 && session.only_extension().is_none_or(|own| involves(&session.view, call, own))
         };
         let rank = |call: &Call| {
-            let (from, to) = session.view.present_parties(call);
+            let (from, to) = session.view.calls.present_parties(call);
             let parties = [from, to, &call.from, &call.to].map(|party| self.term.in_number(&party.number));
             parties.into_iter().flatten().chain((wanted == Some(call.id)).then_some(Rank::Exact)).min()
         };
-        let calls = session.view.calls.active.values().filter(is_visible);
+        let calls = session.view.calls.active().values().filter(is_visible);
         let mut results = Vec::new();
         for (found, call) in best(calls.filter_map(|call| Some((rank(call)?, call)))) {
-            let parties = session.view.present_parties(call);
+            let parties = session.view.calls.present_parties(call);
             results.push((found, self.call(call.tenant, call.id.to_string(), parties, "Active call")));
         }
         results

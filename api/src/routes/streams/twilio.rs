@@ -104,7 +104,7 @@ fn authenticate(view: &State, tenant: &str, headers: &HeaderMap) -> Option<(Tena
 }
 
 fn find_bot(view: &State, tenant: TenantId, id: &str, tokens: &[String]) -> Result<StreamKey, Problem> {
-    let call = id.parse().ok().and_then(|id: CallId| view.calls.active.get(&id));
+    let call = id.parse().ok().and_then(|id: CallId| view.calls.active().get(&id));
     let bot = call.filter(|call| call.tenant == tenant).and_then(|call| {
         let mut bots =
             view.streams_of(call.id).filter(|(_, one)| one.is_running() && !one.settings.listen_only);

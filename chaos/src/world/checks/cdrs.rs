@@ -12,7 +12,7 @@ use crate::world::replica::Replica;
 pub(super) fn one_per_attempt(history: &History, replicas: &[&Replica]) -> CheckResult {
     let mut expected = attempts(history);
     if let Some(replica) = replicas.first() {
-        expected.retain(|call, _| !replica.state.calls.active.contains_key(call));
+        expected.retain(|call, _| !replica.state.calls.active().contains_key(call));
     }
     let mut written: BTreeMap<CallId, BTreeSet<u32>> = BTreeMap::new();
     for cdr in history.cdrs() {

@@ -22,7 +22,7 @@ impl Calls {
     pub(super) fn turn(&mut self, view: View<'_>, random: &mut Random) -> Option<Command> {
         let ending = self.ending.entry(view.node).or_default();
         let is_mine = |call: &&Call| call.owner == view.node && !ending.contains(&call.id);
-        let mine: Vec<&Call> = view.state.calls.active.values().filter(is_mine).collect();
+        let mine: Vec<&Call> = view.state.calls.active().values().filter(is_mine).collect();
         if mine.len() < 3 && random.chance(500) {
             return Some(new_call(view, random));
         }

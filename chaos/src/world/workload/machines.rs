@@ -97,7 +97,7 @@ impl Workload for Machines {
 
     fn settle(&mut self, view: View<'_>, random: &mut Random) -> Vec<Command> {
         self.remaining
-            .insert(view.node, (view.state.calls.active.len(), view.state.registrations.bindings().len()));
+            .insert(view.node, (view.state.calls.active().len(), view.state.registrations.bindings().len()));
         self.run(view, random)
     }
 
@@ -186,8 +186,12 @@ impl Machines {
 
 /// Ends calls that came from a lost node. [`crate::moves`] simulates their takeover.
 fn end_moved_calls(process: &mut Process, view: View<'_>) -> Vec<Command> {
-    let mine =
-        view.state.calls.active.values().filter(|call| call.owner == view.node && call.epoch > CallEpoch(1));
+    let mine = view
+        .state
+        .calls
+        .active()
+        .values()
+        .filter(|call| call.owner == view.node && call.epoch > CallEpoch(1));
     let given_up = mine.filter(|call| process.given_up.insert((call.id, call.epoch)));
     let end =
         |call: &Call| Command::EndCall { call: call.id, epoch: call.epoch, change: CallChange::default() };

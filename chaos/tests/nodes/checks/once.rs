@@ -34,6 +34,6 @@ pub(crate) fn applied_once(record: &Recorder, archived: &Archived, state: &State
         return Err(format!("the end of {lost:?} was acknowledged and it has no CDR"));
     }
     let gone =
-        created.keys().find(|call| !written.contains_key(*call) && !state.calls.active.contains_key(*call));
+        created.keys().find(|call| !written.contains_key(*call) && !state.calls.active().contains_key(*call));
     gone.map_or(Ok(()), |call| Err(format!("{call:?} is not active and has no CDR")))
 }

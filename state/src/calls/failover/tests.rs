@@ -171,9 +171,9 @@ fn a_draining_node_gets_no_calls_until_it_restarts_or_is_undrained() {
     let names = |applied: Applied| applied.events.iter().map(|event| event.kind.name()).collect::<Vec<_>>();
     assert_eq!(names(run(&mut state, propose(1, 190, drain(true)))), ["node.draining"]);
     assert_eq!(names(run(&mut state, propose(1, 191, drain(true)))), [""; 0]);
-    assert_eq!(state.successor(NodeId(1)), Some(NodeId(3)));
+    assert_eq!(state.calls.successor(&state.nodes, NodeId(1)), Some(NodeId(3)));
     assert_eq!(names(run(&mut state, propose(1, 192, drain(false)))), ["node.undrained"]);
-    assert_eq!(state.successor(NodeId(1)), Some(NodeId(2)));
+    assert_eq!(state.calls.successor(&state.nodes, NodeId(1)), Some(NodeId(2)));
     run(&mut state, propose(1, 193, drain(true)));
     let record = NodeRecord { incarnation: Incarnation(2), ..node(2) };
     let mut restarted = propose(2, 1, Command::NodeStarted { node: record });
@@ -328,7 +328,7 @@ fn conference_participants_fail_over_to_the_same_node() {
         };
         run(&mut state, propose(1, 201 + 2 * id, checkpoint(u128::from(id), change)));
     }
-    assert_eq!(state.successor_for(CallId(4), NodeId(1)), state.successor(NodeId(1)));
+    assert_eq!(state.successor_for(CallId(4), NodeId(1)), state.calls.successor(&state.nodes, NodeId(1)));
     let nodes: Vec<u64> = moves(&died(&mut state, 1)).iter().map(|(_, node, _)| *node).collect();
     assert_eq!(nodes, [2; 4]);
     assert_eq!(state.successor_for(CallId(4), NodeId(3)), Some(NodeId(2)));

@@ -28,7 +28,7 @@ pub(super) fn running_times(state: &mut State, by_ms: i64) {
 }
 
 fn calls(state: &mut State, by_ms: i64) {
-    for mut call in state.calls.active.values().cloned().collect::<Vec<Call>>() {
+    for mut call in state.calls.active().values().cloned().collect::<Vec<Call>>() {
         call.shift_times(by_ms);
         state.put_call(call);
     }

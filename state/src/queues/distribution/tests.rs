@@ -272,7 +272,7 @@ fn a_caller_who_requests_a_callback_keeps_the_position() {
         run.at(16_000, command);
     }
     assert_eq!(callback_state(&run), None);
-    let queued = run.0.calls.active[&CallId(14)].queued.clone().unwrap();
+    let queued = run.0.calls.active()[&CallId(14)].queued.clone().unwrap();
     assert_eq!(
         (queued.position, queued.since),
         (2, ClusterTime(16_000)),

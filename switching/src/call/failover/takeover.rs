@@ -311,7 +311,7 @@ fn split_caller_and_peer(legs: Vec<TakeoverLeg>) -> Option<(TakeoverLeg, Option<
 
 /// The legs of a call in the replicated state.
 pub fn legs_of<'a>(view: &'a State, call: &'a state::Call) -> impl Iterator<Item = &'a LegRecord> {
-    call.legs.iter().filter_map(|leg| view.calls.legs.get(leg))
+    call.legs.iter().filter_map(|leg| view.calls.legs().get(leg))
 }
 
 /// The call's initial INVITE, if it was replicated.
@@ -322,7 +322,8 @@ pub fn invite_of(call: &state::Call) -> Option<Message> {
 /// Finds the replicated call that this INVITE started, or that this CANCEL refers to.
 pub fn call_of_invite<'a>(view: &'a State, request: &Message) -> Option<&'a state::Call> {
     let is_same_transaction = |invite: &Message| ServerKey::of(invite) == ServerKey::of_invite(request);
-    view.calls_by_sip_call_id(request.call_id())
+    view.calls
+        .calls_by_sip_call_id(request.call_id())
         .find(|call| invite_of(call).as_ref().is_some_and(is_same_transaction))
 }
 

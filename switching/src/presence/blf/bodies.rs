@@ -44,9 +44,11 @@ pub(super) fn dialog(state: &State, domain: &str, leg: &LegRecord) -> String {
         ),
         false => String::new(),
     };
-    let call = state.calls.active.get(&leg.call);
-    let remote =
-        call.zip(state.peer_party(leg)).map(|(call, peer)| remote(domain, call, peer)).unwrap_or_default();
+    let call = state.calls.active().get(&leg.call);
+    let remote = call
+        .zip(state.calls.peer_party(leg))
+        .map(|(call, peer)| remote(domain, call, peer))
+        .unwrap_or_default();
     format!(
         "<dialog id=\"{}\"{identifiers} direction=\"{direction}\"><state>{stage}</state>{remote}</dialog>",
         leg.id
@@ -55,7 +57,7 @@ pub(super) fn dialog(state: &State, domain: &str, leg: &LegRecord) -> String {
 
 /// The `dialog` element of an occupied parking slot, which names the parked party.
 pub(super) fn parked_dialog(state: &State, domain: &str, call: &Call) -> String {
-    let remote = remote(domain, call, state.party_in_flow(call));
+    let remote = remote(domain, call, state.calls.party_in_flow(call));
     format!(
         "<dialog id=\"{}\" direction=\"recipient\"><state>confirmed</state>{remote}</dialog>",
         call.start.0

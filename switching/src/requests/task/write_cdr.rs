@@ -67,7 +67,7 @@ impl WriteCdr {
                 Some(Command::RefuseCall { node_epoch: *node_epoch, refused: RefusedCall::clone(refused) })
             }
             CdrSubject::Ended(call) => {
-                let epoch = ctx.view.calls.active.get(call)?.epoch;
+                let epoch = ctx.view.calls.active().get(call)?.epoch;
                 Some(Command::EndCall { call: *call, epoch, change: Default::default() })
             }
         }

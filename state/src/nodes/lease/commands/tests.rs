@@ -88,7 +88,7 @@ fn an_expired_node_is_down_its_calls_end_with_its_lease_and_its_connections_are_
     assert_eq!(applied.events[1].kind, EventKind::NodeDown(Box::new(down), LeaseEnd::Expired));
     let cdr = cdrs(&applied).pop().unwrap();
     assert_eq!((cdr.cause, cdr.end, cdr.billed_s), (Cause::NodeLost, ClusterTime(3_800), 2));
-    assert_eq!(state.calls.active.keys().collect::<Vec<_>>(), [&CallId(2)]);
+    assert_eq!(state.calls.active().keys().collect::<Vec<_>>(), [&CallId(2)]);
     assert_eq!(
         state.registrations.bindings().values().map(|b| b.spec.number.as_str()).collect::<Vec<_>>(),
         ["101"]
