@@ -56,7 +56,7 @@ impl Reports {
 
     /// Brings a call up to date, and returns what is left to do for it.
     fn tasks_of(&self, view: &State, call: &mut EmergencyCall) -> Vec<Task> {
-        let stored = view.emergency.calls.get(call.tenant, call.id);
+        let stored = view.emergency.calls().get(call.tenant, call.id);
         let is_over =
             self.cluster.now().since_ms(call.at) >= KEPT_MS && (stored.is_some() || call.is_notified);
         stored.into_iter().for_each(|stored| _ = call.merge(stored));
@@ -85,7 +85,7 @@ impl Job for Reports {
         let (view, outbox, now) = (self.cluster.view(), self.cluster.emergency_outbox(), self.cluster.now());
         let orphans = view
             .emergency
-            .calls
+            .calls()
             .all()
             .filter(|call| !call.is_notified && now.since_ms(call.at) > ORPHANED_MS);
         orphans.filter(|_| self.cluster.is_leader()).for_each(|call| outbox.report(call.clone()));

@@ -86,7 +86,7 @@ pub fn of_state(state: &State, is_wanted: impl Fn(Option<TenantId>) -> bool) -> 
     if is_wanted(None) {
         alerts.extend(systems::of_provider(state));
     }
-    let calls = state.emergency.calls.all().filter(|call| is_wanted(Some(call.tenant)));
+    let calls = state.emergency.calls().all().filter(|call| is_wanted(Some(call.tenant)));
     alerts.extend(crate::emergency::calls::alerts(state, calls, state.time));
     let tenants = state.index().by_name.values().filter(|tenant| is_wanted(Some(**tenant)));
     alerts.extend(tenants.filter_map(|tenant| crate::emergency::registration::alert(state, *tenant)));

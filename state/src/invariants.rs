@@ -7,6 +7,7 @@ use crate::bounds::*;
 use crate::calls::Calls;
 use crate::commerce::NumberState;
 use crate::config::*;
+use crate::emergency::Emergency;
 use crate::ids::*;
 use crate::nodes::{Nodes, ServiceAddress};
 use crate::queues::QueueStage;
@@ -66,7 +67,7 @@ impl State {
         service_addresses_belong_to_nodes(&self.nodes)?;
         self.queue_positions_and_offers_are_unique()?;
         self.inventory_matches_the_dids()?;
-        self.address_registrations_have_a_did()?;
+        address_registrations_have_a_did(&self.common, &self.emergency)?;
         self.held_credit_matches_the_orders()
     }
 
@@ -95,15 +96,6 @@ impl State {
         ensure(14, left.values().all(|rest| rest.is_zero()), || "held credit".to_owned())
     }
 
-    /// 15: the registration of an emergency address is stored under its own key, and its tenant has the DID.
-    fn address_registrations_have_a_did(&self) -> Checked {
-        self.emergency.addresses.iter().try_for_each(|((tenant, number), row)| {
-            let is_own = row.tenant == *tenant && row.number == *number;
-            let has_did = self.find::<Number>(*tenant, number).is_some();
-            ensure(15, is_own && has_did, || format!("emergency address of {number}"))
-        })
-    }
-
     /// 1: the derived tables equal those rebuilt from the primary tables.
     fn derived_tables_match_a_rebuild(&self) -> Checked {
         let mut rebuilt = self.clone();
@@ -125,6 +117,15 @@ impl State {
         }
         Ok(())
     }
+}
+
+/// 15: the registration of an emergency address is stored under its own key, and its tenant has the DID.
+fn address_registrations_have_a_did(common: &Common, emergency: &Emergency) -> Checked {
+    emergency.addresses().iter().try_for_each(|((tenant, number), row)| {
+        let is_own = row.tenant == *tenant && row.number == *number;
+        let has_did = common.find::<Number>(*tenant, number).is_some();
+        ensure(15, is_own && has_did, || format!("emergency address of {number}"))
+    })
 }
 
 /// 2: tenant names, domains and IDs are unique, and so are node names. No tenant ID exceeds the last allocated one.

@@ -53,7 +53,7 @@ pub struct EmergencyCallView {
 impl EmergencyView {
     pub(crate) fn of(view: &State, tenant: TenantId, config: &Tenant) -> EmergencyView {
         let all = config.dial_rules.iter().flat_map(numbers::of_rules);
-        let mut calls: Vec<&EmergencyCall> = view.emergency.calls.of_tenant(tenant).collect();
+        let mut calls: Vec<&EmergencyCall> = view.emergency.calls().of_tenant(tenant).collect();
         calls.sort_by_key(|call| std::cmp::Reverse(call.at));
         EmergencyView {
             numbers: all.filter(|number| view.is_emergency(tenant, number)).map(str::to_owned).collect(),

@@ -81,7 +81,8 @@ impl State {
             self.allow_emergency_callback(new_call.tenant);
         }
         let used = self.calls.count_of(new_call.tenant);
-        let is_called_back = || !self.emergency.calls.called_back_at(call.tenant, &call.to.number).is_empty();
+        let is_called_back =
+            || !self.emergency.calls().called_back_at(call.tenant, &call.to.number).is_empty();
         if let Some(limit) = limits.calls.filter(|_| !is_emergency && !is_called_back())
             && used >= limit
         {

@@ -157,7 +157,7 @@ impl State {
         let customer = self.customer(tenant);
         let may_be_callback = direction == CallDirection::Inbound
             && (customer.callback_until.is_some_and(|until| self.time < until)
-                || self.emergency.calls.of_tenant(tenant).next().is_some());
+                || self.emergency.calls().of_tenant(tenant).next().is_some());
         customer.standing() >= Standing::Suspended && !may_be_callback && !self.is_emergency(tenant, to)
     }
 

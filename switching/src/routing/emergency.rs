@@ -170,7 +170,7 @@ fn with_line(mut hop: Target, line: EmergencyLine) -> Target {
 ///
 /// The route itself has to wait: a menu or a queue answers at once, which would end the ringing.
 pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<FlowPosition> {
-    let callers = view.emergency.calls.called_back_at(tenant, did);
+    let callers = view.emergency.calls().called_back_at(tenant, did);
     let callers = callers.into_iter().filter(|number| view.extension(tenant, number).is_some());
     let mut to: Vec<String> = callers.map(|number| format!("{CALLED_BACK}{number}")).collect();
     if to.is_empty() {
@@ -214,7 +214,7 @@ fn available_agents(view: &State, tenant: TenantId, queue: &str) -> Vec<String> 
 pub(super) fn called_back(ctx: &NodeContext<'_>, tenant: TenantId, target: &str) -> Option<Destination> {
     let extension = ctx.view.extension(tenant, target.strip_prefix(CALLED_BACK)?)?;
     let calls =
-        ctx.view.emergency.calls.of_tenant(tenant).filter(|call| call.from.number == extension.number);
+        ctx.view.emergency.calls().of_tenant(tenant).filter(|call| call.from.number == extension.number);
     let did = &calls.max_by_key(|call| call.at)?.callback;
     let to = Party { number: extension.number.clone(), name: extension.name.clone() };
     Some(Destination::new(to, phones::targets_of(ctx.view, ctx.here, (tenant, extension), did), None))

@@ -91,7 +91,7 @@ pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> 
         // A PBX and an emergency callback need the DID, not its extension number.
         NumberTarget::Extension(extension)
             if view.extension(tenant, extension).is_some_and(|extension| extension.pbx.is_none())
-                && view.emergency.calls.called_back_at(tenant, &number.number).is_empty() =>
+                && view.emergency.calls().called_back_at(tenant, &number.number).is_empty() =>
         {
             extension
         }
