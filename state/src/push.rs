@@ -13,10 +13,11 @@ use crate::bounds::{URI_MAX, USER_AGENT_MAX, check_len, check_non_blank_len, exc
 use crate::command::Command;
 use crate::config::{Common, Kind, User};
 use crate::ids::{ClusterTime, Revision, TenantId};
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::bind::check_binding;
-use crate::registrations::{Binding, BindingKey, BindingRow, NewBinding, UnbindReason};
-use crate::tables::{State, subject_tables};
+use crate::registrations::{Binding, BindingKey, BindingRow, NewBinding, Registrations, UnbindReason};
+use crate::tables::subject_tables;
 use imbl::OrdMap;
 
 pub use service::{PushKeys, PushKind, PushService};
@@ -96,20 +97,31 @@ impl PushBinding {
     }
 }
 
-impl State {
+impl Push {
     /// An extension's push bindings that have not expired, in key order.
-    pub fn push_bindings_of(&self, tenant: TenantId, number: &str) -> impl Iterator<Item = &PushBinding> {
-        self.stored_push_bindings(tenant, Some(number)).filter(|one| one.last.spec.expires > self.time)
+    pub fn push_bindings_of<'a>(
+        &'a self,
+        common: &'a Common,
+        tenant: TenantId,
+        number: &str,
+    ) -> impl Iterator<Item = &'a PushBinding> {
+        self.stored_push_bindings(tenant, Some(number)).filter(|one| one.last.spec.expires > common.time)
     }
 
     /// Since when calls can reach an extension: by a binding, a push binding or Teams. `None` if they cannot.
-    pub(crate) fn reachable_since(&self, tenant: TenantId, number: &str) -> Option<ClusterTime> {
-        let asleep = self.push_bindings_of(tenant, number).map(|one| &one.last);
+    pub(crate) fn reachable_since(
+        &self,
+        common: &Common,
+        registrations: &Registrations,
+        tenant: TenantId,
+        number: &str,
+    ) -> Option<ClusterTime> {
+        let asleep = self.push_bindings_of(common, tenant, number).map(|one| &one.last);
         let since =
-            self.registrations.bindings_of(tenant, number).chain(asleep).map(|binding| binding.since).min();
+            registrations.bindings_of(tenant, number).chain(asleep).map(|binding| binding.since).min();
         let is_teams_user = || {
-            self.extension(tenant, number).is_some_and(|one| !one.teams_number.is_empty())
-                && self.teams_trunks(tenant).next().is_some()
+            common.extension(tenant, number).is_some_and(|one| !one.teams_number.is_empty())
+                && common.teams_trunks(tenant).next().is_some()
         };
         since.or_else(|| is_teams_user().then(ClusterTime::default))
     }
@@ -120,15 +132,24 @@ impl State {
         number: Option<&str>,
     ) -> impl Iterator<Item = &PushBinding> {
         let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
-        let rows = self.push.bindings.range(first..);
+        let rows = self.bindings.range(first..);
         let rows =
             rows.take_while(move |(row, _)| row.0 == tenant && number.is_none_or(|number| row.1 == number));
         rows.map(|(_, one)| one)
     }
 
-    pub(crate) fn push_action(&mut self, step: &mut ApplyStep<'_>, action: &PushAction) -> Outcome {
+    pub(crate) fn push_action(
+        &mut self,
+        common: &Common,
+        nodes: &Nodes,
+        registrations: &mut Registrations,
+        step: &mut ApplyStep<'_>,
+        action: &PushAction,
+    ) -> Outcome {
         match action {
-            PushAction::Register(spec, address) => self.register_for_push(step, spec, address)?,
+            PushAction::Register(spec, address) => {
+                self.register_for_push(common, nodes, registrations, step, spec, address)?
+            }
             PushAction::Unregister(tenant, number, key) => {
                 self.remove_push_bindings(*tenant, Some(number), |one| one.last.spec.key == *key);
             }
@@ -141,28 +162,38 @@ impl State {
 
     fn register_for_push(
         &mut self,
+        common: &Common,
+        nodes: &Nodes,
+        registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         spec: &NewBinding,
         address: &PushAddress,
     ) -> Result<(), Refusal> {
-        check_push_binding(&self.common, spec, address)?;
-        self.drop_former_contacts(step, spec, address);
+        check_push_binding(common, spec, address)?;
+        self.drop_former_contacts(nodes, registrations, step, spec, address);
         let row = (spec.tenant, spec.number.clone(), spec.key.clone());
-        let since = self.push.bindings.remove(&row).map_or(step.now, |former| former.last.since);
+        let since = self.bindings.remove(&row).map_or(step.now, |former| former.last.since);
         self.make_room_for_push_binding(spec);
         let user_agent = truncate(&spec.user_agent, USER_AGENT_MAX).to_owned();
         let spec = NewBinding { user_agent, expires: step.now.plus_ms(PUSH_BINDING_MS), ..spec.clone() };
         let last = Binding { spec, revision: Revision(step.position), since };
-        self.push.bindings.insert(row, PushBinding { last, address: address.clone() });
+        self.bindings.insert(row, PushBinding { last, address: address.clone() });
         Ok(())
     }
 
     /// A phone without an instance ID wakes up with a new Contact. Its token shows that the earlier one is obsolete.
-    fn drop_former_contacts(&mut self, step: &mut ApplyStep<'_>, spec: &NewBinding, address: &PushAddress) {
+    fn drop_former_contacts(
+        &mut self,
+        nodes: &Nodes,
+        registrations: &mut Registrations,
+        step: &mut ApplyStep<'_>,
+        spec: &NewBinding,
+        address: &PushAddress,
+    ) {
         let is_former =
             |one: &PushBinding| one.address == *address && !one.last.spec.key.is_same_phone(&spec.key);
         for row in self.remove_push_bindings(spec.tenant, Some(&spec.number), is_former) {
-            self.registrations.drop_binding(&self.nodes, step, &row, UnbindReason::Unregistered);
+            registrations.drop_binding(nodes, step, &row, UnbindReason::Unregistered);
         }
     }
 
@@ -170,7 +201,7 @@ impl State {
         let own = || self.stored_push_bindings(spec.tenant, Some(&spec.number));
         let oldest = own().min_by_key(|one| one.last.revision).map(PushBinding::row);
         if let Some(row) = oldest.filter(|_| own().count() >= PUSH_BINDINGS_PER_EXTENSION_MAX) {
-            self.push.bindings.remove(&row);
+            self.bindings.remove(&row);
         }
     }
 
@@ -183,30 +214,31 @@ impl State {
     ) -> Vec<BindingRow> {
         let found = self.stored_push_bindings(tenant, number).filter(|one| matches(one));
         let rows: Vec<BindingRow> = found.map(PushBinding::row).collect();
-        rows.iter().for_each(|row| drop(self.push.bindings.remove(row)));
+        rows.iter().for_each(|row| drop(self.bindings.remove(row)));
         rows
     }
 
     /// Removes the Web Push bindings of a user's extension before the user's sessions end, so that the user's browsers
     /// learn of no more callers. Another user's browser gets its push binding back with its next REGISTER.
-    pub(crate) fn forget_browsers(&mut self, owner: TenantId, kind: Kind, key: &str) {
-        let Some(user) = self.find::<User>(owner, key).filter(|_| kind == Kind::User) else { return };
-        let home = user.tenant.as_deref().and_then(|name| self.tenant_by_name(name));
+    pub(crate) fn forget_browsers(&mut self, common: &Common, owner: TenantId, kind: Kind, key: &str) {
+        let Some(user) = common.find::<User>(owner, key).filter(|_| kind == Kind::User) else { return };
+        let home = user.tenant.as_deref().and_then(|name| common.tenant_by_name(name));
         let tenant = home.map_or(owner, |(id, _)| id);
         let Some(number) = user.extension.clone() else { return };
-        let web = self.all_of::<PushService>(TenantId::PROVIDER).filter(|one| one.kind == PushKind::Webpush);
+        let web =
+            common.all_of::<PushService>(TenantId::PROVIDER).filter(|one| one.kind == PushKind::Webpush);
         let names: Vec<String> = web.map(|service| service.name.clone()).collect();
         self.remove_push_bindings(tenant, Some(&number), |one| names.contains(&one.address.service));
     }
 
     /// Removes the push bindings of a push service that was removed.
-    pub(crate) fn follow_push_service(&mut self, kind: Kind, name: &str) {
-        if kind != Kind::PushService || self.find::<PushService>(TenantId::PROVIDER, name).is_some() {
+    pub(crate) fn follow_push_service(&mut self, common: &Common, kind: Kind, name: &str) {
+        if kind != Kind::PushService || common.find::<PushService>(TenantId::PROVIDER, name).is_some() {
             return;
         }
-        let found = self.push.bindings.values().filter(|one| one.address.service == name);
+        let found = self.bindings.values().filter(|one| one.address.service == name);
         let rows: Vec<BindingRow> = found.map(PushBinding::row).collect();
-        rows.iter().for_each(|row| drop(self.push.bindings.remove(row)));
+        rows.iter().for_each(|row| drop(self.bindings.remove(row)));
     }
 }
 

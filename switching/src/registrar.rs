@@ -192,7 +192,10 @@ fn remove_all(state: &State, bound: &[&Binding], source: &Source<'_>, request: &
     if bound.iter().any(|binding| out_of_order(binding, request)) {
         return refused(500);
     }
-    let sleeping = state.push_bindings_of(source.user.tenant, &source.user.party.number).map(push::removal);
+    let sleeping = state
+        .push
+        .push_bindings_of(&state.common, source.user.tenant, &source.user.party.number)
+        .map(push::removal);
     Plan::Changes(sleeping.chain(bound.iter().map(|binding| unbind(binding, source))).collect())
 }
 

@@ -95,7 +95,7 @@ pub(crate) fn bound_or_asleep(
 ) -> impl Iterator<Item = (&BindingRow, &Binding)> {
     let (bindings, range) = (state.registrations.bindings(), (from, Bound::Unbounded));
     let mut bound = bindings.range(range.clone()).peekable();
-    let asleep = state.push.bindings.range(range).map(|(row, one)| (row, &one.last));
+    let asleep = state.push.bindings().range(range).map(|(row, one)| (row, &one.last));
     let mut asleep = asleep
         .filter(move |(row, last)| last.spec.expires > state.time && !bindings.contains_key(*row))
         .peekable();
@@ -110,6 +110,9 @@ fn is_bound(state: &State, Binding { spec, .. }: &Binding) -> bool {
 }
 
 fn push_kind(state: &State, Binding { spec, .. }: &Binding) -> Option<&'static str> {
-    let own = state.push_bindings_of(spec.tenant, &spec.number).find(|one| one.last.spec.key == spec.key)?;
+    let own = state
+        .push
+        .push_bindings_of(&state.common, spec.tenant, &spec.number)
+        .find(|one| one.last.spec.key == spec.key)?;
     Some(state.find::<PushService>(TenantId::PROVIDER, &own.address.service)?.kind.name())
 }

@@ -65,7 +65,9 @@ impl State {
             IntegrationAction::Stream(action) => self.stream_action(step, action),
             IntegrationAction::Crm(action) => self.crm_action(action),
             IntegrationAction::Speech(action) => self.speech_action(step, action),
-            IntegrationAction::Push(action) => self.push_action(step, action),
+            IntegrationAction::Push(action) => {
+                self.push.push_action(&self.common, &self.nodes, &mut self.registrations, step, action)
+            }
             IntegrationAction::Chat(action) => self.chat_action(step, action),
             IntegrationAction::Sms(action) => self.sms_action(step, action),
             IntegrationAction::QualityReport(tenant, report) => {

@@ -6,8 +6,10 @@ use crate::command::{Origin, Principal};
 use crate::config::*;
 use crate::event::EventKind;
 use crate::ids::*;
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::{BindingKey, BindingRow, UnbindReason};
+use crate::push::Push;
+use crate::registrations::{BindingKey, BindingRow, Registrations, UnbindReason};
 use crate::tables::State;
 
 /// An effective change: the tenant to notify, the verb for the audit log, and the resource's name. `None` for a no-op.
@@ -202,7 +204,7 @@ impl State {
             Some(_) | None => {}
         }
         if former.is_some_and(|former| former.ends_sessions(submitted)) {
-            self.forget_browsers(id, T::KIND, submitted.key());
+            self.push.forget_browsers(&self.common, id, T::KIND, submitted.key());
         }
         let former = self.put_resource(id, submitted.clone());
         if T::IS_TENANT {
@@ -224,7 +226,14 @@ impl State {
             self.sync_feed_positions();
         }
         if former.as_ref().is_some_and(|former| former.ends_registrations(Some(submitted))) {
-            self.drop_bindings(step, id, (!T::IS_TENANT).then_some(submitted.key()));
+            drop_bindings(
+                &self.nodes,
+                &mut self.push,
+                &mut self.registrations,
+                step,
+                id,
+                (!T::IS_TENANT).then_some(submitted.key()),
+            );
         }
         if former.is_some_and(|former| former.ends_sessions(submitted)) {
             let own = Reference { kind: T::KIND, key: submitted.key().to_owned() };
@@ -254,9 +263,9 @@ impl State {
             return Err(invalid(name, format!("is referred to by {}", by.join(", "))));
         }
         self.remove_dependents(step, id, tenant, &own, |_| true)?;
-        self.forget_browsers(id, T::KIND, key);
+        self.push.forget_browsers(&self.common, id, T::KIND, key);
         if self.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
-            self.drop_bindings(step, id, Some(key));
+            drop_bindings(&self.nodes, &mut self.push, &mut self.registrations, step, id, Some(key));
         }
         self.follow_integration(id, T::KIND, key);
         match T::KIND {
@@ -305,7 +314,7 @@ impl State {
         if let Some((trunk, _)) = self.teams_trunks(id).next() {
             return Err(invalid(format!("tenant {name}"), format!("is referred to by trunk {}", trunk.name)));
         }
-        self.drop_bindings(step, id, None);
+        drop_bindings(&self.nodes, &mut self.push, &mut self.registrations, step, id, None);
         self.release_holdings(step, id);
         self.remove_all_of(id);
         self.remove_integrations(id);
@@ -318,23 +327,6 @@ impl State {
             .collect();
         step.event(Some(id), EventKind::TenantRemoved(name.to_owned()));
         Ok(Some((id, "remove", format!("tenant {name}"))))
-    }
-
-    /// Removes the registrations of a tenant, or of one of its extensions.
-    fn drop_bindings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: Option<&str>) {
-        self.remove_push_bindings(tenant, number, |_| true);
-        let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
-        let here = |row: &BindingRow| row.0 == tenant && number.is_none_or(|number| row.1 == number);
-        let rows: Vec<BindingRow> = self
-            .registrations
-            .bindings()
-            .range(first..)
-            .map(|(row, _)| row.clone())
-            .take_while(here)
-            .collect();
-        for row in rows {
-            self.registrations.drop_binding(&self.nodes, step, &row, UnbindReason::Removed);
-        }
     }
 }
 
@@ -355,6 +347,25 @@ fn new_tenant(common: &mut Common) -> Result<TenantId, Refusal> {
 
 fn name_of(common: &Common, owner: TenantId) -> String {
     common.tenant(owner).map_or_else(|| "the provider".to_owned(), |tenant| format!("tenant {}", tenant.name))
+}
+
+/// Removes the registrations of a tenant, or of one of its extensions.
+fn drop_bindings(
+    nodes: &Nodes,
+    push: &mut Push,
+    registrations: &mut Registrations,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    number: Option<&str>,
+) {
+    push.remove_push_bindings(tenant, number, |_| true);
+    let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
+    let here = |row: &BindingRow| row.0 == tenant && number.is_none_or(|number| row.1 == number);
+    let rows: Vec<BindingRow> =
+        registrations.bindings().range(first..).map(|(row, _)| row.clone()).take_while(here).collect();
+    for row in rows {
+        registrations.drop_binding(nodes, step, &row, UnbindReason::Removed);
+    }
 }
 
 #[cfg(test)]

@@ -103,7 +103,7 @@ impl State {
     pub(crate) fn follow_integration(&mut self, owner: TenantId, kind: Kind, key: &str) {
         self.forget_errors(owner, kind, key);
         self.follow_speech(owner, kind, key);
-        self.follow_push_service(kind, key);
+        self.push.follow_push_service(&self.common, kind, key);
         match kind {
             Kind::Webhook => self.follow_webhook(owner, key),
             Kind::ObjectStore => self.follow_object_store(key),

@@ -1,6 +1,7 @@
 use super::*;
 use crate::config::{ConfigChange, Extension, Resource, Secret};
 use crate::fixture::*;
+use crate::tables::State;
 
 const ACME: TenantId = TenantId(1);
 
@@ -33,7 +34,11 @@ impl Cluster {
     }
 
     fn tokens(&self) -> Vec<&str> {
-        self.state.push_bindings_of(ACME, "101").map(|one| one.address.token.as_str()).collect()
+        self.state
+            .push
+            .push_bindings_of(&self.state.common, ACME, "101")
+            .map(|one| one.address.token.as_str())
+            .collect()
     }
 }
 
@@ -51,9 +56,18 @@ fn a_push_binding_outlives_its_binding_until_it_expires_itself() {
         .take_binding(&cluster.state.nodes, &(ACME, "101".into(), BindingKey::Contact("sip:a".into())))
         .unwrap();
     assert_eq!(cluster.tokens(), ["one"]);
-    assert!(cluster.state.reachable_since(ACME, "101").is_some());
+    assert!(
+        cluster
+            .state
+            .push
+            .reachable_since(&cluster.state.common, &cluster.state.registrations, ACME, "101")
+            .is_some()
+    );
     cluster.state.time = cluster.state.time.plus_ms(PUSH_BINDING_MS);
-    assert_eq!(cluster.state.reachable_since(ACME, "101"), None);
+    assert_eq!(
+        cluster.state.push.reachable_since(&cluster.state.common, &cluster.state.registrations, ACME, "101"),
+        None
+    );
 }
 
 #[test]

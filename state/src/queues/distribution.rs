@@ -404,7 +404,8 @@ impl State {
             Some(Absence::Paused(_)) => return (AgentState::Paused, since(|agent| agent.since)),
             None => {}
         }
-        let Some(registered) = self.reachable_since(tenant, number) else {
+        let Some(registered) = self.push.reachable_since(&self.common, &self.registrations, tenant, number)
+        else {
             return (AgentState::Away, since(|agent| agent.last_served));
         };
         match agent {

@@ -97,7 +97,10 @@ pub(super) fn update(
     spec: &NewBinding,
     wanted: Option<PushAddress>,
 ) -> Option<Change> {
-    let known = state.push_bindings_of(spec.tenant, &spec.number).find(|one| one.last.spec.key == spec.key);
+    let known = state
+        .push
+        .push_bindings_of(&state.common, spec.tenant, &spec.number)
+        .find(|one| one.last.spec.key == spec.key);
     let Some(address) = wanted else { return known.map(removal) };
     let is_current = |known: &PushBinding| {
         let is_recent = known.last.spec.expires.since_ms(now.cluster) > PUSH_BINDING_MS - RENEW_AFTER_MS;
@@ -117,7 +120,7 @@ pub(super) fn unregister(state: &State, user: &User, key: &BindingKey, contact: 
         // The other flows of an instance share its token, and stay.
         Some(&one.address) == address.as_ref() && !one.last.spec.key.is_same_phone(key)
     };
-    let own = state.push_bindings_of(user.tenant, &user.party.number);
+    let own = state.push.push_bindings_of(&state.common, user.tenant, &user.party.number);
     own.filter(|one| one.last.spec.key == *key || has_token(one)).map(removal).collect()
 }
 

@@ -36,7 +36,8 @@ fn push_target(state: &State, one: &PushBinding, is_asleep: bool) -> Option<Arc<
 /// The way to wake the phone of this binding, if it has one.
 pub(super) fn of_binding(state: &State, Binding { spec, .. }: &Binding) -> Option<Arc<PushTarget>> {
     let own = state
-        .push_bindings_of(spec.tenant, &spec.number)
+        .push
+        .push_bindings_of(&state.common, spec.tenant, &spec.number)
         .find(|one| one.last.spec.key.is_same_phone(&spec.key));
     push_target(state, own?, false)
 }
@@ -49,7 +50,7 @@ pub(super) fn add_sleeping(
     number: &str,
     targets: &mut Vec<Target>,
 ) {
-    for one in state.push_bindings_of(tenant, number) {
+    for one in state.push.push_bindings_of(&state.common, tenant, number) {
         if targets.iter().filter_map(|target| target.push.as_ref()).any(|push| push.address == one.address) {
             continue;
         }
@@ -72,7 +73,7 @@ pub fn woken_phones(ctx: &NodeContext<'_>, call: &Call) -> Vec<Input> {
 /// The phone may have woken up under another key, so its token identifies it.
 fn newest_binding<'a>(state: &'a State, tenant: TenantId, push: &'a PushTarget) -> Option<&'a Binding> {
     let has_token = |binding: &&Binding| {
-        let mut own = state.push_bindings_of(tenant, &push.number);
+        let mut own = state.push.push_bindings_of(&state.common, tenant, &push.number);
         own.any(|one| one.address == push.address && one.last.spec.key == binding.spec.key)
     };
     let bindings = state

@@ -50,7 +50,7 @@ pub(crate) fn registers(state: &mut State, cseq: u32, contact: &str, connection:
 }
 
 fn tokens(state: &State) -> Vec<&str> {
-    state.push_bindings_of(ACME, "101").map(|one| one.address.token.as_str()).collect()
+    state.push.push_bindings_of(&state.common, ACME, "101").map(|one| one.address.token.as_str()).collect()
 }
 
 #[test]
