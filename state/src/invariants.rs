@@ -10,7 +10,7 @@ use crate::config::*;
 use crate::emergency::Emergency;
 use crate::ids::*;
 use crate::nodes::{Nodes, ServiceAddress};
-use crate::queues::QueueStage;
+use crate::queues::{QueueStage, Queues};
 use crate::registrations::Registrations;
 use crate::tables::State;
 
@@ -65,7 +65,7 @@ impl State {
         tables_are_bounded(&self.common, &self.calls, &self.nodes, &self.registrations)?;
         leases_match_nodes_and_are_not_from_the_future(&self.common, &self.nodes)?;
         service_addresses_belong_to_nodes(&self.nodes)?;
-        self.queue_positions_and_offers_are_unique()?;
+        queue_positions_and_offers_are_unique(&self.calls, &self.queues)?;
         self.inventory_matches_the_dids()?;
         address_registrations_have_a_did(&self.common, &self.emergency)?;
         self.held_credit_matches_the_orders()
@@ -102,20 +102,6 @@ impl State {
         rebuilt.rebuild_derived();
         ensure(1, rebuilt.index() == self.index(), || "the index of the configuration".to_owned())?;
         self.other_derived_table(&rebuilt).map_or(Ok(()), |table| ensure(1, false, || table.to_owned()))
-    }
-
-    /// 12: queue positions are unique, and no agent is offered two callers at once.
-    fn queue_positions_and_offers_are_unique(&self) -> Checked {
-        let (mut positions, mut offers) = (BTreeSet::new(), BTreeSet::new());
-        for call in self.calls.active().values() {
-            let Some(queued) = &call.queued else { continue };
-            let is_known = queued.position <= self.queues.last_position && positions.insert(queued.position);
-            ensure(12, is_known, || format!("queue position {} of call {}", queued.position, call.id))?;
-            let QueueStage::Offered(to) = &queued.stage else { continue };
-            let is_ok = to.iter().all(|one| offers.insert((call.tenant, one)));
-            ensure(12, is_ok, || format!("{to:?} are offered call {} and another call", call.id))?;
-        }
-        Ok(())
     }
 }
 
@@ -248,6 +234,20 @@ fn service_addresses_belong_to_nodes(nodes: &Nodes) -> Checked {
     for (address, ServiceAddress { home, holder }) in nodes.service_addresses() {
         let known = nodes.records().contains_key(home) && nodes.records().contains_key(holder);
         ensure(11, known, || format!("address {address}"))?;
+    }
+    Ok(())
+}
+
+/// 12: queue positions are unique, and no agent is offered two callers at once.
+fn queue_positions_and_offers_are_unique(calls: &Calls, queues: &Queues) -> Checked {
+    let (mut positions, mut offers) = (BTreeSet::new(), BTreeSet::new());
+    for call in calls.active().values() {
+        let Some(queued) = &call.queued else { continue };
+        let is_known = queued.position <= queues.last_position() && positions.insert(queued.position);
+        ensure(12, is_known, || format!("queue position {} of call {}", queued.position, call.id))?;
+        let QueueStage::Offered(to) = &queued.stage else { continue };
+        let is_ok = to.iter().all(|one| offers.insert((call.tenant, one)));
+        ensure(12, is_ok, || format!("{to:?} are offered call {} and another call", call.id))?;
     }
     Ok(())
 }

@@ -10,7 +10,7 @@ use imbl::OrdMap;
 use crate::calls::Call;
 use crate::config::{Common, ScheduledCall};
 use crate::ids::{CallId, ClusterTime, TenantId};
-use crate::tables::{State, subject_tables};
+use crate::tables::subject_tables;
 
 pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
 
@@ -36,17 +36,26 @@ subject_tables! {
     }
 }
 
-impl State {
+impl Common {
+    /// The tenant's pending queue callbacks: callers who hung up and keep their positions.
+    pub fn callbacks(&self, tenant: TenantId) -> impl Iterator<Item = &ScheduledCall> {
+        let first = (tenant, ScheduledCall::CALLBACK_MARK.to_string());
+        let rows = self.config().appointments.range(first..).take_while(move |((of, _), _)| *of == tenant);
+        rows.map(|(_, one)| &**one)
+    }
+}
+
+impl Queues {
     /// Adds a queued call to the `waiting` or `offers` index.
     pub(crate) fn index_queued(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };
         match &queued.stage {
             QueueStage::Waiting => {
-                self.queues.waiting.insert((call.tenant, queued.queue.clone(), queued.position), call.id);
+                self.waiting.insert((call.tenant, queued.queue.clone(), queued.position), call.id);
             }
             QueueStage::Offered(to) => {
                 for one in to {
-                    self.queues.offers.insert((call.tenant, one.clone()), call.id);
+                    self.offers.insert((call.tenant, one.clone()), call.id);
                 }
             }
             QueueStage::Served(..) | QueueStage::TurnedAway(_) => {}
@@ -55,21 +64,12 @@ impl State {
 
     pub(crate) fn unindex_queued(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };
-        self.queues.waiting.remove(&(call.tenant, queued.queue.clone(), queued.position));
+        self.waiting.remove(&(call.tenant, queued.queue.clone(), queued.position));
         if let QueueStage::Offered(to) = &queued.stage {
             for one in to {
-                self.queues.offers.remove(&(call.tenant, one.clone()));
+                self.offers.remove(&(call.tenant, one.clone()));
             }
         }
-    }
-}
-
-impl Common {
-    /// The tenant's pending queue callbacks: callers who hung up and keep their positions.
-    pub fn callbacks(&self, tenant: TenantId) -> impl Iterator<Item = &ScheduledCall> {
-        let first = (tenant, ScheduledCall::CALLBACK_MARK.to_string());
-        let rows = self.config().appointments.range(first..).take_while(move |((of, _), _)| *of == tenant);
-        rows.map(|(_, one)| &**one)
     }
 }
 

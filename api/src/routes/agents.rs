@@ -122,7 +122,7 @@ pub(crate) async fn set_state(
 fn agent_view(view: &State, tenant: TenantId, extension: &str) -> AgentView {
     let (state, since) = view.agent(tenant, extension);
     let queues = view.all_of::<Queue>(tenant).filter(|queue| queue.has_agent(extension));
-    let known = view.queues.agents.get(&(tenant, extension.to_owned()));
+    let known = view.queues.agents().get(&(tenant, extension.to_owned()));
     let reason = match known.and_then(|agent| agent.absence.as_ref()) {
         Some(Absence::Paused(reason)) => reason.clone(),
         _ if state != AgentState::Paused => String::new(),

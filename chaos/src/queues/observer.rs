@@ -165,7 +165,9 @@ impl Observer {
 
     pub(super) fn check_stats(&self, state: &State) -> Result<(), String> {
         let mut kept: BTreeMap<StatsSubject, QueueStats> = BTreeMap::new();
-        for (_, subject, stats) in state.stats_of(TENANT, (ClusterTime(0), ClusterTime(u64::MAX))) {
+        for (_, subject, stats) in
+            state.queues.stats_of(&state.common, TENANT, (ClusterTime(0), ClusterTime(u64::MAX)))
+        {
             let sum = kept.entry(subject).or_default();
             *sum = sum.plus(QueueStats { available_ms: 0, ..stats });
         }

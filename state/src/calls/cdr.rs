@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::lifecycle::{call_info, clamp_time};
+use super::scheduler::end_scheduled_call;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::nearest_second;
 use crate::bounds::truncate_party;
@@ -47,7 +48,7 @@ impl State {
         let mut endpoints = endpoints(&self.common, &self.calls, &self.registrations, id);
         let Some(mut call) = self.take_call(id) else { return 0 };
         let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());
-        self.leave_queue(step, &mut call);
+        self.queues.leave_queue(&self.common, step, &mut call);
         let room = call.participant.as_ref().map(|participant| participant.room.clone());
         self.leave_conference(step, &mut call);
         room.iter().for_each(|room| self.start_conference_recording(step, call.tenant, room));
@@ -98,7 +99,7 @@ impl State {
             step.effects.push(Publication::Cdr(Box::new(cdr)));
         }
         step.event(Some(call.tenant), EventKind::CallEnded(call_info(&call), last));
-        self.end_scheduled_call(step, &call, last);
+        end_scheduled_call(&mut self.common, &mut self.queues, step, &call, last);
         self.distribute_calls(step, call.tenant);
         u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
     }

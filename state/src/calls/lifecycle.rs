@@ -239,7 +239,7 @@ impl State {
         self.count_barred_attempts(step, &changed.call);
         self.trunks.record_carrier_responses(&self.common, &self.calls, step, &changed.call);
         let mut call = changed.call;
-        self.sync_queue(step, &mut call);
+        self.queues.sync_queue(&mut self.common, &self.calls, step, &mut call);
         self.sync_conference(step, &mut call);
         self.sync_recording(step, &mut call);
         self.calls.sync_monitor(&self.common, step, &mut call);

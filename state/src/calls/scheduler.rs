@@ -15,8 +15,9 @@ use crate::calls::{Call, Calls, Cause, Initiator, Party, StepKind};
 use crate::config::{Callback, Common, Conference, Queue, Resource, ScheduledCall, ScheduledTarget};
 use crate::event::{CallInfo, EventKind, QueueEventKind};
 use crate::ids::*;
+use crate::nodes::Nodes;
 use crate::outcome::Refusal;
-use crate::queues::{QueueStage, Queued};
+use crate::queues::{QueueStage, Queued, Queues};
 use crate::tables::State;
 
 /// The number of tries for a wake-up call, fax or queue callback. Other scheduled calls are tried once.
@@ -75,7 +76,14 @@ impl State {
         let open = open.map(|((tenant, _), one)| (*tenant, Arc::clone(one)));
         let (waiting, due): (Vec<Due>, Vec<Due>) = open.partition(|(_, one)| one.callback.is_some());
         for (tenant, one) in within_dispatch_limits(&self.common, now, due) {
-            self.dispatch_scheduled_call(step, tenant, (*one).clone());
+            self.calls.dispatch_scheduled_call(
+                &mut self.common,
+                &self.nodes,
+                &mut self.queues,
+                step,
+                tenant,
+                (*one).clone(),
+            );
         }
         let is_late = |one: &ScheduledCall| {
             one.callback.as_ref().is_some_and(|one| now.since_ms(one.queued.since) > CALLBACK_TTL_MS)
@@ -83,77 +91,92 @@ impl State {
         waiting
             .iter()
             .filter(|(_, one)| is_late(one))
-            .for_each(|(tenant, one)| self.give_up(step, *tenant, one));
+            .for_each(|(tenant, one)| give_up(&mut self.common, &mut self.queues, step, *tenant, one));
         let queues: BTreeSet<TenantId> = waiting.into_iter().map(|(tenant, _)| tenant).collect();
         queues.into_iter().for_each(|tenant| self.distribute_calls(step, tenant));
     }
 
-    /// Instructs the node with the fewest calls to originate this one.
-    fn dispatch_scheduled_call(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, one: ScheduledCall) {
-        // The emergency numbers may have changed since the call was scheduled.
-        if self.is_emergency(tenant, &one.calls) {
-            return self.give_up(step, tenant, &one);
+    /// Places the callbacks that are next in their queues, while there are idle agents for them.
+    pub(crate) fn place_callbacks(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let kept: Vec<ScheduledCall> = self.callbacks(tenant).cloned().collect();
+        let now = step.now;
+        // Callbacks in progress will soon need an agent.
+        let coming = kept.iter().filter(|one| one.at <= now && !one.is_due(now));
+        let mut called: Vec<String> = coming.filter_map(|one| one.queue().map(str::to_owned)).collect();
+        for one in kept.into_iter().filter(|one| one.is_due(now)) {
+            let Some(Callback { queued, skill, level, .. }) = one.callback.as_deref() else { continue };
+            let Some(queue) = self.find::<Queue>(tenant, &queued.queue) else { continue };
+            let skilled_agents =
+                self.idle_agents(tenant, queue).filter(|agent| agent.has_skill(skill, *level)).count();
+            let before = self.queues.waiting_before(tenant, &queued.queue, Some(queued.position));
+            let coming = called.iter().filter(|other| **other == queued.queue).count();
+            // A callback that was already dispatched stays next, whatever came of that dispatch.
+            let is_next =
+                skilled_agents > coming.saturating_add(usize::try_from(before).unwrap_or(usize::MAX));
+            if is_next || one.dispatched_at.is_some() {
+                called.push(queued.queue.clone());
+                self.calls.dispatch_scheduled_call(
+                    &mut self.common,
+                    &self.nodes,
+                    &mut self.queues,
+                    step,
+                    tenant,
+                    one,
+                );
+            }
         }
-        let node = self.calls.least_busy(&self.nodes);
+    }
+}
+
+impl Calls {
+    /// Instructs the node with the fewest calls to originate this one.
+    fn dispatch_scheduled_call(
+        &self,
+        common: &mut Common,
+        nodes: &Nodes,
+        queues: &mut Queues,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        one: ScheduledCall,
+    ) {
+        // The emergency numbers may have changed since the call was scheduled.
+        if common.is_emergency(tenant, &one.calls) {
+            return give_up(common, queues, step, tenant, &one);
+        }
+        let node = self.least_busy(nodes);
         if let Some(node) = node {
             step.event(Some(tenant), EventKind::ScheduledCallDue { tenant, id: one.id.clone(), node });
         }
-        self.put_resource(
+        common.put_resource(
             tenant,
             ScheduledCall { dispatched_at: node.map(|_| step.now).or(one.dispatched_at), ..one },
         );
     }
 
-    /// Completes, retries or gives up a scheduled call when its call ends.
-    pub(crate) fn end_scheduled_call(&mut self, step: &mut ApplyStep<'_>, call: &Call, cause: Cause) {
-        let known = self.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
-        let Some(one) = known.filter(|one| one.call == Some(call.id)).cloned() else { return };
-        // A lost node does not count as a try: another node calls at once.
-        let is_lost = cause == Cause::NodeLost;
-        let tries = one.tries.saturating_add(u32::from(!is_lost));
-        let (at, dispatched_at) =
-            if is_lost { (step.now, Some(ClusterTime(0))) } else { (step.now.plus_ms(RETRY_MS), None) };
-        if one.is_fulfilled_by(call) {
-            self.take_resource::<ScheduledCall>(call.tenant, &one.id);
-        } else if tries >= one.tries_max() {
-            self.give_up(step, call.tenant, &one);
-        } else {
-            self.put_resource(call.tenant, ScheduledCall { tries, at, dispatched_at, call: None, ..one });
-        }
-    }
-
-    fn give_up(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, one: &ScheduledCall) {
-        self.take_resource::<ScheduledCall>(tenant, &one.id);
-        let Some(callback) = &one.callback else {
-            return step.event(Some(tenant), EventKind::ScheduledCallMissed(one.id.clone()));
-        };
-        let facts = CallInfo {
-            id: one.call.unwrap_or_default(),
-            interaction: callback.interaction,
-            node: step.origin.node,
-            from: callback.party.clone(),
-            to: Party { number: one.by.clone(), name: String::new() },
-            connected: None,
-        };
-        self.emit_queue_event_for(step, (tenant, facts), &callback.queued, QueueEventKind::Abandoned);
-    }
-
     /// Dials out to a conference room's configured numbers when a caller enters it.
-    pub(crate) fn conference_dial_out(&mut self, step: &mut ApplyStep<'_>, call: &Call, room: &Conference) {
+    pub(crate) fn conference_dial_out(
+        &self,
+        common: &mut Common,
+        nodes: &Nodes,
+        queues: &mut Queues,
+        step: &mut ApplyStep<'_>,
+        call: &Call,
+        room: &Conference,
+    ) {
         // A party that was itself dialled into a conference triggers no further calls.
-        let scheduled = self.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
+        let scheduled = common.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
         if !call.scheduled_call.is_empty()
             && scheduled.is_none_or(|one| matches!(one.to, ScheduledTarget::Room(_)))
         {
             return;
         }
-        let caller_number = self.calls.party_in_flow(call).number.clone();
+        let caller_number = self.party_in_flow(call).number.clone();
         let payer = &call.program.payer.as_deref().unwrap_or(&call.from).number;
-        let own = self.extension(call.tenant, payer).map(|_| payer.clone());
+        let own = common.extension(call.tenant, payer).map(|_| payer.clone());
         for number in room.calls.iter().filter(|number| **number != caller_number) {
             // An extension pays for each call, so a PSTN caller cannot trigger outbound calls.
             let by = own.clone().unwrap_or_else(|| number.clone());
-            if self.extension(call.tenant, &by).is_none() {
+            if common.extension(call.tenant, &by).is_none() {
                 continue;
             }
             let one = ScheduledCall {
@@ -166,7 +189,7 @@ impl State {
                 is_forwarded: call.initiator(payer) == Initiator::Other,
                 ..ScheduledCall::default()
             };
-            self.dispatch_scheduled_call(step, call.tenant, one);
+            self.dispatch_scheduled_call(common, nodes, queues, step, call.tenant, one);
         }
     }
 
@@ -175,23 +198,25 @@ impl State {
     /// Turns a waiting caller, who is hanging up, into a callback at the same position. If the callback cannot be
     /// stored, the caller counts as having left the queue.
     pub(crate) fn schedule_callback(
-        &mut self,
+        &self,
+        common: &mut Common,
+        queues: &mut Queues,
         step: &mut ApplyStep<'_>,
         call: &Call,
         queued: Queued,
         step_state: &QueueStepState,
     ) {
-        let party = self.calls.party_in_flow(call).clone();
+        let party = self.party_in_flow(call).clone();
         let is_match = |one: &ScheduledCall| {
             one.callback.as_ref().is_some_and(|other| other.queued.queue == queued.queue)
                 && one.calls == party.number
         };
-        let is_full = self.config().appointments.len() >= SCHEDULED_CALLS_MAX;
-        let is_gone = self.find::<Queue>(call.tenant, &queued.queue).is_none();
-        if is_full || is_gone || party.number.is_empty() || self.callbacks(call.tenant).any(is_match) {
-            return self.emit_queue_event(step, call, &queued, QueueEventKind::Left);
+        let is_full = common.config().appointments.len() >= SCHEDULED_CALLS_MAX;
+        let is_gone = common.find::<Queue>(call.tenant, &queued.queue).is_none();
+        if is_full || is_gone || party.number.is_empty() || common.callbacks(call.tenant).any(is_match) {
+            return queues.emit_queue_event(step, call, &queued, QueueEventKind::Left);
         }
-        self.emit_queue_event(step, call, &queued, QueueEventKind::CallbackRequested);
+        queues.emit_queue_event(step, call, &queued, QueueEventKind::CallbackRequested);
         let callback = Callback {
             queued: Queued { stage: QueueStage::Waiting, ..queued.clone() },
             skill: step_state.skill.clone(),
@@ -208,50 +233,9 @@ impl State {
             callback: Some(Box::new(callback)),
             ..ScheduledCall::default()
         };
-        self.put_resource(call.tenant, one);
+        common.put_resource(call.tenant, one);
     }
 
-    /// Places the callbacks that are next in their queues, while there are idle agents for them.
-    pub(crate) fn place_callbacks(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let kept: Vec<ScheduledCall> = self.callbacks(tenant).cloned().collect();
-        let now = step.now;
-        // Callbacks in progress will soon need an agent.
-        let coming = kept.iter().filter(|one| one.at <= now && !one.is_due(now));
-        let mut called: Vec<String> = coming.filter_map(|one| one.queue().map(str::to_owned)).collect();
-        for one in kept.into_iter().filter(|one| one.is_due(now)) {
-            let Some(Callback { queued, skill, level, .. }) = one.callback.as_deref() else { continue };
-            let Some(queue) = self.find::<Queue>(tenant, &queued.queue) else { continue };
-            let skilled_agents =
-                self.idle_agents(tenant, queue).filter(|agent| agent.has_skill(skill, *level)).count();
-            let before = self.waiting_before(tenant, &queued.queue, Some(queued.position));
-            let coming = called.iter().filter(|other| **other == queued.queue).count();
-            // A callback that was already dispatched stays next, whatever came of that dispatch.
-            let is_next =
-                skilled_agents > coming.saturating_add(usize::try_from(before).unwrap_or(usize::MAX));
-            if is_next || one.dispatched_at.is_some() {
-                called.push(queued.queue.clone());
-                self.dispatch_scheduled_call(step, tenant, one);
-            }
-        }
-    }
-}
-
-impl Common {
-    /// Links a new call to its scheduled call. Refuses a second call for the same one.
-    pub(crate) fn start_scheduled_call(&mut self, call: &Call) -> Result<(), Refusal> {
-        if call.scheduled_call.is_empty() {
-            return Ok(());
-        }
-        let known =
-            self.find::<ScheduledCall>(call.tenant, &call.scheduled_call).filter(|one| one.call.is_none());
-        let missing = || Refusal::NoSuch(format!("appointment {}", call.scheduled_call));
-        let one = ScheduledCall { call: Some(call.id), ..known.cloned().ok_or_else(missing)? };
-        self.put_resource(call.tenant, one);
-        Ok(())
-    }
-}
-
-impl Calls {
     /// Removes the caller's callback and returns its queue entry, whether Tandem called back or the caller called
     /// again. The maximum wait starts over.
     pub(crate) fn take_callback(
@@ -272,6 +256,21 @@ impl Calls {
     }
 }
 
+impl Common {
+    /// Links a new call to its scheduled call. Refuses a second call for the same one.
+    pub(crate) fn start_scheduled_call(&mut self, call: &Call) -> Result<(), Refusal> {
+        if call.scheduled_call.is_empty() {
+            return Ok(());
+        }
+        let known =
+            self.find::<ScheduledCall>(call.tenant, &call.scheduled_call).filter(|one| one.call.is_none());
+        let missing = || Refusal::NoSuch(format!("appointment {}", call.scheduled_call));
+        let one = ScheduledCall { call: Some(call.id), ..known.cloned().ok_or_else(missing)? };
+        self.put_resource(call.tenant, one);
+        Ok(())
+    }
+}
+
 /// Selects the first due calls that fit within the per-extension and per-tick limits.
 fn within_dispatch_limits(common: &Common, now: ClusterTime, due: Vec<Due>) -> Vec<Due> {
     if due.is_empty() {
@@ -289,6 +288,52 @@ fn within_dispatch_limits(common: &Common, now: ClusterTime, due: Vec<Due>) -> V
         *made <= CONCURRENT_MAX
     });
     allowed.take(PER_TICK_MAX).collect()
+}
+
+/// Completes, retries or gives up a scheduled call when its call ends.
+pub(crate) fn end_scheduled_call(
+    common: &mut Common,
+    queues: &mut Queues,
+    step: &mut ApplyStep<'_>,
+    call: &Call,
+    cause: Cause,
+) {
+    let known = common.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
+    let Some(one) = known.filter(|one| one.call == Some(call.id)).cloned() else { return };
+    // A lost node does not count as a try: another node calls at once.
+    let is_lost = cause == Cause::NodeLost;
+    let tries = one.tries.saturating_add(u32::from(!is_lost));
+    let (at, dispatched_at) =
+        if is_lost { (step.now, Some(ClusterTime(0))) } else { (step.now.plus_ms(RETRY_MS), None) };
+    if one.is_fulfilled_by(call) {
+        common.take_resource::<ScheduledCall>(call.tenant, &one.id);
+    } else if tries >= one.tries_max() {
+        give_up(common, queues, step, call.tenant, &one);
+    } else {
+        common.put_resource(call.tenant, ScheduledCall { tries, at, dispatched_at, call: None, ..one });
+    }
+}
+
+fn give_up(
+    common: &mut Common,
+    queues: &mut Queues,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    one: &ScheduledCall,
+) {
+    common.take_resource::<ScheduledCall>(tenant, &one.id);
+    let Some(callback) = &one.callback else {
+        return step.event(Some(tenant), EventKind::ScheduledCallMissed(one.id.clone()));
+    };
+    let facts = CallInfo {
+        id: one.call.unwrap_or_default(),
+        interaction: callback.interaction,
+        node: step.origin.node,
+        from: callback.party.clone(),
+        to: Party { number: one.by.clone(), name: String::new() },
+        connected: None,
+    };
+    queues.emit_queue_event_for(step, (tenant, facts), &callback.queued, QueueEventKind::Abandoned);
 }
 
 #[cfg(test)]

@@ -61,7 +61,14 @@ impl State {
             emit_conference_event(step, call, &participant.room, ConferenceEventKind::Entered);
             call.participant = Some(participant);
             if let Some(room) = settings.filter(|_| others == 0) {
-                self.conference_dial_out(step, call, &room);
+                self.calls.conference_dial_out(
+                    &mut self.common,
+                    &self.nodes,
+                    &mut self.queues,
+                    step,
+                    call,
+                    &room,
+                );
             }
         }
     }

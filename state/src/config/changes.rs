@@ -320,7 +320,7 @@ impl State {
         self.remove_integrations(id);
         self.queues.agents = self
             .queues
-            .agents
+            .agents()
             .iter()
             .filter(|((of, _), _)| *of != id)
             .map(|(row, one)| (row.clone(), one.clone()))

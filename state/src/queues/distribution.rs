@@ -9,12 +9,12 @@ use tandem_callflow::{QueueStepState, StepState};
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::lifecycle::call_info;
-use crate::calls::{Attempt, Call, StepKind};
+use crate::calls::{Attempt, Call, Calls, StepKind};
 use crate::config::{Common, Kind, Queue, QueueAgent, QueueStrategy, Reference};
 use crate::event::{CallInfo, EventKind, QueueEvent, QueueEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
-use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued};
+use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued, Queues};
 use crate::tables::State;
 
 /// How long an agent is skipped after a missed offer. The time doubles with each consecutive miss.
@@ -56,50 +56,203 @@ impl Call {
 }
 
 impl State {
+    pub(crate) fn set_agent_status(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        number: &str,
+        absence: &Option<Absence>,
+    ) -> Outcome {
+        self.check_extension_exists(tenant, number)?;
+        if !self.is_agent(tenant, number) {
+            return Err(invalid("number", "serves no queue"));
+        }
+        if let Some(Absence::Paused(why)) = absence {
+            check_len("absence", why, DISPLAY_NAME_MAX)?;
+        }
+        self.queues.count_available_time(tenant, number, step.now);
+        let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
+        agent.missed = 0;
+        if agent.absence != *absence {
+            (agent.absence, agent.since) = (absence.clone(), step.now);
+            step.event(Some(tenant), EventKind::Agent(number.to_owned(), absence.clone()));
+        }
+        self.distribute_calls(step, tenant);
+        Ok(Reply::Done)
+    }
+
+    /// Runs on each tick: times out callers, and offers calls to agents whose wrap-up has ended.
+    pub(crate) fn tick_queues(&mut self, step: &mut ApplyStep<'_>) {
+        let mut from = (TenantId::PROVIDER, String::new(), 0);
+        while let Some((tenant, _, _)) = self.queues.waiting.range(from..).next().map(|(row, _)| row.clone())
+        {
+            for (_, queue) in self.queues.queues_with_callers(tenant) {
+                self.time_out_callers(step, tenant, &queue);
+            }
+            self.distribute_calls(step, tenant);
+            from = (TenantId(tenant.0.saturating_add(1)), String::new(), 0);
+        }
+    }
+
+    /// Times out the callers that have reached `longest_wait`, or all callers if the queue was deleted.
+    fn time_out_callers(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, queue: &str) {
+        let longest_ms = self.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
+        // A caller who was called back is ahead of callers that have waited longer, so check them all.
+        let is_late = |queued: &Queued| step.now.since_ms(queued.since) >= longest_ms;
+        let callers =
+            self.queues.callers_of(tenant, queue, None).filter_map(|call| self.calls.active().get(call));
+        let late = callers.filter(|call| call.queued.as_ref().is_some_and(is_late));
+        for mut call in late.cloned().collect::<Vec<Call>>() {
+            if let Some(queued) = call.queued.take() {
+                call.queued = Some(self.queues.turn_away(step, &call, queued, "timeout"));
+                self.put_call(call);
+            }
+        }
+    }
+
+    /// Offers waiting callers to idle agents, longest wait first.
+    pub(crate) fn distribute_calls(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        self.place_callbacks(step, tenant);
+        for (_, name) in self.queues.queues_with_callers(tenant) {
+            while let Some((mut call, to, ring_ms)) = self.next_offer(tenant, &name)
+                && let Some(queued) = &mut call.queued
+            {
+                for agent in &to {
+                    self.queues.count_available_time(tenant, agent, step.now);
+                    self.queues.agents.entry((tenant, agent.clone())).or_default().last_offered = step.now;
+                }
+                queued.stage = QueueStage::Offered(to.clone());
+                let (queued, number) = (queued.clone(), queued.unanswered_offers);
+                self.queues.emit_queue_event(
+                    step,
+                    &call,
+                    &queued,
+                    QueueEventKind::Offered { number, to, ring_ms },
+                );
+                self.put_call(call);
+            }
+        }
+    }
+
+    /// The next caller, the agents to ring, and the ring time. A caller is passed over while no idle agent has the
+    /// required skill.
+    fn next_offer(&self, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
+        let queue = self.find::<Queue>(tenant, name)?;
+        let idle: Vec<&QueueAgent> = self.idle_agents(tenant, queue).collect();
+        if idle.is_empty() {
+            return None;
+        }
+        let callers = self.queues.callers_of(tenant, name, None).take(SKILL_SEARCH_MAX);
+        callers.filter_map(|call| self.calls.active().get(call)).find_map(|call| {
+            let step_state = call.queue_step()?;
+            let skilled =
+                idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
+            let to = self.queues.select_agents(tenant, queue, skilled.collect());
+            (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
+        })
+    }
+
+    /// The queue's agents that can take a call.
+    pub(crate) fn idle_agents<'a>(
+        &'a self,
+        tenant: TenantId,
+        queue: &'a Queue,
+    ) -> impl Iterator<Item = &'a QueueAgent> {
+        queue.agents.iter().filter(move |agent| self.agent(tenant, &agent.extension).0 == AgentState::Idle)
+    }
+
+    /// An agent's current state and, as far as it is known, when that state began.
+    pub fn agent(&self, tenant: TenantId, number: &str) -> (AgentState, ClusterTime) {
+        let row = (tenant, number.to_owned());
+        let agent = self.queues.agents.get(&row);
+        let since = |of: fn(&Agent) -> ClusterTime| agent.map(of).unwrap_or_default();
+        if self.queues.offers.contains_key(&row) {
+            return (AgentState::Offered, since(|agent| agent.last_offered));
+        }
+        if self.calls.legs_per_number().contains_key(&(tenant, number.into())) {
+            return (AgentState::Talking, since(|agent| agent.last_offered));
+        }
+        if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {
+            return (AgentState::Paused, since(|agent| agent.since));
+        }
+        match agent.and_then(|agent| agent.absence.as_ref()) {
+            Some(Absence::LoggedOut) => return (AgentState::Away, since(|agent| agent.since)),
+            Some(Absence::Paused(_)) => return (AgentState::Paused, since(|agent| agent.since)),
+            None => {}
+        }
+        let Some(registered) = self.push.reachable_since(&self.common, &self.registrations, tenant, number)
+        else {
+            return (AgentState::Away, since(|agent| agent.last_served));
+        };
+        match agent {
+            Some(agent) if agent.wrap_up_until > self.time && agent.missed > 0 => {
+                (AgentState::Paused, agent.last_offered)
+            }
+            Some(agent) if agent.wrap_up_until > self.time => (AgentState::WrapUp, agent.last_served),
+            Some(agent) => (AgentState::Idle, agent.wrap_up_until.max(agent.since).max(registered)),
+            None => (AgentState::Idle, registered),
+        }
+    }
+}
+
+impl Queues {
     /// Updates the caller's queue membership to match its current call flow step. The call's legs must already be in
     /// their table.
-    pub(crate) fn sync_queue(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
+    pub(crate) fn sync_queue(
+        &mut self,
+        common: &mut Common,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+    ) {
         let step_state = call.queue_step().cloned();
         match (call.queued.take(), step_state) {
             (None, None) => {}
             (Some(queued), Some(step_state)) if step_state.wants_callback => {
-                self.schedule_callback(step, call, queued, &step_state)
+                calls.schedule_callback(common, self, step, call, queued, &step_state)
             }
             (None, Some(step_state)) if step_state.wants_callback => {}
-            (None, Some(step_state)) => self.join_queue(step, call, step_state.queue),
+            (None, Some(step_state)) => self.join_queue(common, calls, step, call, step_state.queue),
             (Some(queued @ Queued { stage: QueueStage::Served(..), .. }), Some(step_state))
-                if self.apply_version >= RETURN_SINCE =>
+                if common.apply_version >= RETURN_SINCE =>
             {
-                self.return_to_queue(step, call, queued, step_state)
+                self.return_to_queue(common, calls, step, call, queued, step_state)
             }
             (Some(queued), Some(step_state)) if queued.queue == step_state.queue => {
                 call.queued = Some(self.update_queued(step, call, queued, step_state.unanswered_offers));
             }
             (Some(queued), step_state) => {
-                self.after_queue_step(step, call, queued);
+                self.after_queue_step(common, calls, step, call, queued);
                 if let Some(step_state) = step_state {
-                    self.join_queue(step, call, step_state.queue);
+                    self.join_queue(common, calls, step, call, step_state.queue);
                 }
             }
         }
     }
 
-    fn join_queue(&mut self, step: &mut ApplyStep<'_>, call: &mut Call, queue: String) {
-        if let Some(queued) = self.calls.take_callback(&mut self.common, step.now, call, &queue) {
+    fn join_queue(
+        &mut self,
+        common: &mut Common,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+        queue: String,
+    ) {
+        if let Some(queued) = calls.take_callback(common, step.now, call, &queue) {
             self.emit_queue_event(step, call, &queued, QueueEventKind::CallbackAnswered);
             call.queued = Some(queued);
             return;
         }
-        self.queues.last_position = self.queues.last_position.saturating_add(1);
+        self.last_position = self.last_position.saturating_add(1);
         let queued = Queued {
             queue,
-            position: self.queues.last_position,
+            position: self.last_position,
             since: step.now,
             unanswered_offers: 0,
             stage: QueueStage::Waiting,
         };
         self.emit_queue_event(step, call, &queued, QueueEventKind::Joined);
-        let capacity = self.find::<Queue>(call.tenant, &queued.queue).and_then(|queue| queue.places);
+        let capacity = common.find::<Queue>(call.tenant, &queued.queue).and_then(|queue| queue.places);
         let is_full = capacity
             .is_some_and(|capacity| self.waiting_before(call.tenant, &queued.queue, None) >= capacity);
         call.queued = Some(if is_full { self.turn_away(step, call, queued, "full") } else { queued });
@@ -128,6 +281,8 @@ impl State {
     /// has counted one more unanswered offer, and the caller keeps its place. Otherwise the agent transferred it.
     fn return_to_queue(
         &mut self,
+        common: &mut Common,
+        calls: &Calls,
         step: &mut ApplyStep<'_>,
         call: &mut Call,
         mut queued: Queued,
@@ -135,24 +290,32 @@ impl State {
     ) {
         let QueueStage::Served(by, answered) = queued.stage.clone() else { return };
         if queued.queue == step_state.queue && step_state.unanswered_offers > queued.unanswered_offers {
-            queued.stage = QueueStage::Offered(Vec::from_iter(self.is_agent(call.tenant, &by).then_some(by)));
+            queued.stage =
+                QueueStage::Offered(Vec::from_iter(common.is_agent(call.tenant, &by).then_some(by)));
             call.queued = Some(self.update_queued(step, call, queued, step_state.unanswered_offers));
         } else {
-            self.start_wrap_up(step, call, &queued, by, answered);
-            self.join_queue(step, call, step_state.queue);
+            self.start_wrap_up(common, step, call, &queued, by, answered);
+            self.join_queue(common, calls, step, call, step_state.queue);
         }
     }
 
     /// Handles a caller that is past the `queue` step: the call flow moved on, or the call was answered.
-    fn after_queue_step(&mut self, step: &mut ApplyStep<'_>, call: &mut Call, mut queued: Queued) {
+    fn after_queue_step(
+        &mut self,
+        common: &Common,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+        mut queued: Queued,
+    ) {
         let offered = match &queued.stage {
             QueueStage::Served(by, answered) => {
                 let (by, answered) = (by.clone(), *answered);
-                let mut legs = call.legs.iter().filter_map(|leg| self.calls.legs().get(leg));
+                let mut legs = call.legs.iter().filter_map(|leg| calls.legs().get(leg));
                 if legs.any(|leg| leg.party.number == by) {
                     call.queued = Some(queued);
                 } else {
-                    self.start_wrap_up(step, call, &queued, by, answered);
+                    self.start_wrap_up(common, step, call, &queued, by, answered);
                 }
                 return;
             }
@@ -162,24 +325,24 @@ impl State {
         let Some(by) = call.answered_by(&offered).map(str::to_owned) else {
             return self.emit_queue_event(step, call, &queued, QueueEventKind::Left);
         };
-        if let Some(agent) = self.queues.agents.get_mut(&(call.tenant, by.clone())) {
+        if let Some(agent) = self.agents.get_mut(&(call.tenant, by.clone())) {
             agent.missed = 0;
         }
         queued.stage = QueueStage::Served(by.clone(), step.now);
         let within_ms =
-            self.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.answer_within.0);
+            common.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.answer_within.0);
         let in_time = step.now.since_ms(queued.since) <= within_ms;
         self.emit_queue_event(step, call, &queued, QueueEventKind::Answered { by, in_time });
         call.queued = Some(queued);
     }
 
     /// Takes an ended call out of its queue. The call has already been removed from the tables.
-    pub(crate) fn leave_queue(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
+    pub(crate) fn leave_queue(&mut self, common: &Common, step: &mut ApplyStep<'_>, call: &mut Call) {
         let Some(queued) = call.queued.take() else { return };
         match &queued.stage {
             QueueStage::Served(by, answered) => {
                 let (by, answered) = (by.clone(), *answered);
-                self.start_wrap_up(step, call, &queued, by, answered);
+                self.start_wrap_up(common, step, call, &queued, by, answered);
             }
             QueueStage::Waiting | QueueStage::Offered(_) => {
                 self.emit_queue_event(step, call, &queued, QueueEventKind::Abandoned);
@@ -190,16 +353,17 @@ impl State {
 
     fn start_wrap_up(
         &mut self,
+        common: &Common,
         step: &mut ApplyStep<'_>,
         call: &Call,
         queued: &Queued,
         by: String,
         answered: ClusterTime,
     ) {
-        let wrap_up_ms = self.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.wrap_up.0);
+        let wrap_up_ms = common.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.wrap_up.0);
         // An extension that picked the call up but is not an agent gets no wrap-up.
-        if self.is_agent(call.tenant, &by) {
-            let agent = self.queues.agents.entry((call.tenant, by.clone())).or_default();
+        if common.is_agent(call.tenant, &by) {
+            let agent = self.agents.entry((call.tenant, by.clone())).or_default();
             agent.last_served = step.now;
             agent.wrap_up_until = agent.wrap_up_until.max(step.now.plus_ms(wrap_up_ms));
         }
@@ -208,7 +372,7 @@ impl State {
 
     /// Records a missed offer, and skips the agent for the backoff time.
     fn record_missed_offer(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
-        let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
+        let agent = self.agents.entry((tenant, number.to_owned())).or_default();
         let backoff_ms =
             MISSED_MS.checked_shl(agent.missed).map_or(MISSED_MS_MAX, |rest| rest.min(MISSED_MS_MAX));
         agent.missed = agent.missed.saturating_add(1).min(10);
@@ -244,110 +408,11 @@ impl State {
         step.event(Some(tenant), EventKind::Queue(Box::new(event)));
     }
 
-    pub(crate) fn set_agent_status(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        number: &str,
-        absence: &Option<Absence>,
-    ) -> Outcome {
-        self.check_extension_exists(tenant, number)?;
-        if !self.is_agent(tenant, number) {
-            return Err(invalid("number", "serves no queue"));
-        }
-        if let Some(Absence::Paused(why)) = absence {
-            check_len("absence", why, DISPLAY_NAME_MAX)?;
-        }
-        self.queues.count_available_time(tenant, number, step.now);
-        let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
-        agent.missed = 0;
-        if agent.absence != *absence {
-            (agent.absence, agent.since) = (absence.clone(), step.now);
-            step.event(Some(tenant), EventKind::Agent(number.to_owned(), absence.clone()));
-        }
-        self.distribute_calls(step, tenant);
-        Ok(Reply::Done)
-    }
-
-    /// Runs on each tick: times out callers, and offers calls to agents whose wrap-up has ended.
-    pub(crate) fn tick_queues(&mut self, step: &mut ApplyStep<'_>) {
-        let mut from = (TenantId::PROVIDER, String::new(), 0);
-        while let Some((tenant, _, _)) = self.queues.waiting.range(from..).next().map(|(row, _)| row.clone())
-        {
-            for (_, queue) in self.queues_with_callers(tenant) {
-                self.time_out_callers(step, tenant, &queue);
-            }
-            self.distribute_calls(step, tenant);
-            from = (TenantId(tenant.0.saturating_add(1)), String::new(), 0);
-        }
-    }
-
-    /// Times out the callers that have reached `longest_wait`, or all callers if the queue was deleted.
-    fn time_out_callers(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, queue: &str) {
-        let longest_ms = self.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
-        // A caller who was called back is ahead of callers that have waited longer, so check them all.
-        let is_late = |queued: &Queued| step.now.since_ms(queued.since) >= longest_ms;
-        let callers = self.callers_of(tenant, queue, None).filter_map(|call| self.calls.active().get(call));
-        let late = callers.filter(|call| call.queued.as_ref().is_some_and(is_late));
-        for mut call in late.cloned().collect::<Vec<Call>>() {
-            if let Some(queued) = call.queued.take() {
-                call.queued = Some(self.turn_away(step, &call, queued, "timeout"));
-                self.put_call(call);
-            }
-        }
-    }
-
-    /// Offers waiting callers to idle agents, longest wait first.
-    pub(crate) fn distribute_calls(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        self.place_callbacks(step, tenant);
-        for (_, name) in self.queues_with_callers(tenant) {
-            while let Some((mut call, to, ring_ms)) = self.next_offer(tenant, &name)
-                && let Some(queued) = &mut call.queued
-            {
-                for agent in &to {
-                    self.queues.count_available_time(tenant, agent, step.now);
-                    self.queues.agents.entry((tenant, agent.clone())).or_default().last_offered = step.now;
-                }
-                queued.stage = QueueStage::Offered(to.clone());
-                let (queued, number) = (queued.clone(), queued.unanswered_offers);
-                self.emit_queue_event(step, &call, &queued, QueueEventKind::Offered { number, to, ring_ms });
-                self.put_call(call);
-            }
-        }
-    }
-
-    /// The next caller, the agents to ring, and the ring time. A caller is passed over while no idle agent has the
-    /// required skill.
-    fn next_offer(&self, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
-        let queue = self.find::<Queue>(tenant, name)?;
-        let idle: Vec<&QueueAgent> = self.idle_agents(tenant, queue).collect();
-        if idle.is_empty() {
-            return None;
-        }
-        let callers = self.callers_of(tenant, name, None).take(SKILL_SEARCH_MAX);
-        callers.filter_map(|call| self.calls.active().get(call)).find_map(|call| {
-            let step_state = call.queue_step()?;
-            let skilled =
-                idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
-            let to = self.select_agents(tenant, queue, skilled.collect());
-            (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
-        })
-    }
-
-    /// The queue's agents that can take a call.
-    pub(crate) fn idle_agents<'a>(
-        &'a self,
-        tenant: TenantId,
-        queue: &'a Queue,
-    ) -> impl Iterator<Item = &'a QueueAgent> {
-        queue.agents.iter().filter(move |agent| self.agent(tenant, &agent.extension).0 == AgentState::Idle)
-    }
-
     /// The tenant's queues that have callers without an offer, the queue with the longest wait first.
     fn queues_with_callers(&self, tenant: TenantId) -> Vec<(u64, String)> {
         let mut queues = Vec::new();
         let mut from = (tenant, String::new(), 0);
-        while let Some(((of, queue, position), _)) = self.queues.waiting.range(from..).next()
+        while let Some(((of, queue, position), _)) = self.waiting.range(from..).next()
             && *of == tenant
         {
             queues.push((*position, queue.clone()));
@@ -365,14 +430,14 @@ impl State {
         position: Option<u64>,
     ) -> impl Iterator<Item = &CallId> {
         let end = (tenant, queue.to_owned(), position.unwrap_or(u64::MAX));
-        self.queues.waiting.range((tenant, queue.to_owned(), 0)..end).map(|(_, call)| call)
+        self.waiting.range((tenant, queue.to_owned(), 0)..end).map(|(_, call)| call)
     }
 
     /// Selects the idle agents to ring, by tier and then by the queue's strategy.
     fn select_agents(&self, tenant: TenantId, queue: &Queue, idle: Vec<&QueueAgent>) -> Vec<String> {
         let tier = idle.iter().map(|agent| agent.tier).min();
         let idle = idle.into_iter().filter(|agent| Some(agent.tier) == tier).map(|agent| &agent.extension);
-        let known = |number: &String| self.queues.agents.get(&(tenant, number.clone()));
+        let known = |number: &String| self.agents.get(&(tenant, number.clone()));
         let one = match queue.strategy {
             QueueStrategy::RingAll => return idle.cloned().collect(),
             QueueStrategy::LongestIdle => {
@@ -385,51 +450,22 @@ impl State {
         one.cloned().into_iter().collect()
     }
 
-    /// An agent's current state and, as far as it is known, when that state began.
-    pub fn agent(&self, tenant: TenantId, number: &str) -> (AgentState, ClusterTime) {
-        let row = (tenant, number.to_owned());
-        let agent = self.queues.agents.get(&row);
-        let since = |of: fn(&Agent) -> ClusterTime| agent.map(of).unwrap_or_default();
-        if self.queues.offers.contains_key(&row) {
-            return (AgentState::Offered, since(|agent| agent.last_offered));
-        }
-        if self.calls.legs_per_number().contains_key(&(tenant, number.into())) {
-            return (AgentState::Talking, since(|agent| agent.last_offered));
-        }
-        if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {
-            return (AgentState::Paused, since(|agent| agent.since));
-        }
-        match agent.and_then(|agent| agent.absence.as_ref()) {
-            Some(Absence::LoggedOut) => return (AgentState::Away, since(|agent| agent.since)),
-            Some(Absence::Paused(_)) => return (AgentState::Paused, since(|agent| agent.since)),
-            None => {}
-        }
-        let Some(registered) = self.push.reachable_since(&self.common, &self.registrations, tenant, number)
-        else {
-            return (AgentState::Away, since(|agent| agent.last_served));
-        };
-        match agent {
-            Some(agent) if agent.wrap_up_until > self.time && agent.missed > 0 => {
-                (AgentState::Paused, agent.last_offered)
-            }
-            Some(agent) if agent.wrap_up_until > self.time => (AgentState::WrapUp, agent.last_served),
-            Some(agent) => (AgentState::Idle, agent.wrap_up_until.max(agent.since).max(registered)),
-            None => (AgentState::Idle, registered),
-        }
-    }
-
     /// The number of callers waiting ahead of a position. With `None`, all waiting callers.
     pub fn waiting_before(&self, tenant: TenantId, queue: &str, position: Option<u64>) -> u32 {
         u32::try_from(self.callers_of(tenant, queue, position).count()).unwrap_or(u32::MAX)
     }
 
     /// All waiting callers in queue order, including those for whom agents are ringing.
-    pub fn waiting_in(&self, tenant: TenantId, queue: &str) -> Vec<(&Call, &Queued)> {
+    pub fn waiting_in<'a>(
+        &'a self,
+        calls_tables: &'a Calls,
+        tenant: TenantId,
+        queue: &str,
+    ) -> Vec<(&'a Call, &'a Queued)> {
         let rows = self.callers_of(tenant, queue, None);
-        let offered =
-            self.queues.offers.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
+        let offered = self.offers.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
         let calls =
-            rows.chain(offered.map(|(_, call)| call)).filter_map(|call| self.calls.active().get(call));
+            rows.chain(offered.map(|(_, call)| call)).filter_map(|call| calls_tables.active().get(call));
         let mut waiting: Vec<(&Call, &Queued)> = calls
             .filter_map(|call| Some((call, call.queued.as_ref()?)))
             .filter(|(_, queued)| queued.queue == queue)

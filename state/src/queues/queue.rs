@@ -270,13 +270,14 @@ impl Resource for Queue {
 }
 
 fn waiting(state: &State, tenant: TenantId, queue: &str) -> Value {
-    let waiting =
-        state.waiting_in(tenant, queue).into_iter().zip(1_u32..).map(|((call, queued), position)| {
+    let waiting = state.queues.waiting_in(&state.calls, tenant, queue).into_iter().zip(1_u32..).map(
+        |((call, queued), position)| {
             let from = state.calls.party_in_flow(call);
             json!({"call": call.id.to_string(), "from": from.number, "from_name": from.name,
             "since": queued.since.rfc3339(),
             "position": position})
-        });
+        },
+    );
     waiting.collect()
 }
 

@@ -1,10 +1,10 @@
 //! Hourly queue and agent statistics. They are counted where the queue events are emitted, so the two always agree.
 
 use super::Queues;
+use crate::config::Common;
 use crate::event::QueueEventKind;
 use crate::ids::*;
 use crate::queues::{QueueStats, StatsSubject};
-use crate::tables::State;
 
 const HOUR_MS: u64 = 3_600_000;
 /// How long statistics are kept.
@@ -23,13 +23,19 @@ fn by_hour(from: ClusterTime, until: ClusterTime) -> impl Iterator<Item = (Clust
     parts.map(move |from| (from, hour_of(from).plus_ms(HOUR_MS).min(until).since_ms(from)))
 }
 
-impl State {
+impl Queues {
     /// Sums a queue's statistics over the whole hours that overlap the last `ago_ms`.
-    pub fn queue_stats_since(&self, tenant: TenantId, queue: &str, ago_ms: u64) -> QueueStats {
+    pub fn queue_stats_since(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        queue: &str,
+        ago_ms: u64,
+    ) -> QueueStats {
         let (first, queue) =
-            (ClusterTime(self.time.0.saturating_sub(ago_ms)), StatsSubject::Queue(queue.to_owned()));
-        let hours = by_hour(first, self.time)
-            .filter_map(|(at, _)| self.queues.statistics.get(&(tenant, hour_of(at), queue.clone())));
+            (ClusterTime(common.time.0.saturating_sub(ago_ms)), StatsSubject::Queue(queue.to_owned()));
+        let hours = by_hour(first, common.time)
+            .filter_map(|(at, _)| self.statistics.get(&(tenant, hour_of(at), queue.clone())));
         hours.fold(QueueStats::default(), |sum, hour| sum.plus(*hour))
     }
 
@@ -44,33 +50,28 @@ impl State {
         let queue = StatsSubject::Queue(queue.to_owned());
         let agent = |number: &String| StatsSubject::Agent(number.clone());
         match what {
-            QueueEventKind::Joined => self.queues.update_stats(tenant, &queue, since, |all| all.offered += 1),
+            QueueEventKind::Joined => self.update_stats(tenant, &queue, since, |all| all.offered += 1),
             QueueEventKind::Offered { to, .. } => {
-                to.iter()
-                    .for_each(|to| self.queues.update_stats(tenant, &agent(to), now, |all| all.offered += 1));
+                to.iter().for_each(|to| self.update_stats(tenant, &agent(to), now, |all| all.offered += 1));
             }
             QueueEventKind::Missed(by) => {
-                by.iter()
-                    .for_each(|by| self.queues.update_stats(tenant, &agent(by), now, |all| all.missed += 1));
+                by.iter().for_each(|by| self.update_stats(tenant, &agent(by), now, |all| all.missed += 1));
             }
             QueueEventKind::Answered { by, in_time } => {
                 let waited_ms = now.since_ms(since);
-                self.queues.update_stats(tenant, &agent(by), now, |all| all.answered += 1);
-                self.queues.update_stats(tenant, &queue, since, |all| {
+                self.update_stats(tenant, &agent(by), now, |all| all.answered += 1);
+                self.update_stats(tenant, &queue, since, |all| {
                     (all.answered, all.in_time) = (all.answered + 1, all.in_time + u32::from(*in_time));
                     (all.waited_ms, all.longest_ms) =
                         (all.waited_ms + waited_ms, all.longest_ms.max(waited_ms));
                 });
             }
-            QueueEventKind::Left => self.queues.update_stats(tenant, &queue, since, |all| all.left += 1),
-            QueueEventKind::Abandoned => {
-                self.queues.update_stats(tenant, &queue, since, |all| all.missed += 1)
-            }
+            QueueEventKind::Left => self.update_stats(tenant, &queue, since, |all| all.left += 1),
+            QueueEventKind::Abandoned => self.update_stats(tenant, &queue, since, |all| all.missed += 1),
             QueueEventKind::Served { by, answered, wrap_up_ms } => {
                 for of in [agent(by), queue] {
-                    self.queues.count_span(tenant, &of, (*answered, now), |all| &mut all.talked_ms);
-                    self.queues
-                        .count_span(tenant, &of, (now, now.plus_ms(*wrap_up_ms)), |all| &mut all.wrap_up_ms);
+                    self.count_span(tenant, &of, (*answered, now), |all| &mut all.talked_ms);
+                    self.count_span(tenant, &of, (now, now.plus_ms(*wrap_up_ms)), |all| &mut all.wrap_up_ms);
                 }
             }
             // The caller is counted later, on answer or on finally leaving the queue.
@@ -83,14 +84,14 @@ impl State {
     /// The tenant's queue and agent statistics for the hours that start in this range, up to the present.
     pub fn stats_of(
         &self,
+        common: &Common,
         tenant: TenantId,
         (from, until): (ClusterTime, ClusterTime),
     ) -> Vec<(ClusterTime, StatsSubject, QueueStats)> {
         // Include the agents' available time since they were last counted.
-        let mut now = self.queues.clone();
-        let agents =
-            self.queues.agents.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
-        agents.for_each(|((_, number), _)| now.count_available_time(tenant, number, self.time));
+        let mut now = self.clone();
+        let agents = self.agents.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
+        agents.for_each(|((_, number), _)| now.count_available_time(tenant, number, common.time));
         let first = (tenant, from, StatsSubject::Agent(String::new()));
         let rows =
             now.statistics.range(first..).take_while(|((of, hour, _), _)| *of == tenant && *hour < until);

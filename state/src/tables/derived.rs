@@ -50,14 +50,14 @@ impl State {
 
     fn index_elsewhere(&mut self, call: &Call) {
         self.billing.update_reservations(call, 1);
-        self.index_queued(call);
+        self.queues.index_queued(call);
         self.conferences.index_call(call);
         self.recordings.index_call(call);
     }
 
     fn unindex_elsewhere(&mut self, call: &Call) {
         self.billing.update_reservations(call, -1);
-        self.unindex_queued(call);
+        self.queues.unindex_queued(call);
         self.conferences.unindex_call(call);
         self.recordings.unindex_call(call);
     }

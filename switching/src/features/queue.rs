@@ -25,7 +25,7 @@ pub(crate) fn queue_status(
         .get(&call)
         .and_then(|call| call.queued.as_ref())
         .filter(|own| own.queue == queue);
-    let before = state.waiting_before(tenant, queue, own.map(|own| own.position));
+    let before = state.queues.waiting_before(tenant, queue, own.map(|own| own.position));
     Some(QueueStatus {
         music: settings.music.clone(),
         announce: settings.announce,
@@ -65,7 +65,7 @@ fn can_call_back(
 /// The estimated wait at this position, from the recent average handling time and the number of agents who are neither
 /// paused nor away.
 fn minutes(state: &State, tenant: TenantId, queue: &Queue, position: u32) -> Option<u32> {
-    let recent = state.queue_stats_since(tenant, &queue.name, HANDLING_TIME_WINDOW_MS);
+    let recent = state.queues.queue_stats_since(&state.common, tenant, &queue.name, HANDLING_TIME_WINDOW_MS);
     let is_available = |agent: &&QueueAgent| {
         !matches!(state.agent(tenant, &agent.extension).0, AgentState::Paused | AgentState::Away)
     };

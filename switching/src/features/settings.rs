@@ -86,7 +86,7 @@ pub(crate) fn blf_state(state: &State, tenant: TenantId, number: &str, code: &st
     };
     let is = |now: &str, named: &str| !now.is_empty() && (named.is_empty() || now == named);
     let absence =
-        || state.queues.agents.get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
+        || state.queues.agents().get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
     Some(match setting {
         Setting::Pause => matches!(absence(), Some(Absence::Paused(_))),
         Setting::LogIn => absence() == Some(&Absence::LoggedOut),
@@ -178,7 +178,7 @@ fn toggle_agent_absence(
         return None;
     }
     let known =
-        state.queues.agents.get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
+        state.queues.agents().get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
     let is_back = match (known, &leaves) {
         (Some(known), leaves) => std::mem::discriminant(known) == std::mem::discriminant(leaves),
         (None, _) => false,

@@ -147,7 +147,7 @@ fn changed_feature_codes(before: &State, now: &State) -> Vec<(TenantId, String)>
     }
     let extensions =
         before.config().extensions.diff(&now.config().extensions).map(|item| row(item).0.clone());
-    let agents = before.queues.agents.diff(&now.queues.agents).map(|item| row(item).0.clone());
+    let agents = before.queues.agents().diff(now.queues.agents()).map(|item| row(item).0.clone());
     let woken = before.config().appointments.diff(&now.config().appointments).map(row);
     let woken = woken.map(|((tenant, _), one)| (*tenant, one.calls.clone()));
     let affected = extensions.chain(agents).chain(woken).flat_map(|extension_key| {

@@ -126,7 +126,7 @@ fn callers_are_offered_in_order_to_the_longest_idle_agent() {
     assert_eq!(run.at(18_900, Command::Tick), [] as [&str; 0], "wrap-up lasts 10 s");
     assert_eq!(run.at(19_000, Command::Tick), ["13 offered to 102"]);
     assert_eq!(run.at(19_100, end_call(13, CallChange::default())), ["13 abandoned", "14 offered to 102"]);
-    assert_eq!(run.0.waiting_in(TenantId(1), "support").len(), 1);
+    assert_eq!(run.0.queues.waiting_in(&run.0.calls, TenantId(1), "support").len(), 1);
 }
 
 #[test]
@@ -156,7 +156,7 @@ fn a_caller_lost_with_its_node_does_not_block_the_queue() {
     // The owner fails before the call is answered, so no node can take it over, and the next caller is offered.
     let end = Command::EndLease { node: NodeId(2), epoch: NodeEpoch(1), incarnation: Incarnation(1) };
     assert_eq!(run.at(3_000, end), ["2 abandoned", "13 offered to 101"]);
-    let calls = run.0.waiting_in(TenantId(1), "support");
+    let calls = run.0.queues.waiting_in(&run.0.calls, TenantId(1), "support");
     assert_eq!(calls.iter().map(|(call, _)| call.id.0).collect::<Vec<_>>(), [13]);
 }
 
