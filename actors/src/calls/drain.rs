@@ -65,7 +65,9 @@ fn drain_reason(calls: &Calls) -> String {
 pub(crate) async fn hand_over(calls: &Calls) -> bool {
     for id in calls.registry.ids() {
         let view = calls.node.cluster.view();
-        let Some(to) = view.successor_for(id, calls.node.id) else { return false };
+        let Some(to) = view.calls.successor_for(&view.conferences, &view.nodes, id, calls.node.id) else {
+            return false;
+        };
         if moves_with_another_call(&view, id) {
             continue;
         }

@@ -247,7 +247,14 @@ impl Sim {
         }
         let ids: Vec<CallId> = self.process(id).calls.keys().copied().collect();
         for call in ids {
-            let Some(to) = self.state(id).successor_for(call, id) else { break };
+            let Some(to) = self.state(id).calls.successor_for(
+                &self.state(id).conferences,
+                &self.state(id).nodes,
+                call,
+                id,
+            ) else {
+                break;
+            };
             if follower::moves_with_another_call(self.state(id), call) {
                 continue;
             }

@@ -50,7 +50,7 @@ impl State {
         let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());
         self.queues.leave_queue(&self.common, step, &mut call);
         let room = call.participant.as_ref().map(|participant| participant.room.clone());
-        self.leave_conference(step, &mut call);
+        self.conferences.leave_conference(&self.common, &self.calls, step, &mut call);
         room.iter().for_each(|room| self.start_conference_recording(step, call.tenant, room));
         self.end_recording(step, &mut call);
         self.end_monitor(step, &mut call);

@@ -13,6 +13,7 @@ use super::lifecycle::call_info;
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, CallChange, CallPhase, Calls, Cause};
+use crate::conferences::Conferences;
 use crate::event::{CallMove, EventKind};
 use crate::ids::*;
 use crate::nodes::{LeaseRecord, NodeRecord, Nodes, Role};
@@ -44,7 +45,9 @@ impl State {
             let is_movable =
                 !is_late && self.calls.active.get(&id).is_some_and(|call| self.calls.is_movable(call));
             // Keep the participants of a conference on one node.
-            let others = self.node_of_other_participant(id, |other| candidates.contains_key(&other));
+            let others = self
+                .conferences
+                .node_of_other_participant(&self.calls, id, |other| candidates.contains_key(&other));
             match others.or_else(|| least_loaded(&self.nodes, &candidates, node)).filter(|_| is_movable) {
                 Some(to) => {
                     *candidates.entry(to).or_default() += 1;
@@ -88,12 +91,6 @@ impl State {
         for id in self.calls.calls_of(|owner| owner == node) {
             self.finish_call_at(step, id, Some(Cause::NodeLost), at);
         }
-    }
-
-    /// Like [`crate::calls::Calls::successor`], for one call. It keeps the participants of a conference on one node.
-    pub fn successor_for(&self, call: CallId, of: NodeId) -> Option<NodeId> {
-        let others = self.node_of_other_participant(call, |node| node != of && self.nodes.takes_calls(node));
-        others.or_else(|| self.calls.successor(&self.nodes, of))
     }
 
     pub(crate) fn hand_over(
@@ -192,6 +189,19 @@ impl Calls {
     /// The node to move a draining node's calls to: preferably at the same site, and with the fewest calls.
     pub fn successor(&self, nodes: &Nodes, of: NodeId) -> Option<NodeId> {
         least_loaded(nodes, &self.successors(nodes, of), of)
+    }
+
+    /// Like [`crate::calls::Calls::successor`], for one call. It keeps the participants of a conference on one node.
+    pub fn successor_for(
+        &self,
+        conferences: &Conferences,
+        nodes: &Nodes,
+        call: CallId,
+        of: NodeId,
+    ) -> Option<NodeId> {
+        let others =
+            conferences.node_of_other_participant(self, call, |node| node != of && nodes.takes_calls(node));
+        others.or_else(|| self.successor(nodes, of))
     }
 
     /// Whether the takeover window has passed. It never does for a connected, charged call, whose successor must send

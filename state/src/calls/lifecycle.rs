@@ -240,7 +240,14 @@ impl State {
         self.trunks.record_carrier_responses(&self.common, &self.calls, step, &changed.call);
         let mut call = changed.call;
         self.queues.sync_queue(&mut self.common, &self.calls, step, &mut call);
-        self.sync_conference(step, &mut call);
+        self.conferences.sync_conference(
+            &mut self.common,
+            &self.calls,
+            &self.nodes,
+            &mut self.queues,
+            step,
+            &mut call,
+        );
         self.sync_recording(step, &mut call);
         self.calls.sync_monitor(&self.common, step, &mut call);
         let (entered, id) = (room(&call), call.id);

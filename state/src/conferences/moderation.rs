@@ -8,12 +8,14 @@ use tandem_callflow::{ConferenceStepState, StepState};
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
-use crate::calls::{Call, StepKind};
-use crate::conferences::{ConferenceChange, ParticipantRecord};
-use crate::config::Conference;
+use crate::calls::{Call, Calls, StepKind};
+use crate::conferences::{ConferenceChange, Conferences, ParticipantRecord};
+use crate::config::{Common, Conference};
 use crate::event::{ConferenceEvent, ConferenceEventKind, EventKind};
 use crate::ids::*;
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Reply};
+use crate::queues::Queues;
 use crate::tables::State;
 
 impl Call {
@@ -29,68 +31,6 @@ impl Call {
 }
 
 impl State {
-    /// Makes the call join or leave a conference to match its current call flow step.
-    pub(crate) fn sync_conference(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
-        let step_state = call.conference_step().cloned();
-        if let (Some(participant), Some(step_state)) = (&mut call.participant, &step_state)
-            && participant.room == step_state.conference
-        {
-            participant.is_moderator = step_state.is_moderator;
-            return;
-        }
-        self.leave_conference(step, call);
-        if let Some(ConferenceStepState { conference, is_moderator, .. }) = step_state {
-            let settings = self.find::<Conference>(call.tenant, &conference).cloned();
-            // Several callers may have been admitted concurrently, so check the capacity again.
-            let capacity = settings.as_ref().map_or(u32::MAX, |room| room.members);
-            let others = self
-                .participants_of(call.tenant, &conference)
-                .filter(|(other, _)| other.id != call.id)
-                .count();
-            if usize::try_from(capacity).is_ok_and(|capacity| others >= capacity) {
-                return emit_conference_event(step, call, &conference, ConferenceEventKind::Full);
-            }
-            let muted = others > 0 && settings.as_ref().is_some_and(|room| room.pages);
-            let participant = ParticipantRecord {
-                room: conference,
-                since: step.now,
-                is_moderator,
-                muted,
-                holds_lock: false,
-            };
-            emit_conference_event(step, call, &participant.room, ConferenceEventKind::Entered);
-            call.participant = Some(participant);
-            if let Some(room) = settings.filter(|_| others == 0) {
-                self.calls.conference_dial_out(
-                    &mut self.common,
-                    &self.nodes,
-                    &mut self.queues,
-                    step,
-                    call,
-                    &room,
-                );
-            }
-        }
-    }
-
-    /// Removes the call from its conference, because it has left the step or has ended.
-    pub(crate) fn leave_conference(&self, step: &mut ApplyStep<'_>, call: &mut Call) {
-        let Some(participant) = call.participant.take() else { return };
-        emit_conference_event(step, call, &participant.room, ConferenceEventKind::Left);
-        let pages = self.find::<Conference>(call.tenant, &participant.room).is_some_and(|room| room.pages);
-        let others =
-            || self.participants_of(call.tenant, &participant.room).filter(|(other, _)| other.id != call.id);
-        let is_own =
-            |other: &Call| self.extension(call.tenant, &self.calls.party_in_flow(other).number).is_some();
-        let is_over = pages && !participant.muted;
-        // PSTN legs that Tandem originated cost money, so they end when the tenant's last extension leaves.
-        let is_left_alone = !others().any(|(other, _)| is_own(other));
-        let must_leave = |other: &Call| is_over || is_left_alone && !other.scheduled_call.is_empty();
-        others().filter(|(other, _)| must_leave(other)).for_each(|(other, _)| {
-            emit_conference_event(step, other, &participant.room, ConferenceEventKind::Over);
-        });
-    }
-
     /// Starts the recording of a room with `record`, on the call of its longest-present participant.
     pub(crate) fn start_conference_recording(
         &mut self,
@@ -101,22 +41,12 @@ impl State {
         if !self.find::<Conference>(tenant, room).is_some_and(|room| room.record) {
             return;
         }
-        let first = self.participants_of(tenant, room).next().map(|(call, _)| call.clone());
+        let first =
+            self.conferences.participants_of(&self.calls, tenant, room).next().map(|(call, _)| call.clone());
         if let Some(mut first) = first {
             self.sync_recording(step, &mut first);
             self.put_call(first);
         }
-    }
-
-    /// Whether this call carries the recording of its conference.
-    pub(crate) fn records_conference(&self, call: &Call) -> bool {
-        let Some(participant) = &call.participant else { return false };
-        let is_first = || {
-            self.participants_of(call.tenant, &participant.room)
-                .next()
-                .is_some_and(|(first, _)| first.id == call.id)
-        };
-        self.find::<Conference>(call.tenant, &participant.room).is_some_and(|room| room.record) && is_first()
     }
 
     pub(crate) fn moderate(
@@ -126,7 +56,8 @@ impl State {
         room: &str,
         change: &ConferenceChange,
     ) -> Outcome {
-        let participants: Vec<CallId> = self.participants_of(tenant, room).map(|(call, _)| call.id).collect();
+        let participants: Vec<CallId> =
+            self.conferences.participants_of(&self.calls, tenant, room).map(|(call, _)| call.id).collect();
         let check_present = |call: &CallId| match participants.contains(call) {
             true => Ok(()),
             false => Err(invalid("call", "is not in this room")),
@@ -184,31 +115,117 @@ impl State {
             self.put_call(call);
         }
     }
+}
+
+impl Conferences {
+    /// Makes the call join or leave a conference to match its current call flow step.
+    pub(crate) fn sync_conference(
+        &self,
+        common: &mut Common,
+        calls: &Calls,
+        nodes: &Nodes,
+        queues: &mut Queues,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+    ) {
+        let step_state = call.conference_step().cloned();
+        if let (Some(participant), Some(step_state)) = (&mut call.participant, &step_state)
+            && participant.room == step_state.conference
+        {
+            participant.is_moderator = step_state.is_moderator;
+            return;
+        }
+        self.leave_conference(common, calls, step, call);
+        if let Some(ConferenceStepState { conference, is_moderator, .. }) = step_state {
+            let settings = common.find::<Conference>(call.tenant, &conference).cloned();
+            // Several callers may have been admitted concurrently, so check the capacity again.
+            let capacity = settings.as_ref().map_or(u32::MAX, |room| room.members);
+            let others = self
+                .participants_of(calls, call.tenant, &conference)
+                .filter(|(other, _)| other.id != call.id)
+                .count();
+            if usize::try_from(capacity).is_ok_and(|capacity| others >= capacity) {
+                return emit_conference_event(step, call, &conference, ConferenceEventKind::Full);
+            }
+            let muted = others > 0 && settings.as_ref().is_some_and(|room| room.pages);
+            let participant = ParticipantRecord {
+                room: conference,
+                since: step.now,
+                is_moderator,
+                muted,
+                holds_lock: false,
+            };
+            emit_conference_event(step, call, &participant.room, ConferenceEventKind::Entered);
+            call.participant = Some(participant);
+            if let Some(room) = settings.filter(|_| others == 0) {
+                calls.conference_dial_out(common, nodes, queues, step, call, &room);
+            }
+        }
+    }
+
+    /// Removes the call from its conference, because it has left the step or has ended.
+    pub(crate) fn leave_conference(
+        &self,
+        common: &Common,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+    ) {
+        let Some(participant) = call.participant.take() else { return };
+        emit_conference_event(step, call, &participant.room, ConferenceEventKind::Left);
+        let pages = common.find::<Conference>(call.tenant, &participant.room).is_some_and(|room| room.pages);
+        let others = || {
+            self.participants_of(calls, call.tenant, &participant.room)
+                .filter(|(other, _)| other.id != call.id)
+        };
+        let is_own =
+            |other: &Call| common.extension(call.tenant, &calls.party_in_flow(other).number).is_some();
+        let is_over = pages && !participant.muted;
+        // PSTN legs that Tandem originated cost money, so they end when the tenant's last extension leaves.
+        let is_left_alone = !others().any(|(other, _)| is_own(other));
+        let must_leave = |other: &Call| is_over || is_left_alone && !other.scheduled_call.is_empty();
+        others().filter(|(other, _)| must_leave(other)).for_each(|(other, _)| {
+            emit_conference_event(step, other, &participant.room, ConferenceEventKind::Over);
+        });
+    }
+
+    /// Whether this call carries the recording of its conference.
+    pub(crate) fn records_conference(&self, common: &Common, calls: &Calls, call: &Call) -> bool {
+        let Some(participant) = &call.participant else { return false };
+        let is_first = || {
+            self.participants_of(calls, call.tenant, &participant.room)
+                .next()
+                .is_some_and(|(first, _)| first.id == call.id)
+        };
+        common.find::<Conference>(call.tenant, &participant.room).is_some_and(|room| room.record)
+            && is_first()
+    }
 
     /// The participants of a conference, in the order in which they joined.
-    pub fn participants_of(
-        &self,
+    pub fn participants_of<'a>(
+        &'a self,
+        calls: &'a Calls,
         tenant: TenantId,
         room: &str,
-    ) -> impl Iterator<Item = (&Call, &ParticipantRecord)> {
+    ) -> impl Iterator<Item = (&'a Call, &'a ParticipantRecord)> {
         let (start, room) = ((tenant, room.to_owned(), ClusterTime(0), CallId(0)), room.to_owned());
-        let rows = self.conferences.participants.range(start..).map(|(row, ())| row);
+        let rows = self.participants.range(start..).map(|(row, ())| row);
         let rows = rows.take_while(move |(of, name, ..)| *of == tenant && *name == room);
-        rows.filter_map(|(.., id)| self.calls.active().get(id))
+        rows.filter_map(|(.., id)| calls.active().get(id))
             .filter_map(|call| Some((call, call.participant.as_ref()?)))
     }
 
     /// Whether the conference is locked against new participants.
-    pub fn is_locked(&self, tenant: TenantId, room: &str) -> bool {
-        self.participants_of(tenant, room).any(|(_, participant)| participant.holds_lock)
+    pub fn is_locked(&self, calls: &Calls, tenant: TenantId, room: &str) -> bool {
+        self.participants_of(calls, tenant, room).any(|(_, participant)| participant.holds_lock)
     }
 
     /// The node on which this call must be mixed: that of its conference, or that of the call it monitors.
-    pub fn mixing_node(&self, call: &Call) -> Option<NodeId> {
+    pub fn mixing_node(&self, calls: &Calls, call: &Call) -> Option<NodeId> {
         if let Some(monitor) = call.monitor.as_ref().filter(|monitor| !monitor.took_over) {
-            return self.calls.active().get(&monitor.call).map(|of| of.owner);
+            return calls.active().get(&monitor.call).map(|of| of.owner);
         }
-        self.participants_of(call.tenant, &call.participant.as_ref()?.room)
+        self.participants_of(calls, call.tenant, &call.participant.as_ref()?.room)
             .map(|(first, _)| first.owner)
             .next()
     }
@@ -216,12 +233,14 @@ impl State {
     /// For a call that must leave its node: an eligible node that has another participant of the same conference.
     pub(crate) fn node_of_other_participant(
         &self,
+        calls: &Calls,
         call: CallId,
         is_good: impl Fn(NodeId) -> bool,
     ) -> Option<NodeId> {
-        let call = self.calls.active().get(&call)?;
-        let mut others =
-            self.participants_of(call.tenant, &call.participant.as_ref()?.room).map(|(other, _)| other.owner);
+        let call = calls.active().get(&call)?;
+        let mut others = self
+            .participants_of(calls, call.tenant, &call.participant.as_ref()?.room)
+            .map(|(other, _)| other.owner);
         others.find(|node| is_good(*node))
     }
 }

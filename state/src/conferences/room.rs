@@ -185,7 +185,7 @@ impl Resource for Conference {
 }
 
 fn present(state: &State, tenant: TenantId, room: &str) -> Value {
-    let participants = state.participants_of(tenant, room).map(|(call, participant)| {
+    let participants = state.conferences.participants_of(&state.calls, tenant, room).map(|(call, participant)| {
         let party = state.calls.party_in_flow(call);
         json!({"call": call.id.to_string(), "from": party.number, "from_name": party.name,
             "since": participant.since.rfc3339(), "moderates": participant.is_moderator, "muted": participant.muted})
@@ -194,7 +194,7 @@ fn present(state: &State, tenant: TenantId, room: &str) -> Value {
 }
 
 fn locked(state: &State, tenant: TenantId, room: &str) -> Value {
-    state.is_locked(tenant, room).into()
+    state.conferences.is_locked(&state.calls, tenant, room).into()
 }
 
 fn pins_refused(state: &State, tenant: TenantId, room: &str) -> Value {

@@ -31,7 +31,8 @@ impl State {
             return self.end_recording(step, call);
         };
         let is_connected = call.phase >= CallPhase::Answered && !call.is_in_flow() && call.is_bridged();
-        let is_connected = is_connected || self.records_conference(call);
+        let is_connected =
+            is_connected || self.conferences.records_conference(&self.common, &self.calls, call);
         let legs: BTreeSet<LegId> =
             if is_connected { call.bridge.keys().copied().collect() } else { BTreeSet::new() };
         if call.recording.as_ref().map_or(legs.is_empty(), |status| status.legs == legs) {
@@ -42,7 +43,7 @@ impl State {
         call.recording =
             (is_connected || requested.is_some()).then_some(RecordingStatus { legs, since: None, requested });
         if is_connected
-            && (self.records_conference(call)
+            && (self.conferences.records_conference(&self.common, &self.calls, call)
                 || requested.unwrap_or_else(|| is_always_recorded(&self.common, &self.calls, call)))
         {
             self.start_recording(step, call, &quota);

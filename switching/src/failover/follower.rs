@@ -100,7 +100,7 @@ fn cancel_obsolete_originations<'a>(ctx: NodeContext<'a>) -> impl Iterator<Item 
         let one = view.find::<ScheduledCall>(call.tenant, &call.scheduled_call);
         one.filter(|one| one.call == Some(call.id)).is_some_and(|one| match &one.to {
             ScheduledTarget::Room(room) if one.is_conference_dial_out => {
-                view.participants_of(call.tenant, room).next().is_some()
+                view.conferences.participants_of(&view.calls, call.tenant, room).next().is_some()
             }
             _ => true,
         })
@@ -256,8 +256,12 @@ fn monitoring_order(ctx: &NodeContext<'_>, of: CallId) -> Option<Order> {
 /// monitors. It then moves as soon as that call does, and would have no audio if a drain moved it sooner.
 pub fn moves_with_another_call(view: &State, id: CallId) -> bool {
     let Some(call) = view.calls.active().get(&id) else { return false };
-    let first = call.participant.as_ref().and_then(|own| view.participants_of(call.tenant, &own.room).next());
-    view.mixing_node(call) == Some(call.owner) && first.is_none_or(|(first, _)| first.id != id)
+    let first = call
+        .participant
+        .as_ref()
+        .and_then(|own| view.conferences.participants_of(&view.calls, call.tenant, &own.room).next());
+    view.conferences.mixing_node(&view.calls, call) == Some(call.owner)
+        && first.is_none_or(|(first, _)| first.id != id)
 }
 
 /// Moves this node's supervisor calls to the node that owns the monitored call.
@@ -273,9 +277,12 @@ fn gather_conference(ctx: &NodeContext<'_>, call: CallId) -> impl Iterator<Item 
     let (view, node) = (ctx.view, ctx.node());
     let call = view.calls.active().get(&call);
     let participant = call.and_then(|call| Some((call.tenant, call.participant.as_ref()?)));
-    let at = call.and_then(|call| view.mixing_node(call)).filter(|at| *at != node);
+    let at = call.and_then(|call| view.conferences.mixing_node(&view.calls, call)).filter(|at| *at != node);
     participant.zip(at).into_iter().flat_map(move |((tenant, participant), at)| {
-        let own = view.participants_of(tenant, &participant.room).filter(move |(call, _)| call.owner == node);
+        let own = view
+            .conferences
+            .participants_of(&view.calls, tenant, &participant.room)
+            .filter(move |(call, _)| call.owner == node);
         own.map(move |(call, _)| Order::ConferenceHost(call.id, at))
     })
 }

@@ -21,7 +21,11 @@ pub(crate) fn admission(
         .get(&call)
         .and_then(|call| call.participant.as_ref())
         .filter(|participant| participant.room == name);
-    let others = state.participants_of(tenant, name).filter(|(other, _)| other.id != call).count();
+    let others = state
+        .conferences
+        .participants_of(&state.calls, tenant, name)
+        .filter(|(other, _)| other.id != call)
+        .count();
     let open = |is_moderator| AdmissionResult::Admitted {
         is_moderator,
         is_first: others == 0,
@@ -47,7 +51,7 @@ pub(crate) fn admission(
         return AdmissionResult::Locked;
     }
     let has_moderator_pin = !conference.moderator_pin.is_empty() && pin == conference.moderator_pin;
-    if state.is_locked(tenant, name)
+    if state.conferences.is_locked(&state.calls, tenant, name)
         && !is_moderator
         && !has_moderator_pin
         && conference.moderator_pin.is_empty()
@@ -63,7 +67,7 @@ pub(crate) fn admission(
     {
         return AdmissionResult::PinRequired { is_wrong: !pin.is_empty() };
     }
-    if state.is_locked(tenant, name) && !is_moderator && !has_moderator_pin {
+    if state.conferences.is_locked(&state.calls, tenant, name) && !is_moderator && !has_moderator_pin {
         return AdmissionResult::Locked;
     }
     if usize::try_from(conference.members).is_ok_and(|members| others >= members) {
@@ -90,7 +94,10 @@ pub(crate) fn wrong_pin_command(
 /// Whether a participant has brought this caller in by an attended transfer.
 fn is_transferred_by_participant(state: &State, (tenant, call): (TenantId, CallId), name: &str) -> bool {
     let interaction = state.calls.active().get(&call).map(|call| call.interaction);
-    state.participants_of(tenant, name).any(|(other, _)| Some(other.interaction) == interaction)
+    state
+        .conferences
+        .participants_of(&state.calls, tenant, name)
+        .any(|(other, _)| Some(other.interaction) == interaction)
 }
 
 /// Whether Tandem dialled this party into the conference, on behalf of the conference or of a moderator.
@@ -112,9 +119,10 @@ pub(crate) fn control_command(
     let change = match order {
         ConferenceCommand::Mute => ConferenceChange::Mute { call, on: !participant.muted },
         ConferenceCommand::MuteOthers => ConferenceChange::MuteOthers(call),
-        ConferenceCommand::Lock => {
-            ConferenceChange::Lock { by: Some(call), on: !state.is_locked(tenant, &participant.room) }
-        }
+        ConferenceCommand::Lock => ConferenceChange::Lock {
+            by: Some(call),
+            on: !state.conferences.is_locked(&state.calls, tenant, &participant.room),
+        },
     };
     Some(Command::Moderate { tenant, room: participant.room.clone(), change })
 }

@@ -37,7 +37,7 @@ pub fn with_participants(state: &State, mut metadata: StoredAudio) -> StoredAudi
         && let Some(call) = state.calls.active().get(&recording.call)
         && let Some(own) = &call.participant
     {
-        let present = state.participants_of(call.tenant, &own.room);
+        let present = state.conferences.participants_of(&state.calls, call.tenant, &own.room);
         recording.participants =
             present.map(|(other, _)| state.calls.party_in_flow(other).number.clone()).collect();
     }

@@ -328,8 +328,14 @@ fn conference_participants_fail_over_to_the_same_node() {
         };
         run(&mut state, propose(1, 201 + 2 * id, checkpoint(u128::from(id), change)));
     }
-    assert_eq!(state.successor_for(CallId(4), NodeId(1)), state.calls.successor(&state.nodes, NodeId(1)));
+    assert_eq!(
+        state.calls.successor_for(&state.conferences, &state.nodes, CallId(4), NodeId(1)),
+        state.calls.successor(&state.nodes, NodeId(1))
+    );
     let nodes: Vec<u64> = moves(&died(&mut state, 1)).iter().map(|(_, node, _)| *node).collect();
     assert_eq!(nodes, [2; 4]);
-    assert_eq!(state.successor_for(CallId(4), NodeId(3)), Some(NodeId(2)));
+    assert_eq!(
+        state.calls.successor_for(&state.conferences, &state.nodes, CallId(4), NodeId(3)),
+        Some(NodeId(2))
+    );
 }

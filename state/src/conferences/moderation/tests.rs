@@ -70,11 +70,11 @@ fn mute_and_lock_last_while_the_participants_are_present() {
     assert_eq!(run(&mut state, lock), [(1, ConferenceEventKind::Locked(true))]);
     run(&mut state, join(4, 1, false));
     for id in 1..=3 {
-        assert!(state.is_locked(TenantId(1), "board"));
+        assert!(state.conferences.is_locked(&state.calls, TenantId(1), "board"));
         assert_eq!(run(&mut state, end_call(id, CallChange::default())), [(id, ConferenceEventKind::Left)]);
     }
-    assert!(!state.is_locked(TenantId(1), "board"));
-    assert_eq!(state.participants_of(TenantId(1), "board").count(), 1);
+    assert!(!state.conferences.is_locked(&state.calls, TenantId(1), "board"));
+    assert_eq!(state.conferences.participants_of(&state.calls, TenantId(1), "board").count(), 1);
 }
 
 #[test]
