@@ -52,7 +52,7 @@ impl State {
         let room = call.participant.as_ref().map(|participant| participant.room.clone());
         self.conferences.leave_conference(&self.common, &self.calls, step, &mut call);
         room.iter().for_each(|room| self.start_conference_recording(step, call.tenant, room));
-        self.end_recording(step, &mut call);
+        self.recordings.end_recording(step, &mut call);
         self.end_monitor(step, &mut call);
         // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.
         let is_forwarded = self.apply_version > FIRST_APPLY_VERSION

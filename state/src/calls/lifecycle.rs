@@ -248,7 +248,7 @@ impl State {
             step,
             &mut call,
         );
-        self.sync_recording(step, &mut call);
+        self.recordings.sync_recording(&self.common, &self.calls, &self.conferences, step, &mut call);
         self.calls.sync_monitor(&self.common, step, &mut call);
         let (entered, id) = (room(&call), call.id);
         let former_step = self.calls.active.get(&id).and_then(Call::streaming_step);

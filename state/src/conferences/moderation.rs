@@ -44,7 +44,7 @@ impl State {
         let first =
             self.conferences.participants_of(&self.calls, tenant, room).next().map(|(call, _)| call.clone());
         if let Some(mut first) = first {
-            self.sync_recording(step, &mut first);
+            self.recordings.sync_recording(&self.common, &self.calls, &self.conferences, step, &mut first);
             self.put_call(first);
         }
     }

@@ -18,7 +18,7 @@ impl State {
         self.run_scheduler(step);
         self.stop_recordings_over_quota(step);
         self.extend_stream_charges(step);
-        self.expire_recordings(step);
+        self.recordings.expire_recordings(&mut self.common, step);
         self.expire_aging_numbers();
         self.emergency.calls.expire(step.now);
         Ok(Reply::Done)

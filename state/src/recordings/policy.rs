@@ -9,11 +9,12 @@ use crate::apply::{ApplyStep, Publication};
 use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
 use crate::calls::{Call, CallPhase, Calls};
+use crate::conferences::Conferences;
 use crate::config::{Common, Queue, Recording, RecordingMode, RecordingQuota, Resource};
 use crate::event::{EventKind, RecordingEvent, RecordingEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
-use crate::recordings::RecordingStatus;
+use crate::recordings::{RecordingStatus, Recordings};
 use crate::tables::State;
 
 /// Recorded minutes are counted per day, over a window of [`DAYS`] days.
@@ -25,98 +26,6 @@ const MINUTES_QUOTA: &str = "recorded minutes";
 const REMOVED_MAX: usize = 100;
 
 impl State {
-    /// Starts or stops the recording when the set of connected legs changes.
-    pub(crate) fn sync_recording(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
-        let Some(quota) = self.recording_quota(call.tenant) else {
-            return self.end_recording(step, call);
-        };
-        let is_connected = call.phase >= CallPhase::Answered && !call.is_in_flow() && call.is_bridged();
-        let is_connected =
-            is_connected || self.conferences.records_conference(&self.common, &self.calls, call);
-        let legs: BTreeSet<LegId> =
-            if is_connected { call.bridge.keys().copied().collect() } else { BTreeSet::new() };
-        if call.recording.as_ref().map_or(legs.is_empty(), |status| status.legs == legs) {
-            return;
-        }
-        let requested = call.recording.as_ref().and_then(|status| status.requested);
-        self.end_recording(step, call);
-        call.recording =
-            (is_connected || requested.is_some()).then_some(RecordingStatus { legs, since: None, requested });
-        if is_connected
-            && (self.conferences.records_conference(&self.common, &self.calls, call)
-                || requested.unwrap_or_else(|| is_always_recorded(&self.common, &self.calls, call)))
-        {
-            self.start_recording(step, call, &quota);
-        }
-    }
-
-    fn start_recording(&mut self, step: &mut ApplyStep<'_>, call: &mut Call, quota: &RecordingQuota) {
-        let (queue, interaction) = (queue_of(call).unwrap_or_default().to_owned(), call.interaction);
-        let Some(status) = call.recording.as_mut().filter(|status| status.since.is_none()) else { return };
-        let kind = match self.recording_refusal(call.tenant, step.now, quota) {
-            Some(why) => RecordingEventKind::Refused(why.to_owned()),
-            None => {
-                status.since = Some(step.now);
-                RecordingEventKind::Started { queue, interaction }
-            }
-        };
-        emit_recording_event(step, call, kind);
-    }
-
-    fn recording_refusal(
-        &self,
-        tenant: TenantId,
-        now: ClusterTime,
-        quota: &RecordingQuota,
-    ) -> Option<&'static str> {
-        if let Some(at_once) = quota.at_once
-            && usize::try_from(at_once).is_ok_and(|at_once| self.active_recordings(tenant).count() >= at_once)
-        {
-            return Some("recordings at once");
-        }
-        if self.has_used_minutes(tenant, now, quota) {
-            return Some(MINUTES_QUOTA);
-        }
-        (!self.has_storage(tenant, 0)).then_some("storage")
-    }
-
-    fn has_used_minutes(&self, tenant: TenantId, now: ClusterTime, quota: &RecordingQuota) -> bool {
-        let Some(minutes) = quota.minutes_monthly else { return false };
-        let active_ms: u64 = self.active_recordings(tenant).map(|since| now.since_ms(since)).sum();
-        let first = (tenant, (now.0 / DAY_MS).saturating_sub(DAYS - 1));
-        let finished_ms: u64 = self
-            .recordings
-            .daily_ms
-            .range(first..)
-            .take_while(|((of, _), _)| *of == tenant)
-            .map(|(_, ms)| *ms)
-            .sum();
-        finished_ms.saturating_add(active_ms) >= u64::from(minutes) * 60_000
-    }
-
-    /// The start times of the tenant's running recordings.
-    fn active_recordings(&self, tenant: TenantId) -> impl Iterator<Item = ClusterTime> {
-        let rows = self
-            .recordings
-            .active
-            .range((tenant, CallId(0))..)
-            .take_while(move |((of, _), ())| *of == tenant);
-        rows.filter_map(|((_, call), ())| self.calls.active().get(call)?.recording.as_ref()?.since)
-    }
-
-    /// Stops the recording and clears its status, because the conversation ended or its parties changed.
-    pub(crate) fn end_recording(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
-        self.pause_recording(step, call);
-        call.recording = None;
-    }
-
-    fn pause_recording(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
-        let Some(since) = call.recording.as_mut().and_then(|status| status.since.take()) else { return };
-        let recorded = self.recordings.daily_ms.entry((call.tenant, step.now.0 / DAY_MS)).or_default();
-        *recorded = recorded.saturating_add(step.now.since_ms(since));
-        emit_recording_event(step, call, RecordingEventKind::Stopped);
-    }
-
     /// Starts or pauses a recording on demand. `on: None` toggles it.
     pub(crate) fn set_recording(
         &mut self,
@@ -145,8 +54,10 @@ impl State {
             step.effects.push(Publication::Audit(format!("{verb} call {id}")));
         }
         match (on, self.recording_quota(call.tenant)) {
-            (true, Some(quota)) => self.start_recording(step, &mut call, &quota),
-            _ => self.pause_recording(step, &mut call),
+            (true, Some(quota)) => {
+                self.recordings.start_recording(&self.common, &self.calls, step, &mut call, &quota)
+            }
+            _ => self.recordings.pause_recording(step, &mut call),
         }
         self.put_call(call);
         Ok(Reply::Done)
@@ -157,7 +68,9 @@ impl State {
         let tenants: BTreeSet<TenantId> = self.recordings.active.keys().map(|(tenant, _)| *tenant).collect();
         for tenant in tenants {
             let quota = self.recording_quota(tenant);
-            if quota.is_none_or(|quota| !self.has_used_minutes(tenant, step.now, &quota)) {
+            if quota
+                .is_none_or(|quota| !self.recordings.has_used_minutes(&self.calls, tenant, step.now, &quota))
+            {
                 continue;
             }
             let recorded =
@@ -165,40 +78,149 @@ impl State {
             let recorded: Vec<Call> =
                 recorded.filter_map(|((_, call), ())| self.calls.active().get(call).cloned()).collect();
             for mut call in recorded {
-                self.pause_recording(step, &mut call);
+                self.recordings.pause_recording(step, &mut call);
                 emit_recording_event(step, &call, RecordingEventKind::Refused(MINUTES_QUOTA.to_owned()));
                 self.put_call(call);
             }
         }
     }
+}
 
-    /// Runs on each tick: removes old daily totals, and recordings that are past their retention time.
-    pub(crate) fn expire_recordings(&mut self, step: &ApplyStep<'_>) {
-        if self.recordings.daily_ms.is_empty() && self.config().recordings.is_empty() {
+impl Recordings {
+    /// Starts or stops the recording when the set of connected legs changes.
+    pub(crate) fn sync_recording(
+        &mut self,
+        common: &Common,
+        calls: &Calls,
+        conferences: &Conferences,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+    ) {
+        let Some(quota) = common.recording_quota(call.tenant) else {
+            return self.end_recording(step, call);
+        };
+        let is_connected = call.phase >= CallPhase::Answered && !call.is_in_flow() && call.is_bridged();
+        let is_connected = is_connected || conferences.records_conference(common, calls, call);
+        let legs: BTreeSet<LegId> =
+            if is_connected { call.bridge.keys().copied().collect() } else { BTreeSet::new() };
+        if call.recording.as_ref().map_or(legs.is_empty(), |status| status.legs == legs) {
             return;
         }
-        let now = self.clock.confirmed(step.now);
+        let requested = call.recording.as_ref().and_then(|status| status.requested);
+        self.end_recording(step, call);
+        call.recording =
+            (is_connected || requested.is_some()).then_some(RecordingStatus { legs, since: None, requested });
+        if is_connected
+            && (conferences.records_conference(common, calls, call)
+                || requested.unwrap_or_else(|| is_always_recorded(common, calls, call)))
+        {
+            self.start_recording(common, calls, step, call, &quota);
+        }
+    }
+
+    fn start_recording(
+        &self,
+        common: &Common,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+        quota: &RecordingQuota,
+    ) {
+        let (queue, interaction) = (queue_of(call).unwrap_or_default().to_owned(), call.interaction);
+        let Some(status) = call.recording.as_mut().filter(|status| status.since.is_none()) else { return };
+        let kind = match self.recording_refusal(common, calls, call.tenant, step.now, quota) {
+            Some(why) => RecordingEventKind::Refused(why.to_owned()),
+            None => {
+                status.since = Some(step.now);
+                RecordingEventKind::Started { queue, interaction }
+            }
+        };
+        emit_recording_event(step, call, kind);
+    }
+
+    fn recording_refusal(
+        &self,
+        common: &Common,
+        calls: &Calls,
+        tenant: TenantId,
+        now: ClusterTime,
+        quota: &RecordingQuota,
+    ) -> Option<&'static str> {
+        if let Some(at_once) = quota.at_once
+            && usize::try_from(at_once)
+                .is_ok_and(|at_once| self.active_recordings(calls, tenant).count() >= at_once)
+        {
+            return Some("recordings at once");
+        }
+        if self.has_used_minutes(calls, tenant, now, quota) {
+            return Some(MINUTES_QUOTA);
+        }
+        (!common.has_storage(tenant, 0)).then_some("storage")
+    }
+
+    fn has_used_minutes(
+        &self,
+        calls: &Calls,
+        tenant: TenantId,
+        now: ClusterTime,
+        quota: &RecordingQuota,
+    ) -> bool {
+        let Some(minutes) = quota.minutes_monthly else { return false };
+        let active_ms: u64 = self.active_recordings(calls, tenant).map(|since| now.since_ms(since)).sum();
+        let first = (tenant, (now.0 / DAY_MS).saturating_sub(DAYS - 1));
+        let finished_ms: u64 =
+            self.daily_ms.range(first..).take_while(|((of, _), _)| *of == tenant).map(|(_, ms)| *ms).sum();
+        finished_ms.saturating_add(active_ms) >= u64::from(minutes) * 60_000
+    }
+
+    /// The start times of the tenant's running recordings.
+    fn active_recordings(&self, calls: &Calls, tenant: TenantId) -> impl Iterator<Item = ClusterTime> {
+        let rows = self.active.range((tenant, CallId(0))..).take_while(move |((of, _), ())| *of == tenant);
+        rows.filter_map(|((_, call), ())| calls.active().get(call)?.recording.as_ref()?.since)
+    }
+
+    /// Stops the recording and clears its status, because the conversation ended or its parties changed.
+    pub(crate) fn end_recording(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
+        self.pause_recording(step, call);
+        call.recording = None;
+    }
+
+    fn pause_recording(&mut self, step: &mut ApplyStep<'_>, call: &mut Call) {
+        let Some(since) = call.recording.as_mut().and_then(|status| status.since.take()) else { return };
+        let recorded = self.daily_ms.entry((call.tenant, step.now.0 / DAY_MS)).or_default();
+        *recorded = recorded.saturating_add(step.now.since_ms(since));
+        emit_recording_event(step, call, RecordingEventKind::Stopped);
+    }
+
+    /// Runs on each tick: removes old daily totals, and recordings that are past their retention time.
+    pub(crate) fn expire_recordings(&mut self, common: &mut Common, step: &ApplyStep<'_>) {
+        if self.daily_ms.is_empty() && common.config().recordings.is_empty() {
+            return;
+        }
+        let now = common.clock.confirmed(step.now);
         let oldest = now.0 / DAY_MS;
         let outdated = |((_, day), _): &(&(TenantId, u64), &u64)| day.saturating_add(DAYS + 1) < oldest;
-        let days: Vec<(TenantId, u64)> =
-            self.recordings.daily_ms.iter().filter(outdated).map(|(row, _)| *row).collect();
+        let days: Vec<(TenantId, u64)> = self.daily_ms.iter().filter(outdated).map(|(row, _)| *row).collect();
         for day in days {
-            self.recordings.daily_ms.remove(&day);
+            self.daily_ms.remove(&day);
         }
-        let retentions =
-            self.config().tenants.iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
-        let addons = self
+        let retentions = common
+            .config()
+            .tenants
+            .iter()
+            .filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
+        let addons = common
             .config()
             .addons
             .keys()
-            .filter_map(|(tenant, _)| Some((*tenant, self.recording_quota(*tenant)?.keep?)));
+            .filter_map(|(tenant, _)| Some((*tenant, common.recording_quota(*tenant)?.keep?)));
         let retentions = retentions.chain(addons);
         for (tenant, keep) in retentions.collect::<Vec<_>>() {
             for _ in 0..REMOVED_MAX {
-                let first = self.all_of::<Recording>(tenant).next();
+                let first = common.all_of::<Recording>(tenant).next();
                 let first = first.filter(|recording| now.since_ms(recording.start) > keep.0);
                 let Some(id) = first.map(|recording| recording.key().to_owned()) else { break };
-                self.take_resource::<Recording>(tenant, &id);
+                common.take_resource::<Recording>(tenant, &id);
             }
         }
     }
