@@ -46,7 +46,7 @@ fn refresh_commerce(view: &State) {
     gauge!("tandem_port_orders_waiting").set(tasks(|work, _| matches!(work, Work::Port(..))));
     gauge!("tandem_payments_waiting").set(tasks(|work, _| matches!(work, Work::Payment(..))));
     gauge!("tandem_tasks_failing").set(tasks(|_, status| !status.error.is_empty()));
-    let overdue = view.billing.receivables.values().filter(|unpaid| unpaid.due < view.time);
+    let overdue = view.billing.receivables().values().filter(|unpaid| unpaid.due < view.time);
     gauge!("tandem_invoices_overdue").set(saturating_u32(overdue.count()));
     let restricted = view.commerce.customers.values().filter(|one| one.standing() != Standing::Active);
     gauge!("tandem_tenants_restricted").set(saturating_u32(restricted.count()));

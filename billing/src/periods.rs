@@ -12,7 +12,7 @@ const BATCH_MAX: usize = 500;
 pub fn due(view: &State, now: ClusterTime) -> Vec<PeriodBounds> {
     let confirmed = view.clock.confirmed(now);
     let is_over = |account: &Account| account.day.ends <= now || account.month_to_open(confirmed).is_some();
-    let ended = view.billing.accounts.iter().filter(|(_, account)| is_over(account));
+    let ended = view.billing.accounts().iter().filter(|(_, account)| is_over(account));
     ended.filter_map(|(tenant, _)| next(view, *tenant, now)).take(BATCH_MAX).collect()
 }
 
@@ -22,7 +22,7 @@ fn next(view: &State, tenant: TenantId, now: ClusterTime) -> Option<PeriodBounds
         Some(Timestamp::from_millisecond(i64::try_from(at.0).ok()?).ok()?.to_zoned(zone.clone()).date())
     };
     let confirmed = view.clock.confirmed(now);
-    let in_month = view.billing.accounts.get(&tenant)?.month_to_open(confirmed).unwrap_or(confirmed);
+    let in_month = view.billing.accounts().get(&tenant)?.month_to_open(confirmed).unwrap_or(confirmed);
     let (today, first) = (date(now)?, date(in_month)?.first_of_month());
     let begin = |day: jiff::civil::Date| ms(&day.to_zoned(zone.clone()).ok()?);
     let day_ends = begin(today.checked_add(1.day()).ok()?)?;

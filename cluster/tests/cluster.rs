@@ -583,7 +583,7 @@ async fn a_restore_marks_the_cdrs_of_the_calls_that_it_ends() {
     world.make_calls(2).await;
     world.propose(0, create_call(world.node(0), 3)).await.outcome.unwrap();
     let (_dir, restored) = world.start_restored().await;
-    assert_eq!(restored.view().billing.restored_cdrs, Some((2, 1)));
+    assert_eq!(restored.view().billing.restored_cdrs(), Some((2, 1)));
     assert_eq!(restored.archive().cdrs_from(2, 9).unwrap()[0].cause, tandem_state::Cause::NodeLost);
     restored.shutdown().await;
     world.stop().await;

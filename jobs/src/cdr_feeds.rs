@@ -88,10 +88,10 @@ impl Feeds {
     ) -> Result<(), RemoteError> {
         loop {
             let view = self.cluster.view();
-            let position = view.billing.feed_positions.get(&key.name).copied();
+            let position = view.billing.feed_positions().get(&key.name).copied();
             let Some((feed, from)) = key.find(&view).zip(position) else { return Ok(()) };
             // A database keeps the first row with an ID.
-            let left_out = view.billing.restored_cdrs.filter(|_| database.is_none()).unwrap_or_default();
+            let left_out = view.billing.restored_cdrs().filter(|_| database.is_none()).unwrap_or_default();
             let (start, _) = next_batch(from, left_out);
             let mut run = Run { feeds: self, key, feed, database, left_out, read_to: from };
             if start > from {

@@ -162,11 +162,15 @@ impl State {
             }
             Command::LiftBan { address } => self.registrations.lift_ban(step, *address),
             Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry),
-            Command::LiftBlock { tenant, number } => self.lift_block(step, *tenant, number),
+            Command::LiftBlock { tenant, number } => {
+                self.billing.lift_block(&self.common, step, *tenant, number)
+            }
             Command::Invoice { tenant, until, document, usage } => {
                 self.issue_invoice(step, *tenant, *until, *document, *usage)
             }
-            Command::AdvanceFeed { feed, next } => self.advance_feed(step, feed, *next),
+            Command::AdvanceFeed { feed, next } => {
+                self.billing.advance_feed(&self.archive, step, feed, *next)
+            }
             Command::Rerate { tenant, after, corrections, reason } => {
                 self.rerate(step, *tenant, *after, corrections, reason)
             }
@@ -181,9 +185,16 @@ impl State {
             }
             Command::Checkpoint { call, epoch, change } => self.checkpoint(step, *call, *epoch, change),
             Command::EndCall { call, epoch, change } => self.end_call(step, *call, *epoch, change),
-            Command::RefuseCall { node_epoch, refused } => self.refuse_call(step, *node_epoch, refused),
+            Command::RefuseCall { node_epoch, refused } => self.calls.refuse_call(
+                &self.common,
+                &mut self.billing,
+                &self.nodes,
+                step,
+                *node_epoch,
+                refused,
+            ),
             Command::Audit { action } => crate::archive::audit::audit(step, action),
-            Command::Salvage { cdr } => self.salvage(step, cdr),
+            Command::Salvage { cdr } => self.calls.salvage(&self.common, &mut self.billing, step, cdr),
             Command::Renew { node_epoch, attempt, lease_ms, mark } => {
                 self.renew(step, *node_epoch, *attempt, *lease_ms, *mark)
             }

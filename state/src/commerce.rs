@@ -148,12 +148,15 @@ impl State {
             self.commerce.work.remove(&Work::Payment(tenant, payment.id));
             self.forget_references(&payment);
         }
-        let unpaid: Vec<String> = self.receivables_of(tenant).map(|(number, _)| number.to_owned()).collect();
+        let unpaid: Vec<String> =
+            self.billing.receivables_of(tenant).map(|(number, _)| number.to_owned()).collect();
         for number in unpaid {
             self.billing.receivables.remove(&(tenant, number));
         }
-        self.reseller(tenant).into_iter().for_each(|reseller| self.stop_meters(reseller, tenant));
-        self.remove_meters(tenant);
+        self.reseller(tenant)
+            .into_iter()
+            .for_each(|reseller| self.billing.stop_meters(&self.common, reseller, tenant));
+        self.billing.remove_meters(tenant);
     }
 }
 

@@ -120,7 +120,7 @@ impl State {
             time: self.time,
             last_tenant: self.last_tenant,
             cluster_key: self.nodes.cluster_key(),
-            restored_cdrs: self.billing.restored_cdrs,
+            restored_cdrs: self.billing.restored_cdrs(),
             last_queue_position: self.queues.last_position(),
             last_commerce_id: self.commerce.last_id,
             clock: self.clock,

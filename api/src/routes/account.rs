@@ -54,7 +54,7 @@ pub(crate) async fn show(
 pub(crate) async fn list(list: Listing) -> Listed {
     list.read(move |session, page| {
         let first = page.after::<TenantId>()?.map_or(Bound::Unbounded, Bound::Excluded);
-        let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
+        let accounts = session.view.billing.accounts().range((first, Bound::Unbounded));
         let accounts = accounts.filter(|(id, _)| session.sells_to(**id));
         let accounts = accounts.filter_map(|(id, _)| Some((*id, BalanceView::of(&session.view, *id)?)));
         let (found, next_cursor) = page.paginate(accounts, |(id, _)| *id)?;
@@ -204,7 +204,7 @@ pub(crate) async fn blocks(list: Listing, Path(tenant): Path<String>) -> Listed 
 fn blocks_in(session: &Session, page: &PageQuery, only: Option<TenantId>) -> Blocks {
     let after = page.after::<(TenantId, String)>()?;
     let first = only.or(after.as_ref().map(|(tenant, _)| *tenant)).map_or(Bound::Unbounded, Bound::Included);
-    let accounts = session.view.billing.accounts.range((first, Bound::Unbounded));
+    let accounts = session.view.billing.accounts().range((first, Bound::Unbounded));
     let accounts = accounts.take_while(|(tenant, _)| only.is_none_or(|only| only == **tenant));
     let accounts = accounts.filter(|(tenant, _)| only.is_some() || session.sells_to(**tenant));
     let blocked = accounts.flat_map(|(tenant, account)| {

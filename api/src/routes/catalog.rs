@@ -84,7 +84,7 @@ async fn subscriptions(
     let names = tenant.account.iter().flat_map(|terms| &terms.plans);
     let plans = names.filter_map(|name| state.find::<Plan>(TenantId::PROVIDER, name));
     let plans = plans.map(|plan| plan_subscription(state, id, plan));
-    let meters = state.meters_of(id).filter(|(_, meter)| meter.quantity > 0);
+    let meters = state.billing.meters_of(id).filter(|(_, meter)| meter.quantity > 0);
     let meters = meters.map(|(key, meter)| metered_subscription(&session, key, meter, &tenant.currency));
     let (items, fees): (Vec<SubscriptionView>, Vec<Money>) = plans.chain(meters).unzip();
     let (currency, monthly) = (tenant.currency.clone(), price_text(fees.into_iter().sum(), &tenant.currency));
@@ -93,7 +93,7 @@ async fn subscriptions(
 
 fn plan_subscription(state: &State, tenant: TenantId, plan: &Plan) -> (SubscriptionView, Money) {
     let mut running =
-        state.billing.accounts.get(&tenant).into_iter().flat_map(|account| &account.subscriptions);
+        state.billing.accounts().get(&tenant).into_iter().flat_map(|account| &account.subscriptions);
     let running = running.find(|one| one.plan == plan.name && one.until.is_none());
     let fee = running.map_or_else(|| state.plan_price(tenant, plan).0, |one| one.monthly);
     let view = SubscriptionView {

@@ -133,8 +133,11 @@ async fn open_amount(api: &Api, tenant: TenantId, invoice: &str) -> Result<Money
         return Err(Problem::invalid("amount", "amount is required, unless the request names an invoice"));
     }
     let view = api.consistent_view().await?;
-    let open =
-        view.receivables_of(tenant).find(|(number, _)| *number == invoice).map(|(_, unpaid)| unpaid.open);
+    let open = view
+        .billing
+        .receivables_of(tenant)
+        .find(|(number, _)| *number == invoice)
+        .map(|(_, unpaid)| unpaid.open);
     open.ok_or_else(|| Problem::invalid("invoice", "the account has no unpaid invoice with this number"))
 }
 

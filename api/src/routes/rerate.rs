@@ -79,7 +79,7 @@ pub(crate) async fn rerate(
     if until.is_some_and(|until| until <= since) {
         return Err(Problem::invalid("until", "`until` must be after `since`"));
     }
-    let after = session.view.billing.accounts.get(&id).map(|account| account.reratings);
+    let after = session.view.billing.accounts().get(&id).map(|account| account.reratings);
     let none = || Problem::not_found(format!("tenant {tenant} has no account: its calls are not charged"));
     let after = after.ok_or_else(none)?;
     let payers: Vec<TenantId> = std::iter::once(id).chain(session.view.reseller(id)).collect();
@@ -105,7 +105,7 @@ pub(crate) async fn rerate(
 
 /// Waits until the archive has all of the account's ledger entries that the session's view counts.
 async fn await_ledger(api: &Api, session: &Session, payer: TenantId) -> Result<(), Problem> {
-    let entries = session.view.billing.accounts.get(&payer).map_or(0, |account| account.entries);
+    let entries = session.view.billing.accounts().get(&payer).map_or(0, |account| account.entries);
     let deadline = tokio::time::Instant::now() + ARCHIVE_TIMEOUT;
     loop {
         let archive = api.cluster.archive();

@@ -41,7 +41,7 @@ impl AccountView {
     pub(crate) fn of(state: &State, id: TenantId) -> Option<AccountView> {
         let tenant = state.tenant(id)?;
         let settings = tenant.account.as_ref()?;
-        let account = state.billing.accounts.get(&id).cloned().unwrap_or_default();
+        let account = state.billing.accounts().get(&id).cloned().unwrap_or_default();
         Some(AccountView {
             balance: account.balance.to_string(),
             reserved: state.billing.reserved_by(id).credit.to_string(),

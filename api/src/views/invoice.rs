@@ -78,7 +78,7 @@ pub struct InvoiceView {
 impl InvoiceView {
     pub(crate) fn of(state: &State, invoice: &Invoice) -> InvoiceView {
         let Invoice { number, currency, total, corrects, .. } = invoice;
-        let unpaid = state.billing.receivables.get(&(invoice.tenant, number.clone()));
+        let unpaid = state.billing.receivables().get(&(invoice.tenant, number.clone()));
         let credited = state.credited(number);
         let status = match unpaid {
             Some(unpaid) if unpaid.due < state.time => InvoiceStatus::Overdue,

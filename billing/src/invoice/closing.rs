@@ -15,7 +15,7 @@ const DAY_MS: u64 = 86_400_000;
 /// The oldest closed month of each account, if all its calls have ended. A call belongs to the month in which it
 /// starts.
 pub fn due_months(view: &State) -> impl Iterator<Item = (TenantId, &ClosedMonth)> {
-    let accounts = view.billing.accounts.iter();
+    let accounts = view.billing.accounts().iter();
     let closed = accounts.filter_map(|(tenant, account)| Some((*tenant, account.closed_months.first()?)));
     let mut oldest_calls = None;
     closed.filter(move |(tenant, month)| {
@@ -65,7 +65,10 @@ impl Closing {
             bill.added_tax = statement.tax.value();
         }
         let due = state.time.plus_ms(u64::from(settings.payment_term_days()) * DAY_MS);
-        statement.set_terms(local_date(state, tenant, due), state.amount_due(tenant, booked, total));
+        statement.set_terms(
+            local_date(state, tenant, due),
+            state.billing.amount_due(&state.common, tenant, booked, total),
+        );
         Closing { bill, invoice: (!total.is_zero()).then_some((statement, due)) }
     }
 }

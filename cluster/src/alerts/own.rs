@@ -64,5 +64,5 @@ fn feeds(node: &Node) -> Vec<Alert> {
         let message = format!("The CDR feed {name} is {} behind; CDRs waiting: {waiting}.", span(delay_ms));
         Some(Alert::warning(AlertKind::FeedBacklog, name, message).since(oldest))
     };
-    view.billing.feed_positions.iter().filter_map(behind).collect()
+    view.billing.feed_positions().iter().filter_map(behind).collect()
 }

@@ -179,7 +179,7 @@ impl Reconciler {
                 format!("{name} (ledger {off:+}, CDRs {:+} millionths)", sums.calls)
             })
         };
-        state.billing.accounts.iter().filter_map(check_account).collect()
+        state.billing.accounts().iter().filter_map(check_account).collect()
     }
 }
 

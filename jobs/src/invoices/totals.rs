@@ -28,7 +28,7 @@ pub(super) fn read(
             }
         }
     }
-    let was_left = view.billing.accounts.get(&payer).is_some_and(|own| own.calendar.was_left(month.from));
+    let was_left = view.billing.accounts().get(&payer).is_some_and(|own| own.calendar.was_left(month.from));
     add_entries(archive, payer, (month, was_left), &mut totals)?;
     Ok(totals)
 }

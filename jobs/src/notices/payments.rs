@@ -33,7 +33,8 @@ fn purpose(payment: &Payment) -> String {
 /// `None` if nothing is overdue any more.
 pub(super) fn dunning(reader: &Reader<'_>, action: DunningAction) -> Option<Notice> {
     reader.view.customer(reader.id).dunning.action?;
-    let overdue = reader.view.receivables_of(reader.id).filter(|(_, one)| one.due <= reader.view.time);
+    let overdue =
+        reader.view.billing.receivables_of(reader.id).filter(|(_, one)| one.due <= reader.view.time);
     let invoices = list(overdue.map(|(number, one)| {
         format!("Invoice {number}: {}, due on {}", reader.amount(one.open), reader.date(one.due))
     }));

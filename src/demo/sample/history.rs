@@ -110,7 +110,7 @@ async fn replay_day(node: &PastNode, day: Date, evening: ClusterTime, cdrs: Vec<
 async fn top_up(node: &PastNode, customer: &Customer) -> anyhow::Result<()> {
     let view = node.cluster.view();
     let Some((tenant, _)) = view.tenant_by_name(customer.tenant) else { return Ok(()) };
-    let balance = view.billing.accounts.get(&tenant).map_or(0, |account| account.balance.0);
+    let balance = view.billing.accounts().get(&tenant).map_or(0, |account| account.balance.0);
     let steps = (customer.balance * POUND - balance + PAYMENT_STEP - 1) / PAYMENT_STEP;
     if steps <= 0 {
         return Ok(());

@@ -33,7 +33,7 @@ fn fraud_blocks(tenant: &Tenant, account: &Account) -> impl Iterator<Item = Aler
 
 /// The tenant's oldest overdue invoice.
 fn overdue_invoice(state: &State, id: TenantId, Tenant { name, currency, .. }: &Tenant) -> Option<Alert> {
-    let (number, unpaid) = state.receivables_of(id).find(|(_, unpaid)| unpaid.due < state.time)?;
+    let (number, unpaid) = state.billing.receivables_of(id).find(|(_, unpaid)| unpaid.due < state.time)?;
     let effect = match state.customer(id).dunning.action {
         None | Some(DunningAction::Remind) => "",
         Some(DunningAction::Restrict) => " Outbound calls are refused until it is paid.",

@@ -116,5 +116,5 @@ pub(super) fn move_back(state: &mut State, bounds: &PeriodBounds) {
     account.early_usage = account.early_usage.filter(|early| early.since < bounds.month_begins);
     account.subscriptions.retain(|one| one.until.is_none());
     account.subscriptions.iter_mut().for_each(|one| one.since = now);
-    state.close_meters(bounds.tenant, now);
+    state.billing.close_meters(&state.common, bounds.tenant, now);
 }

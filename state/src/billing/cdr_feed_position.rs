@@ -1,39 +1,42 @@
 //! Tracks how far each CDR feed has been delivered.
 
 use crate::apply::ApplyStep;
-use crate::archive::Stream;
+use crate::archive::{Archive, Stream};
+use crate::billing::Billing;
 use crate::bounds::invalid;
-use crate::config::{CdrFeed, Resource};
+use crate::config::{CdrFeed, Common, Resource};
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
 
-impl State {
+impl Billing {
     /// Matches the positions to the configured feeds. A new feed starts at the next CDR; a deleted feed is dropped.
-    pub(crate) fn sync_feed_positions(&mut self) {
-        let next = self.archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
+    pub(crate) fn sync_feed_positions(&mut self, common: &Common, archive: &Archive) {
+        let next = archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
         let named: Vec<String> =
-            self.all_of::<CdrFeed>(TenantId::PROVIDER).map(|feed| feed.key().to_owned()).collect();
-        self.billing.feed_positions = named
+            common.all_of::<CdrFeed>(TenantId::PROVIDER).map(|feed| feed.key().to_owned()).collect();
+        self.feed_positions = named
             .into_iter()
             .map(|name| {
-                let known = self.billing.feed_positions.get(&name).copied().unwrap_or(next);
+                let known = self.feed_positions.get(&name).copied().unwrap_or(next);
                 (name, known)
             })
             .collect();
     }
 
     /// Records that a feed has delivered all CDRs before `next`.
-    pub(crate) fn advance_feed(&mut self, _step: &mut ApplyStep<'_>, feed: &str, next: u64) -> Outcome {
-        let cdr_count = self.archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
+    pub(crate) fn advance_feed(
+        &mut self,
+        archive: &Archive,
+        _step: &mut ApplyStep<'_>,
+        feed: &str,
+        next: u64,
+    ) -> Outcome {
+        let cdr_count = archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
         if next > cdr_count {
             return Err(invalid("next", "is not made yet"));
         }
-        let known = self
-            .billing
-            .feed_positions
-            .get_mut(feed)
-            .ok_or_else(|| Refusal::NoSuch(format!("CDR feed {feed}")))?;
+        let known =
+            self.feed_positions.get_mut(feed).ok_or_else(|| Refusal::NoSuch(format!("CDR feed {feed}")))?;
         *known = next.max(*known);
         Ok(Reply::Done)
     }

@@ -10,9 +10,11 @@ use std::collections::BTreeSet;
 use super::reservation::exposure_change_by_payer;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
-use crate::billing::{CallerCounters, Exposure, FraudBlock, FraudReason, Period, PeriodBounds, WHOLE_TENANT};
+use crate::billing::{
+    Billing, CallerCounters, Exposure, FraudBlock, FraudReason, Period, PeriodBounds, WHOLE_TENANT,
+};
 use crate::bounds::*;
-use crate::calls::{Attempt, Call, Cause, Initiator};
+use crate::calls::{Attempt, Call, Calls, Cause, Initiator};
 use crate::config::{Common, Number, NumberTarget, Pbx};
 use crate::event::EventKind;
 use crate::ids::*;
@@ -49,143 +51,6 @@ impl FraudCounter {
 }
 
 impl State {
-    /// The fraud block on an extension's outbound calls, if any.
-    pub fn fraud_block(&self, tenant: TenantId, number: &str) -> Option<FraudBlock> {
-        self.billing.accounts.get(&tenant)?.callers.get(number)?.blocked
-    }
-
-    /// Refuses a change if calls that another party triggers would exceed a fraud threshold.
-    pub(crate) fn check_forwarded_fraud_limits(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
-        let is_third_party = |payer: &str| call.initiator(payer) == Initiator::Other;
-        if !call.attempts.values().any(|one| one.charge.is_some() && is_third_party(call.payer(one))) {
-            return Ok(());
-        }
-        for AddedUsage { payer, counters, .. } in
-            self.added_usage(Some(former), call).iter().filter(|one| is_third_party(&one.payer))
-        {
-            if let Some(passed) = counters.iter().find(|counter| counter.after() > counter.limit) {
-                return Err(Refusal::SpendLimit(format!("guarded ({payer}: {})", passed.reason.as_text())));
-            }
-        }
-        Ok(())
-    }
-
-    /// Counts a change towards the fraud thresholds. Must run before the changed call is stored.
-    pub(crate) fn count_calls_for_fraud(&mut self, step: &mut ApplyStep<'_>, call: &Call) {
-        for AddedUsage { payer, calls, countries, counters } in
-            self.added_usage(self.calls.active().get(&call.id), call)
-        {
-            let Some(account) = self.billing.accounts.get_mut(&call.tenant) else { return };
-            let known = account.caller_mut(&payer, call.initiator(&payer), step.now);
-            known.calls = known.calls.saturating_add(calls);
-            known.countries = known.countries.saturating_add(count(countries.len()));
-            if call.initiator(&payer) == Initiator::Payer {
-                counters
-                    .into_iter()
-                    .for_each(|counter| warn_or_block(step, (call.tenant, &payer), known, counter));
-            }
-            account.countries.extend(countries.into_iter().map(|country| (country, ())));
-        }
-    }
-
-    /// Counts an extension's attempt to call a barred number.
-    pub(crate) fn count_barred_call(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, caller: &str) {
-        let pays = self.tenant(tenant).is_some_and(|config| config.account.is_some());
-        let is_watched = pays && self.extension(tenant, caller).is_some();
-        let Some(account) = self.billing.accounts.get_mut(&tenant).filter(|_| is_watched) else { return };
-        let known = account.caller_mut(caller, Initiator::Payer, step.now);
-        let (before, limit) = (known.barred.into(), BARRED_PER_MINUTE.into());
-        known.barred = known.barred.saturating_add(1);
-        warn_or_block(
-            step,
-            (tenant, caller),
-            known,
-            FraudCounter { reason: FraudReason::BarredNumbers, before, added: 1, limit },
-        );
-    }
-
-    /// Counts barred attempts that come from a transfer or a scheduled call. The classes that are allowed by default do
-    /// not count: a call flow may dial them for a phone that is barred from the PSTN.
-    pub(crate) fn count_barred_attempts(&mut self, step: &mut ApplyStep<'_>, call: &Call) {
-        let is_barred =
-            |one: &&Attempt| one.end.as_ref().is_some_and(|end| end.cause == Cause::ClassNotAllowed);
-        for attempt in call.attempts.values().filter(is_barred) {
-            let is_known = self
-                .calls
-                .active()
-                .get(&call.id)
-                .is_some_and(|former| former.attempts.contains_key(&attempt.number));
-            let is_usual =
-                NumberClass::ALLOWED_BY_DEFAULT.contains(&NumberClass::of(&attempt.to.number, None, ""));
-            let payer = call.payer(attempt);
-            if !is_known && !is_usual && call.initiator(payer) == Initiator::Payer {
-                self.count_barred_call(step, call.tenant, payer);
-            }
-        }
-    }
-
-    fn added_usage(&self, former: Option<&Call>, call: &Call) -> Vec<AddedUsage> {
-        let guard = self.tenant(call.tenant).and_then(|config| Some(config.account.as_ref()?.guard));
-        let Some((guard, account)) = guard.zip(self.billing.accounts.get(&call.tenant)) else {
-            return Vec::new();
-        };
-        // An attempt that has already ended when it is first committed was refused, and never rang.
-        let is_begun = |attempt: &&Attempt| {
-            let is_new = former.is_none_or(|former| !former.attempts.contains_key(&attempt.number));
-            is_new && attempt.charge.is_some() && attempt.end.is_none()
-        };
-        let of_payer = |(payer, more): (&str, Exposure)| {
-            let guard =
-                pbx_at(&self.common, call.tenant, payer).map_or(guard, |pbx| pbx.fraud_thresholds(guard));
-            let begun = call.attempts.values().filter(is_begun).filter(|one| call.payer(one) == payer);
-            let calls = count(begun.clone().count());
-            let countries = begun.map(|attempt| country(&attempt.to.number).to_owned());
-            let countries: BTreeSet<String> =
-                countries.filter(|one| !account.countries.contains_key(one)).collect();
-            let known = account.caller(payer, call.initiator(payer), self.time);
-            let up = self.exposure(call.tenant, payer, call.initiator(payer));
-            let cost = known.hour.spent.0.saturating_add(up.reserved.0);
-            let calls_max = guard.calls_per_minute.unwrap_or(CALLS_PER_MINUTE).into();
-            let countries_max = guard.new_countries.unwrap_or(NEW_COUNTRIES).into();
-            let measures = [
-                (FraudReason::ManyCalls, known.calls.into(), calls.into(), Some(calls_max)),
-                (
-                    FraudReason::NewCountries,
-                    known.countries.into(),
-                    count(countries.len()).into(),
-                    Some(countries_max),
-                ),
-                (FraudReason::CallsAtOnce, up.calls, more.calls, guard.calls_at_once.map(i64::from)),
-                (FraudReason::HighCost, cost, more.reserved.0, guard.cost_per_hour.map(|limit| limit.0)),
-            ];
-            let counters = measures.into_iter().filter_map(|(reason, before, added, limit)| {
-                Some(FraudCounter { reason, before, added, limit: limit? })
-            });
-            let counters: Vec<FraudCounter> = counters.filter(|counter| counter.added > 0).collect();
-            (!counters.is_empty()).then(|| AddedUsage { payer: payer.to_owned(), calls, countries, counters })
-        };
-        let payers =
-            exposure_change_by_payer(former, call).into_iter().filter(|(payer, _)| *payer != WHOLE_TENANT);
-        payers.filter_map(of_payer).collect()
-    }
-
-    pub(crate) fn lift_block(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) -> Outcome {
-        let name = self.tenant(tenant).map(|config| config.name.clone());
-        let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
-        if self.fraud_block(tenant, number).is_none() {
-            return Err(Refusal::NoSuch(format!("block of extension {name}/{}", excerpt(number))));
-        }
-        let known =
-            self.billing.accounts.get_mut(&tenant).and_then(|account| account.callers.get_mut(number));
-        // Keep today's spend.
-        known
-            .into_iter()
-            .for_each(|known| *known = CallerCounters { spent: known.spent, ..CallerCounters::default() });
-        step.event(Some(tenant), EventKind::ExtensionUnblocked(number.to_owned()));
-        step.effects.push(Publication::Audit(format!("lift block of extension {name}/{number}")));
-        Ok(Reply::Done)
-    }
-
     /// Opens the next day and month of each account. A period that has not ended stays as it is, because two nodes may
     /// propose the same change.
     pub(crate) fn open_periods(&mut self, step: &mut ApplyStep<'_>, periods: &[PeriodBounds]) -> Outcome {
@@ -218,7 +83,7 @@ impl State {
             }
             account.month.roll_over(confirmed, *month_ends);
             if ends <= confirmed && begun > ClusterTime(0) {
-                self.close_month(*tenant, begun, ends);
+                self.billing.close_month(&self.common, *tenant, begun, ends);
             }
             if ends <= confirmed {
                 super::calendar::note_opened(self, bounds, ends);
@@ -226,6 +91,171 @@ impl State {
                 super::calendar::move_back(self, bounds);
             }
         }
+        Ok(Reply::Done)
+    }
+}
+
+impl Billing {
+    /// The fraud block on an extension's outbound calls, if any.
+    pub fn fraud_block(&self, tenant: TenantId, number: &str) -> Option<FraudBlock> {
+        self.accounts.get(&tenant)?.callers.get(number)?.blocked
+    }
+
+    /// Refuses a change if calls that another party triggers would exceed a fraud threshold.
+    pub(crate) fn check_forwarded_fraud_limits(
+        &self,
+        common: &Common,
+        former: &Call,
+        call: &Call,
+    ) -> Result<(), Refusal> {
+        let is_third_party = |payer: &str| call.initiator(payer) == Initiator::Other;
+        if !call.attempts.values().any(|one| one.charge.is_some() && is_third_party(call.payer(one))) {
+            return Ok(());
+        }
+        for AddedUsage { payer, counters, .. } in
+            self.added_usage(common, Some(former), call).iter().filter(|one| is_third_party(&one.payer))
+        {
+            if let Some(passed) = counters.iter().find(|counter| counter.after() > counter.limit) {
+                return Err(Refusal::SpendLimit(format!("guarded ({payer}: {})", passed.reason.as_text())));
+            }
+        }
+        Ok(())
+    }
+
+    /// Counts a change towards the fraud thresholds. Must run before the changed call is stored.
+    pub(crate) fn count_calls_for_fraud(
+        &mut self,
+        common: &Common,
+        calls_tables: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &Call,
+    ) {
+        for AddedUsage { payer, calls, countries, counters } in
+            self.added_usage(common, calls_tables.active().get(&call.id), call)
+        {
+            let Some(account) = self.accounts.get_mut(&call.tenant) else { return };
+            let known = account.caller_mut(&payer, call.initiator(&payer), step.now);
+            known.calls = known.calls.saturating_add(calls);
+            known.countries = known.countries.saturating_add(count(countries.len()));
+            if call.initiator(&payer) == Initiator::Payer {
+                counters
+                    .into_iter()
+                    .for_each(|counter| warn_or_block(step, (call.tenant, &payer), known, counter));
+            }
+            account.countries.extend(countries.into_iter().map(|country| (country, ())));
+        }
+    }
+
+    /// Counts an extension's attempt to call a barred number.
+    pub(crate) fn count_barred_call(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        caller: &str,
+    ) {
+        let pays = common.tenant(tenant).is_some_and(|config| config.account.is_some());
+        let is_watched = pays && common.extension(tenant, caller).is_some();
+        let Some(account) = self.accounts.get_mut(&tenant).filter(|_| is_watched) else { return };
+        let known = account.caller_mut(caller, Initiator::Payer, step.now);
+        let (before, limit) = (known.barred.into(), BARRED_PER_MINUTE.into());
+        known.barred = known.barred.saturating_add(1);
+        warn_or_block(
+            step,
+            (tenant, caller),
+            known,
+            FraudCounter { reason: FraudReason::BarredNumbers, before, added: 1, limit },
+        );
+    }
+
+    /// Counts barred attempts that come from a transfer or a scheduled call. The classes that are allowed by default do
+    /// not count: a call flow may dial them for a phone that is barred from the PSTN.
+    pub(crate) fn count_barred_attempts(
+        &mut self,
+        common: &Common,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &Call,
+    ) {
+        let is_barred =
+            |one: &&Attempt| one.end.as_ref().is_some_and(|end| end.cause == Cause::ClassNotAllowed);
+        for attempt in call.attempts.values().filter(is_barred) {
+            let is_known = calls
+                .active()
+                .get(&call.id)
+                .is_some_and(|former| former.attempts.contains_key(&attempt.number));
+            let is_usual =
+                NumberClass::ALLOWED_BY_DEFAULT.contains(&NumberClass::of(&attempt.to.number, None, ""));
+            let payer = call.payer(attempt);
+            if !is_known && !is_usual && call.initiator(payer) == Initiator::Payer {
+                self.count_barred_call(common, step, call.tenant, payer);
+            }
+        }
+    }
+
+    fn added_usage(&self, common: &Common, former: Option<&Call>, call: &Call) -> Vec<AddedUsage> {
+        let guard = common.tenant(call.tenant).and_then(|config| Some(config.account.as_ref()?.guard));
+        let Some((guard, account)) = guard.zip(self.accounts.get(&call.tenant)) else {
+            return Vec::new();
+        };
+        // An attempt that has already ended when it is first committed was refused, and never rang.
+        let is_begun = |attempt: &&Attempt| {
+            let is_new = former.is_none_or(|former| !former.attempts.contains_key(&attempt.number));
+            is_new && attempt.charge.is_some() && attempt.end.is_none()
+        };
+        let of_payer = |(payer, more): (&str, Exposure)| {
+            let guard = pbx_at(common, call.tenant, payer).map_or(guard, |pbx| pbx.fraud_thresholds(guard));
+            let begun = call.attempts.values().filter(is_begun).filter(|one| call.payer(one) == payer);
+            let calls = count(begun.clone().count());
+            let countries = begun.map(|attempt| country(&attempt.to.number).to_owned());
+            let countries: BTreeSet<String> =
+                countries.filter(|one| !account.countries.contains_key(one)).collect();
+            let known = account.caller(payer, call.initiator(payer), common.time);
+            let up = self.exposure(call.tenant, payer, call.initiator(payer));
+            let cost = known.hour.spent.0.saturating_add(up.reserved.0);
+            let calls_max = guard.calls_per_minute.unwrap_or(CALLS_PER_MINUTE).into();
+            let countries_max = guard.new_countries.unwrap_or(NEW_COUNTRIES).into();
+            let measures = [
+                (FraudReason::ManyCalls, known.calls.into(), calls.into(), Some(calls_max)),
+                (
+                    FraudReason::NewCountries,
+                    known.countries.into(),
+                    count(countries.len()).into(),
+                    Some(countries_max),
+                ),
+                (FraudReason::CallsAtOnce, up.calls, more.calls, guard.calls_at_once.map(i64::from)),
+                (FraudReason::HighCost, cost, more.reserved.0, guard.cost_per_hour.map(|limit| limit.0)),
+            ];
+            let counters = measures.into_iter().filter_map(|(reason, before, added, limit)| {
+                Some(FraudCounter { reason, before, added, limit: limit? })
+            });
+            let counters: Vec<FraudCounter> = counters.filter(|counter| counter.added > 0).collect();
+            (!counters.is_empty()).then(|| AddedUsage { payer: payer.to_owned(), calls, countries, counters })
+        };
+        let payers =
+            exposure_change_by_payer(former, call).into_iter().filter(|(payer, _)| *payer != WHOLE_TENANT);
+        payers.filter_map(of_payer).collect()
+    }
+
+    pub(crate) fn lift_block(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        number: &str,
+    ) -> Outcome {
+        let name = common.tenant(tenant).map(|config| config.name.clone());
+        let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
+        if self.fraud_block(tenant, number).is_none() {
+            return Err(Refusal::NoSuch(format!("block of extension {name}/{}", excerpt(number))));
+        }
+        let known = self.accounts.get_mut(&tenant).and_then(|account| account.callers.get_mut(number));
+        // Keep today's spend.
+        known
+            .into_iter()
+            .for_each(|known| *known = CallerCounters { spent: known.spent, ..CallerCounters::default() });
+        step.event(Some(tenant), EventKind::ExtensionUnblocked(number.to_owned()));
+        step.effects.push(Publication::Audit(format!("lift block of extension {name}/{number}")));
         Ok(Reply::Done)
     }
 }
@@ -300,8 +330,8 @@ mod tests {
         let mut state = with_account("100.00");
         let (alerts_seen, accepted) = calls(&mut state, (0..40).map(|n| format!("+4930{n:04}")));
         assert_eq!((alerts_seen, accepted), (vec!["extension.suspected", "extension.blocked"], 30));
-        let why = state.fraud_block(ACME, "101").map(|block| block.why);
-        assert_eq!((why, state.fraud_block(ACME, "102")), (Some(FraudReason::ManyCalls), None));
+        let why = state.billing.fraud_block(ACME, "101").map(|block| block.why);
+        assert_eq!((why, state.billing.fraud_block(ACME, "102")), (Some(FraudReason::ManyCalls), None));
         let again = paid_attempt(&state, "+4930", 1);
         let refused = run_at(&mut state, 10_000, propose(1, 89, create_paid(9, again))).outcomes;
         assert_eq!(refused, [Err(Refusal::ExtensionBlocked("101".into()))]);
@@ -309,7 +339,7 @@ mod tests {
         assert!(run(&mut state, propose(1, 90, create_call(1))).outcomes[0].is_ok());
         let lift = |seq| propose(1, seq, Command::LiftBlock { tenant: ACME, number: "101".into() });
         assert_eq!(run(&mut state, lift(91)).events[0].kind.name(), "extension.unblocked");
-        assert_eq!(state.fraud_block(ACME, "101"), None);
+        assert_eq!(state.billing.fraud_block(ACME, "101"), None);
         assert!(matches!(run(&mut state, lift(92)).outcomes[0], Err(Refusal::NoSuch(_))));
     }
 
@@ -364,7 +394,7 @@ mod tests {
         });
         run_at(&mut state, 40_000, propose(1, 83, open(50_000, 90_000)));
         assert_eq!(spent(&state), [0, 1, 0]);
-        assert!(state.fraud_block(ACME, "101").is_some());
+        assert!(state.billing.fraud_block(ACME, "101").is_some());
         assert_eq!(
             state.billing.accounts[&ACME].callers["101"].hour.spent,
             Money(100_000),
@@ -404,7 +434,7 @@ mod tests {
             let alerts_seen: Vec<_> =
                 (1..=5).filter_map(|id| alerts(&mut state, 10_000, create_paid(id, one.clone()))).collect();
             assert_eq!(alerts_seen, ["", "suspected", "", "blocked"]);
-            assert_eq!(state.fraud_block(ACME, "101").map(|block| block.why), Some(why));
+            assert_eq!(state.billing.fraud_block(ACME, "101").map(|block| block.why), Some(why));
         }
     }
 
@@ -490,7 +520,7 @@ mod tests {
             for command in [create_call(1), checkpoint(1, change(5)), end_call(1, change(tries))] {
                 alerts(&mut state, 10_000, command).unwrap();
             }
-            assert_eq!(state.fraud_block(ACME, "101").is_some(), is_blocked, "{to}, {tries} times");
+            assert_eq!(state.billing.fraud_block(ACME, "101").is_some(), is_blocked, "{to}, {tries} times");
         }
     }
 }

@@ -2,25 +2,15 @@
 
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
-use crate::billing::{Account, Correction, EntryKind, LedgerEntry, NewEntry};
+use crate::billing::{Account, Billing, Correction, EntryKind, LedgerEntry, NewEntry};
 use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, check_len, check_non_blank_len, invalid};
+use crate::config::Common;
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
 impl State {
-    /// Creates the tenant's account if it has none yet. The opening balance is posted only then.
-    pub(crate) fn open_account(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let Some(terms) = self.tenant(tenant).and_then(|config| config.account.as_deref()) else { return };
-        let amount = terms.balance;
-        if !self.billing.accounts.contains_key(&tenant) {
-            self.billing.accounts.insert(tenant, Account::default());
-            let (cdr, reason) = Default::default();
-            self.post_entry(step, tenant, NewEntry { kind: EntryKind::Opening, amount, cdr, reason });
-        }
-    }
-
     /// Posts a top-up, refund or adjustment. It cannot take credit that active calls have reserved.
     pub(crate) fn post_manual_entry(
         &mut self,
@@ -55,7 +45,7 @@ impl State {
         {
             return Err(Refusal::NoCredit);
         }
-        let (number, balance) = self.post_entry(step, tenant, requested.clone());
+        let (number, balance) = self.billing.post_entry(&self.common, step, tenant, requested.clone());
         step.effects.push(Publication::Audit(format!("enter {} into account {name}", requested.amount)));
         if requested.kind == EntryKind::Refund {
             self.use_refund(step, tenant);
@@ -98,7 +88,12 @@ impl State {
         }
         for Correction { payer, cdr, amount } in corrections {
             let (cdr, reason) = (cdr.clone(), reason.to_owned());
-            self.post_entry(step, *payer, NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason });
+            self.billing.post_entry(
+                &self.common,
+                step,
+                *payer,
+                NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason },
+            );
         }
         for payer in std::iter::once(tenant).chain(reseller) {
             self.use_refund(step, payer);
@@ -109,10 +104,24 @@ impl State {
         step.effects.push(Publication::Audit(format!("rate {calls} calls of tenant {name} anew")));
         Ok(Reply::Done)
     }
+}
+
+impl Billing {
+    /// Creates the tenant's account if it has none yet. The opening balance is posted only then.
+    pub(crate) fn open_account(&mut self, common: &Common, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let Some(terms) = common.tenant(tenant).and_then(|config| config.account.as_deref()) else { return };
+        let amount = terms.balance;
+        if !self.accounts.contains_key(&tenant) {
+            self.accounts.insert(tenant, Account::default());
+            let (cdr, reason) = Default::default();
+            self.post_entry(common, step, tenant, NewEntry { kind: EntryKind::Opening, amount, cdr, reason });
+        }
+    }
 
     /// Posts an entry that concerns no call, unless its amount is zero.
     pub(crate) fn book(
         &mut self,
+        common: &Common,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         kind: EntryKind,
@@ -121,6 +130,7 @@ impl State {
     ) {
         if !amount.is_zero() {
             self.post_entry(
+                common,
                 step,
                 tenant,
                 NewEntry { kind, amount, cdr: String::new(), reason: reason.to_owned() },
@@ -131,12 +141,13 @@ impl State {
     /// Posts an entry. Returns its number and the new balance.
     pub(crate) fn post_entry(
         &mut self,
+        common: &Common,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         entry: NewEntry,
     ) -> (u64, Money) {
-        let warn_below = self.tenant(tenant).and_then(|config| config.account.as_ref()?.warn_below);
-        let account = self.billing.accounts.entry(tenant).or_default();
+        let warn_below = common.tenant(tenant).and_then(|config| config.account.as_ref()?.warn_below);
+        let account = self.accounts.entry(tenant).or_default();
         let former = account.balance;
         account.balance = Money(former.0.saturating_add(entry.amount.0));
         account.entries = account.entries.saturating_add(1);
@@ -151,32 +162,38 @@ impl State {
     }
 }
 
-impl State {
-    pub(crate) fn account_of(&self, tenant: TenantId) -> Result<&Account, Refusal> {
-        let account = self.known_tenant(tenant)?.account.as_ref().and(self.billing.accounts.get(&tenant));
+impl Billing {
+    pub(crate) fn account_of<'a>(
+        &'a self,
+        common: &'a Common,
+        tenant: TenantId,
+    ) -> Result<&'a Account, Refusal> {
+        let account = common.known_tenant(tenant)?.account.as_ref().and(self.accounts.get(&tenant));
         account.ok_or_else(|| {
             Refusal::PaymentRequired("the tenant has no account; ask your provider for one".into())
         })
     }
 }
 
-impl State {
+impl Billing {
     /// Books an amount for the tenant, and one for its reseller.
     pub(crate) fn book_one_time_fee(
         &mut self,
+        common: &Common,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         (own, resold): (Money, Option<(TenantId, Money)>),
         reason: &str,
     ) {
-        self.book(step, tenant, EntryKind::Order, own, reason);
+        self.book(common, step, tenant, EntryKind::Order, own, reason);
         if let Some((reseller, amount)) = resold {
             self.book(
+                common,
                 step,
                 reseller,
                 EntryKind::Order,
                 amount,
-                &format!("{}: {reason}", self.tenant_name(tenant)),
+                &format!("{}: {reason}", common.tenant_name(tenant)),
             );
         }
     }

@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 
 use tandem_encoding::Record;
 
-use crate::billing::ClosedMonth;
 use crate::billing::money::Money;
+use crate::billing::{Billing, ClosedMonth};
 use crate::config::{Addon, Common, Extension, Number, Plan, Product};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
 
 /// The kind of thing that has a monthly fee.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
@@ -111,7 +110,7 @@ impl ClosedMonth {
     }
 }
 
-impl State {
+impl Billing {
     /// The meters that a tenant pays for, including those of its customers.
     pub fn meters_of(&self, payer: TenantId) -> impl Iterator<Item = (&MeterKey, &Meter)> {
         self.meters_from(payer, TenantId(0)).take_while(move |((of, ..), _)| *of == payer)
@@ -119,12 +118,12 @@ impl State {
 
     fn meters_from(&self, payer: TenantId, user: TenantId) -> impl Iterator<Item = (&MeterKey, &Meter)> {
         let first = FeeItem { kind: FeeKind::Plan, name: String::new(), number: String::new() };
-        self.billing.meters.range((payer, user, first)..)
+        self.meters.range((payer, user, first)..)
     }
 
     /// The running month as it would close if nothing changed. `None` until the account's first month is opened.
     pub fn running_month(&self, tenant: TenantId) -> Option<ClosedMonth> {
-        let account = self.billing.accounts.get(&tenant).filter(|one| one.month_start > ClusterTime(0))?;
+        let account = self.accounts.get(&tenant).filter(|one| one.month_start > ClusterTime(0))?;
         let (from, until) = (account.month_start, account.month.ends);
         let fees = self.fees_until(tenant, until);
         Some(ClosedMonth {
@@ -142,38 +141,45 @@ impl State {
     }
 
     /// Starts, changes and stops the meters of a tenant, and its reseller's for it, to match its configuration.
-    pub(crate) fn sync_meters(&mut self, tenant: TenantId) {
-        for payer in std::iter::once(tenant).chain(self.reseller(tenant)) {
-            self.set_meters(payer, tenant, billable_items(&self.common, payer, tenant), self.time);
+    pub(crate) fn sync_meters(&mut self, common: &Common, tenant: TenantId) {
+        for payer in std::iter::once(tenant).chain(common.reseller(tenant)) {
+            self.set_meters(common, payer, tenant, billable_items(common, payer, tenant), common.time);
         }
     }
 
     /// Stops the meters that `payer` has for `user`.
-    pub(crate) fn stop_meters(&mut self, payer: TenantId, user: TenantId) {
-        self.set_meters(payer, user, BTreeMap::new(), self.time);
+    pub(crate) fn stop_meters(&mut self, common: &Common, payer: TenantId, user: TenantId) {
+        self.set_meters(common, payer, user, BTreeMap::new(), common.time);
     }
 
     /// Returns the fees of the month that ended at `until`, and restarts the meters at the current prices.
-    pub(crate) fn close_meters(&mut self, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
+    pub(crate) fn close_meters(&mut self, common: &Common, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
         let fees = self.fees_until(payer, until);
         self.remove_meters(payer);
-        let name = self.tenant_name(payer);
-        let users: Vec<TenantId> = self.resold_by(&name).map(|(id, _)| id).chain([payer]).collect();
-        let begins = self.billing.accounts.get(&payer).map_or(until, |account| account.month_start);
+        let name = common.tenant_name(payer);
+        let users: Vec<TenantId> = common.resold_by(&name).map(|(id, _)| id).chain([payer]).collect();
+        let begins = self.accounts.get(&payer).map_or(until, |account| account.month_start);
         for user in users {
-            self.set_meters(payer, user, billable_items(&self.common, payer, user), begins.max(until));
+            self.set_meters(common, payer, user, billable_items(common, payer, user), begins.max(until));
         }
         fees
     }
 
     pub(crate) fn remove_meters(&mut self, payer: TenantId) {
         let keys: Vec<MeterKey> = self.meters_of(payer).map(|(key, _)| key.clone()).collect();
-        keys.iter().for_each(|key| drop(self.billing.meters.remove(key)));
+        keys.iter().for_each(|key| drop(self.meters.remove(key)));
     }
 
-    fn set_meters(&mut self, payer: TenantId, user: TenantId, mut wanted: Billable, now: ClusterTime) {
+    fn set_meters(
+        &mut self,
+        common: &Common,
+        payer: TenantId,
+        user: TenantId,
+        mut wanted: Billable,
+        now: ClusterTime,
+    ) {
         // A change between the month's end and its closing counts for the next month.
-        let ends = self.billing.accounts.get(&payer).map(|account| account.month.ends);
+        let ends = self.accounts.get(&payer).map(|account| account.month.ends);
         let now = ends.filter(|ends| *ends > ClusterTime(0)).map_or(now, |ends| now.min(ends));
         let own = self.meters_from(payer, user).take_while(|((by, of, _), _)| (*by, *of) == (payer, user));
         let mut changed = Vec::new();
@@ -185,12 +191,12 @@ impl State {
                 changed.push((key.clone(), Meter { quantity, ..meter }));
             }
         }
-        let customer = if payer == user { String::new() } else { self.tenant_name(user) };
+        let customer = if payer == user { String::new() } else { common.tenant_name(user) };
         changed.extend(wanted.into_iter().map(|(item, (quantity, monthly))| {
             let customer = customer.clone();
             ((payer, user, item), Meter { monthly, quantity, first: now, changed: now, unit_ms: 0, customer })
         }));
-        self.billing.meters.extend(changed);
+        self.meters.extend(changed);
     }
 }
 

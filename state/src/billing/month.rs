@@ -2,7 +2,7 @@
 
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
-use crate::billing::{ClosedMonth, EntryKind, NewEntry, PlanSubscription};
+use crate::billing::{Billing, ClosedMonth, EntryKind, NewEntry, PlanSubscription};
 use crate::commerce::OrderState;
 use crate::config::{Common, Invoice, Mail, Plan};
 use crate::ids::*;
@@ -13,35 +13,6 @@ use crate::tables::State;
 const CLOSED_MAX: usize = 24;
 
 impl State {
-    /// Starts and ends the tenant's subscriptions, as of now, to match its configured plans.
-    pub(crate) fn sync_plan_subscriptions(&mut self, step: &ApplyStep<'_>, tenant: TenantId) {
-        let plans = self.tenant(tenant).and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
-        let wanted: Vec<(String, Money)> =
-            plans.into_iter().flatten().map(|name| plan_fee(&self.common, tenant, name)).collect();
-        let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
-        for had in account.subscriptions.iter_mut().filter(|had| had.until.is_none()) {
-            if !wanted.iter().any(|(plan, _)| *plan == had.plan) {
-                had.until = Some(step.now);
-            }
-        }
-        for (plan, monthly) in wanted {
-            let has = |had: &PlanSubscription| had.plan == plan && had.until.is_none();
-            if !account.subscriptions.iter().any(has) {
-                account.subscriptions.push(PlanSubscription { plan, monthly, since: step.now, until: None });
-            }
-        }
-    }
-
-    /// The free seconds left this month for calls to numbers of this class.
-    pub fn free_seconds_left(&self, tenant: TenantId, class: crate::NumberClass) -> u32 {
-        let Some(plan) = self.free_plan(tenant).filter(|plan| plan.free_classes.contains(&class)) else {
-            return 0;
-        };
-        let used = self.billing.accounts.get(&tenant).map_or(0, |account| account.free_s);
-        let reserved = self.billing.reserved_by(tenant).free_s;
-        (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
-    }
-
     /// The reason why a tenant's account cannot yet be deleted, alone or with the tenant, or change its currency: money
     /// or an invoice would be lost.
     pub(crate) fn unsettled_reason(&self, tenant: TenantId) -> Option<String> {
@@ -62,36 +33,10 @@ impl State {
         let has_ordered = self.orders_of(tenant).any(|one| {
             one.state == OrderState::Completed && is_recent(one.finished) && !one.setup().is_zero()
         });
-        let is_used = is_used || has_ordered || self.meters_of(tenant).next().is_some();
+        let is_used = is_used || has_ordered || self.billing.meters_of(tenant).next().is_some();
         let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
             `invoices` away";
         (gets_invoices && (is_used || !account.closed_months.is_empty())).then(|| why.to_owned())
-    }
-
-    /// Closes a month, which then awaits its invoice. The next month starts with the active plans at their current
-    /// prices.
-    pub(crate) fn close_month(&mut self, tenant: TenantId, from: ClusterTime, until: ClusterTime) {
-        let had = self
-            .billing
-            .accounts
-            .get(&tenant)
-            .map(|account| account.subscriptions.clone())
-            .unwrap_or_default();
-        let continuing = had.iter().filter(|one| one.until.is_none());
-        let continuing: Vec<PlanSubscription> = continuing
-            .map(|one| PlanSubscription {
-                since: until,
-                monthly: plan_fee(&self.common, tenant, &one.plan).1,
-                ..one.clone()
-            })
-            .collect();
-        let fees = self.close_meters(tenant, until);
-        let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
-        (account.subscriptions, account.free_s) = (continuing, 0);
-        if account.closed_months.len() < CLOSED_MAX {
-            let early_usage = account.early_usage.take();
-            account.closed_months.push(ClosedMonth { from, until, subscriptions: had, fees, early_usage });
-        }
     }
 
     /// Issues the unrounded invoice of state machine version 2, and debits the plan fees. A month without usage has no
@@ -104,7 +49,7 @@ impl State {
         document: Option<FileHash>,
         usage: Money,
     ) -> Outcome {
-        let month = self.take_closed_month(tenant, until)?;
+        let month = self.billing.take_closed_month(tenant, until)?;
         let plans = month.cost();
         let mut reason = "plans".to_owned();
         if let Some(document) = document {
@@ -129,20 +74,14 @@ impl State {
         }
         if plans > Money(0) {
             let (kind, amount) = (EntryKind::Invoice, Money(plans.0.saturating_neg()));
-            self.post_entry(step, tenant, NewEntry { kind, amount, cdr: String::new(), reason });
+            self.billing.post_entry(
+                &self.common,
+                step,
+                tenant,
+                NewEntry { kind, amount, cdr: String::new(), reason },
+            );
         }
         Ok(Reply::Done)
-    }
-
-    pub(super) fn take_closed_month(
-        &mut self,
-        tenant: TenantId,
-        until: ClusterTime,
-    ) -> Result<ClosedMonth, Refusal> {
-        let none = || Refusal::NoSuch(format!("month of tenant {tenant} that waits for its invoice"));
-        let account = self.billing.accounts.get_mut(&tenant).ok_or_else(none)?;
-        let at = account.closed_months.iter().position(|month| month.until == until).ok_or_else(none)?;
-        Ok(account.closed_months.remove(at))
     }
 
     pub(super) fn mail_invoice(&mut self, tenant: TenantId, number: &str) {
@@ -153,6 +92,81 @@ impl State {
         if let Some(to) = to.filter(|to| !to.is_empty()).and_then(allowed) {
             self.put_resource(tenant, Mail { message: Mail::of_invoice(number), to });
         }
+    }
+}
+
+impl Billing {
+    /// Starts and ends the tenant's subscriptions, as of now, to match its configured plans.
+    pub(crate) fn sync_plan_subscriptions(
+        &mut self,
+        common: &Common,
+        step: &ApplyStep<'_>,
+        tenant: TenantId,
+    ) {
+        let plans =
+            common.tenant(tenant).and_then(|config| config.account.as_ref()).map(|terms| &terms.plans);
+        let wanted: Vec<(String, Money)> =
+            plans.into_iter().flatten().map(|name| plan_fee(common, tenant, name)).collect();
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
+        for had in account.subscriptions.iter_mut().filter(|had| had.until.is_none()) {
+            if !wanted.iter().any(|(plan, _)| *plan == had.plan) {
+                had.until = Some(step.now);
+            }
+        }
+        for (plan, monthly) in wanted {
+            let has = |had: &PlanSubscription| had.plan == plan && had.until.is_none();
+            if !account.subscriptions.iter().any(has) {
+                account.subscriptions.push(PlanSubscription { plan, monthly, since: step.now, until: None });
+            }
+        }
+    }
+
+    /// The free seconds left this month for calls to numbers of this class.
+    pub fn free_seconds_left(&self, common: &Common, tenant: TenantId, class: crate::NumberClass) -> u32 {
+        let Some(plan) = common.free_plan(tenant).filter(|plan| plan.free_classes.contains(&class)) else {
+            return 0;
+        };
+        let used = self.accounts.get(&tenant).map_or(0, |account| account.free_s);
+        let reserved = self.reserved_by(tenant).free_s;
+        (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
+    }
+
+    /// Closes a month, which then awaits its invoice. The next month starts with the active plans at their current
+    /// prices.
+    pub(crate) fn close_month(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        from: ClusterTime,
+        until: ClusterTime,
+    ) {
+        let had = self.accounts.get(&tenant).map(|account| account.subscriptions.clone()).unwrap_or_default();
+        let continuing = had.iter().filter(|one| one.until.is_none());
+        let continuing: Vec<PlanSubscription> = continuing
+            .map(|one| PlanSubscription {
+                since: until,
+                monthly: plan_fee(common, tenant, &one.plan).1,
+                ..one.clone()
+            })
+            .collect();
+        let fees = self.close_meters(common, tenant, until);
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
+        (account.subscriptions, account.free_s) = (continuing, 0);
+        if account.closed_months.len() < CLOSED_MAX {
+            let early_usage = account.early_usage.take();
+            account.closed_months.push(ClosedMonth { from, until, subscriptions: had, fees, early_usage });
+        }
+    }
+
+    pub(super) fn take_closed_month(
+        &mut self,
+        tenant: TenantId,
+        until: ClusterTime,
+    ) -> Result<ClosedMonth, Refusal> {
+        let none = || Refusal::NoSuch(format!("month of tenant {tenant} that waits for its invoice"));
+        let account = self.accounts.get_mut(&tenant).ok_or_else(none)?;
+        let at = account.closed_months.iter().position(|month| month.until == until).ok_or_else(none)?;
+        Ok(account.closed_months.remove(at))
     }
 }
 
@@ -314,7 +328,10 @@ mod tests {
         };
         run(&mut state, propose(1, 70, Command::PostEntry { tenant: ACME, entry: adjust }));
         assert_eq!(
-            (state.available_credit(ACME), state.free_seconds_left(ACME, crate::NumberClass::International)),
+            (
+                state.available_credit(ACME),
+                state.billing.free_seconds_left(&state.common, ACME, crate::NumberClass::International)
+            ),
             (Money(0), 60)
         );
         let talk = |state: &mut State, id: u64, paid_s, seconds: Option<u64>| {
@@ -334,7 +351,10 @@ mod tests {
         assert_eq!(talk(&mut state, 10, 61, Some(1)), Err(Refusal::NoCredit));
         assert_eq!(talk(&mut state, 11, 60, None), Ok(None), "an unanswered call has no cost");
         assert_eq!(talk(&mut state, 12, 60, Some(45)), Ok(Some(Money(0))));
-        assert_eq!(state.free_seconds_left(ACME, crate::NumberClass::International), 15);
+        assert_eq!(
+            state.billing.free_seconds_left(&state.common, ACME, crate::NumberClass::International),
+            15
+        );
         assert_eq!(talk(&mut state, 13, 16, Some(1)), Err(Refusal::NoCredit));
         assert_eq!(talk(&mut state, 14, 15, Some(15)), Ok(Some(Money(0))));
         assert_eq!(state.billing.accounts[&ACME].balance, Money(0));

@@ -6,8 +6,8 @@
 use tandem_encoding::Record;
 
 use crate::apply::{ApplyStep, Publication};
-use crate::billing::EntryKind;
 use crate::billing::money::Money;
+use crate::billing::{Billing, EntryKind};
 use crate::bounds::{ACTION_MAX, DAY_MS, check_non_blank_len, invalid};
 use crate::commerce::CommerceEvent;
 use crate::config::{Common, Invoice, Kind, Reference};
@@ -67,37 +67,15 @@ pub struct InvoiceFiles {
 const REOPENED_MS: u64 = 400 * DAY_MS;
 
 impl State {
-    /// A tenant's unpaid invoices by number, oldest first.
-    pub fn receivables_of(&self, tenant: TenantId) -> impl Iterator<Item = (&str, &Receivable)> {
-        let rows = self.billing.receivables.range((tenant, String::new())..);
-        rows.take_while(move |((of, _), _)| *of == tenant).map(|((_, number), one)| (number.as_str(), one))
-    }
-
-    /// The amount that would be unpaid if a month were invoiced now with this total.
-    pub fn amount_due(&self, tenant: TenantId, booked: Money, total: Money) -> Money {
-        self.debt(tenant, total.minus(booked)).min(total).max(Money(0))
-    }
-
-    /// The amount that the tenant owes after a further debit, without the calls of the running month.
-    fn debt(&self, tenant: TenantId, debit: Money) -> Money {
-        let Some(account) = self.billing.accounts.get(&tenant) else { return Money(0) };
-        let currency = self.tenant(tenant).map_or("", |config| &config.currency);
-        debit.minus(account.balance).minus(account.month.spent).max(Money(0)).rounded_up(currency)
-    }
-
-    fn total_open(&self, tenant: TenantId) -> Money {
-        self.receivables_of(tenant).map(|(_, one)| one.open).sum()
-    }
-
     /// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
     pub(crate) fn bill_month(&mut self, step: &mut ApplyStep<'_>, bill: &MonthBill) -> Result<(), Refusal> {
-        let (tenant, month) = (bill.tenant, self.take_closed_month(bill.tenant, bill.until)?);
+        let (tenant, month) = (bill.tenant, self.billing.take_closed_month(bill.tenant, bill.until)?);
         let reason = bill.files.as_ref().map_or("plans".into(), |files| format!("invoice {}", files.number));
         let exact = bill.booked.plus(month.cost()).plus(bill.added_tax);
         let rounding = bill.total.map_or(Money(0), |total| total.minus(exact));
         let debits = [(EntryKind::Invoice, month.cost()), (EntryKind::Tax, bill.added_tax)];
         for (kind, debit) in debits.into_iter().chain([(EntryKind::Rounding, rounding)]) {
-            self.book(step, tenant, kind, debit.negated(), &reason);
+            self.billing.book(&self.common, step, tenant, kind, debit.negated(), &reason);
         }
         let Some((files, total)) = bill.files.as_ref().zip(bill.total) else { return Ok(()) };
         let invoice = Invoice { tenant, from: month.from, until: month.until, total, ..Invoice::default() };
@@ -106,14 +84,9 @@ impl State {
             let unpaid = Receivable { open: total, due: files.due, attempts: 0 };
             self.billing.receivables.insert((tenant, files.number.clone()), unpaid);
         }
-        self.take_back_early_settlements(tenant, files.due);
-        self.settle_invoices(step, tenant, "", self.covered(tenant));
+        self.billing.take_back_early_settlements(&self.common, tenant, files.due);
+        self.settle_invoices(step, tenant, "", self.billing.covered(&self.common, tenant));
         Ok(())
-    }
-
-    /// The part of the unpaid invoices that the balance covers.
-    fn covered(&self, tenant: TenantId) -> Money {
-        self.total_open(tenant).minus(self.debt(tenant, Money(0))).max(Money(0))
     }
 
     /// Uses a credit that is also a line of the next invoice: a refund of a call or a fee, or a re-rating.
@@ -121,25 +94,10 @@ impl State {
         if self.apply_version < 4 {
             return;
         }
-        let covered = self.covered(tenant);
+        let covered = self.billing.covered(&self.common, tenant);
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
         account.settled_early = account.settled_early.plus(covered);
         self.use_credit(step, tenant, "", covered);
-    }
-
-    /// A refund must not count twice. If it has settled an earlier invoice and now reduces the new one, the earlier
-    /// invoice is unpaid again as far as the balance does not cover it.
-    fn take_back_early_settlements(&mut self, tenant: TenantId, due: ClusterTime) {
-        let early = self.billing.accounts.get(&tenant).map_or(Money(0), |account| account.settled_early);
-        if early.is_zero() {
-            return;
-        }
-        let before = self.total_open(tenant);
-        self.reopen(tenant, early, Receivable { open: Money(0), due, attempts: 0 });
-        let reopened = self.total_open(tenant).minus(before);
-        if let Some(account) = self.billing.accounts.get_mut(&tenant) {
-            account.settled_early = early.minus(reopened);
-        }
     }
 
     /// Issues a credit note for a part or all of an invoice, and credits the amount.
@@ -153,7 +111,7 @@ impl State {
         check_non_blank_len("reason", reason, ACTION_MAX)?;
         let known = self.find::<Invoice>(TenantId::PROVIDER, invoice);
         let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
-        self.account_of(known.tenant)?;
+        self.billing.account_of(&self.common, known.tenant)?;
         let left = known.total.rounded(&known.currency).minus(self.credited(invoice)).max(Money(0));
         if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
             let why = format!("must be a payable amount above zero, and at most {left} {}", known.currency);
@@ -161,7 +119,8 @@ impl State {
         }
         let (tenant, corrects) = (known.tenant, invoice.to_owned());
         self.store_invoice(step, files, Invoice { total: amount.negated(), corrects, due: None, ..known })?;
-        self.book(
+        self.billing.book(
+            &self.common,
             step,
             tenant,
             EntryKind::CreditNote,
@@ -201,7 +160,7 @@ impl State {
         amount: Money,
     ) {
         let mut unpaid: Vec<_> =
-            self.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
+            self.billing.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
         unpaid.sort_by_key(|(number, _)| number != first);
         let mut left = amount;
         for (number, one) in unpaid {
@@ -217,34 +176,6 @@ impl State {
             }
         }
         self.update_dunning(step, tenant);
-    }
-
-    /// Reopens the latest invoices after a payment was reversed, unless the balance still covers them.
-    pub(crate) fn reopen_invoices(&mut self, tenant: TenantId, reversed: Money) {
-        // A payment that was taken back is not collected again automatically.
-        self.reopen(tenant, reversed, Receivable { open: Money(0), due: self.time, attempts: u32::MAX });
-    }
-
-    /// Reopens up to `most` of the latest invoices. A paid one gets the attempts of `terms`, and no earlier due time.
-    fn reopen(&mut self, tenant: TenantId, most: Money, terms: Receivable) {
-        let mut left = most.min(self.debt(tenant, Money(0)).minus(self.total_open(tenant)));
-        let latest = self.config().invoices.values().rev();
-        let recent = latest.take_while(|invoice| self.time.since_ms(invoice.made) < REOPENED_MS);
-        let mut reopened = Vec::new();
-        for invoice in recent.filter(|invoice| invoice.tenant == tenant) {
-            if left <= Money(0) {
-                break;
-            }
-            let (key, Some(due)) = ((tenant, invoice.number.clone()), invoice.due) else { continue };
-            let fresh = Receivable { due: due.max(terms.due), ..terms };
-            let known = self.billing.receivables.get(&key).copied().unwrap_or(fresh);
-            let more = invoice.total.minus(self.credited(&invoice.number)).minus(known.open).min(left);
-            if more > Money(0) {
-                left = left.minus(more);
-                reopened.push((key, Receivable { open: known.open.plus(more), ..known }));
-            }
-        }
-        self.billing.receivables.extend(reopened);
     }
 }
 
@@ -270,5 +201,82 @@ impl Common {
         let later = self.config().invoices.values().rev().take_while(|one| one.made >= at);
         let mut own = later.filter(|one| one.tenant == tenant && (one.from..one.until).contains(&at));
         own.any(|one| one.total > Money(0) && self.credited(&one.number) >= one.total.rounded(&one.currency))
+    }
+}
+
+impl Billing {
+    /// A tenant's unpaid invoices by number, oldest first.
+    pub fn receivables_of(&self, tenant: TenantId) -> impl Iterator<Item = (&str, &Receivable)> {
+        let rows = self.receivables.range((tenant, String::new())..);
+        rows.take_while(move |((of, _), _)| *of == tenant).map(|((_, number), one)| (number.as_str(), one))
+    }
+
+    /// The amount that would be unpaid if a month were invoiced now with this total.
+    pub fn amount_due(&self, common: &Common, tenant: TenantId, booked: Money, total: Money) -> Money {
+        self.debt(common, tenant, total.minus(booked)).min(total).max(Money(0))
+    }
+
+    /// The amount that the tenant owes after a further debit, without the calls of the running month.
+    fn debt(&self, common: &Common, tenant: TenantId, debit: Money) -> Money {
+        let Some(account) = self.accounts.get(&tenant) else { return Money(0) };
+        let currency = common.tenant(tenant).map_or("", |config| &config.currency);
+        debit.minus(account.balance).minus(account.month.spent).max(Money(0)).rounded_up(currency)
+    }
+
+    fn total_open(&self, tenant: TenantId) -> Money {
+        self.receivables_of(tenant).map(|(_, one)| one.open).sum()
+    }
+
+    /// The part of the unpaid invoices that the balance covers.
+    fn covered(&self, common: &Common, tenant: TenantId) -> Money {
+        self.total_open(tenant).minus(self.debt(common, tenant, Money(0))).max(Money(0))
+    }
+
+    /// A refund must not count twice. If it has settled an earlier invoice and now reduces the new one, the earlier
+    /// invoice is unpaid again as far as the balance does not cover it.
+    fn take_back_early_settlements(&mut self, common: &Common, tenant: TenantId, due: ClusterTime) {
+        let early = self.accounts.get(&tenant).map_or(Money(0), |account| account.settled_early);
+        if early.is_zero() {
+            return;
+        }
+        let before = self.total_open(tenant);
+        self.reopen(common, tenant, early, Receivable { open: Money(0), due, attempts: 0 });
+        let reopened = self.total_open(tenant).minus(before);
+        if let Some(account) = self.accounts.get_mut(&tenant) {
+            account.settled_early = early.minus(reopened);
+        }
+    }
+
+    /// Reopens the latest invoices after a payment was reversed, unless the balance still covers them.
+    pub(crate) fn reopen_invoices(&mut self, common: &Common, tenant: TenantId, reversed: Money) {
+        // A payment that was taken back is not collected again automatically.
+        self.reopen(
+            common,
+            tenant,
+            reversed,
+            Receivable { open: Money(0), due: common.time, attempts: u32::MAX },
+        );
+    }
+
+    /// Reopens up to `most` of the latest invoices. A paid one gets the attempts of `terms`, and no earlier due time.
+    fn reopen(&mut self, common: &Common, tenant: TenantId, most: Money, terms: Receivable) {
+        let mut left = most.min(self.debt(common, tenant, Money(0)).minus(self.total_open(tenant)));
+        let latest = common.config().invoices.values().rev();
+        let recent = latest.take_while(|invoice| common.time.since_ms(invoice.made) < REOPENED_MS);
+        let mut reopened = Vec::new();
+        for invoice in recent.filter(|invoice| invoice.tenant == tenant) {
+            if left <= Money(0) {
+                break;
+            }
+            let (key, Some(due)) = ((tenant, invoice.number.clone()), invoice.due) else { continue };
+            let fresh = Receivable { due: due.max(terms.due), ..terms };
+            let known = self.receivables.get(&key).copied().unwrap_or(fresh);
+            let more = invoice.total.minus(common.credited(&invoice.number)).minus(known.open).min(left);
+            if more > Money(0) {
+                left = left.minus(more);
+                reopened.push((key, Receivable { open: known.open.plus(more), ..known }));
+            }
+        }
+        self.receivables.extend(reopened);
     }
 }

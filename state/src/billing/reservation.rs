@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::{
-    Account, Charge, EntryKind, Exposure, NewEntry, Period, ResellerCharge, Spend, WHOLE_TENANT,
+    Account, Billing, Charge, EntryKind, Exposure, NewEntry, Period, ResellerCharge, Spend, WHOLE_TENANT,
 };
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, Cdr, Initiator};
@@ -26,8 +26,12 @@ impl State {
     pub fn spendable(&self, tenant: TenantId, caller: &str) -> Money {
         let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
         let Some(terms) = terms else { return Money(i64::MAX) };
-        let all =
-            self.tenant_budgets(tenant, terms).into_iter().chain([self.caller_budget(tenant, terms, caller)]);
+        let all = self.tenant_budgets(tenant, terms).into_iter().chain([self.billing.caller_budget(
+            &self.common,
+            tenant,
+            terms,
+            caller,
+        )]);
         all.map(|(left, _)| left).min().unwrap_or_default().max(Money(0))
     }
 
@@ -41,7 +45,8 @@ impl State {
     ) -> Option<Refusal> {
         let cost = |charge: &Charge, paid_s| charge.price(now, paid_s).unwrap_or(Money(i64::MAX));
         let own = self.tenant(tenant)?.account.as_deref()?;
-        let (caller, all) = (self.caller_budget(tenant, own, caller), self.tenant_budgets(tenant, own));
+        let (caller, all) =
+            (self.billing.caller_budget(&self.common, tenant, own, caller), self.tenant_budgets(tenant, own));
         let own = std::iter::once(caller).chain(all).map(|purse| (cost(charge, charge.paid_s), purse));
         let above = charge.reseller_charges().flat_map(|level| {
             let terms =
@@ -60,31 +65,13 @@ impl State {
         caller: &str,
         cost: Money,
     ) -> Result<(), Refusal> {
-        let mut all =
-            self.tenant_budgets(tenant, terms).into_iter().chain([self.caller_budget(tenant, terms, caller)]);
+        let mut all = self.tenant_budgets(tenant, terms).into_iter().chain([self.billing.caller_budget(
+            &self.common,
+            tenant,
+            terms,
+            caller,
+        )]);
         all.try_for_each(|purse| check_budget(cost, purse))
-    }
-
-    /// Counts a cost, or a refund, towards the spend limits. The refund of an earlier day's cost leaves today's as is.
-    pub(crate) fn count_spending(
-        &mut self,
-        tenant: TenantId,
-        caller: &str,
-        cost: Money,
-        incurred: ClusterTime,
-    ) {
-        let now = self.time;
-        let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
-        account.month.spent = account.month.spent.plus(cost);
-        if cost < Money(0) && account.day.ends.since_ms(incurred) > crate::bounds::DAY_MS {
-            return;
-        }
-        account.day.spent = account.day.spent.plus(cost);
-        if caller != WHOLE_TENANT {
-            let counters = account.caller_mut(caller, Initiator::Payer, now);
-            counters.spent = counters.spent.plus(cost);
-        }
-        self.add_provider_spend(tenant, cost);
     }
 
     /// A tenant's available credit: its balance plus its credit limit, less reservations for calls and orders.
@@ -105,7 +92,7 @@ impl State {
         let (day, month) = (spent(|account| account.day), spent(|account| account.month));
         let SpendLimits { daily, monthly, .. } = terms.spend_limits;
         let daily = daily.into_iter().chain(self.customer(tenant).probation.map(|one| one.daily_spend)).min();
-        let [today, this_month] = self.spend_cap_budgets(tenant);
+        let [today, this_month] = self.billing.spend_cap_budgets(&self.common, tenant);
         [
             (self.available_credit(tenant), Refusal::NoCredit),
             (left(daily, day, reserved), Refusal::SpendLimit("daily".to_owned())),
@@ -113,63 +100,6 @@ impl State {
             (today, Refusal::SpendLimit(format!("daily, {SPEND_CAP_SUFFIX}"))),
             (this_month, Refusal::SpendLimit(format!("monthly, {SPEND_CAP_SUFFIX}"))),
         ]
-    }
-
-    /// The amounts left under the provider's spend cap, today and this month. The cap applies only to tenants without a
-    /// reseller.
-    fn spend_cap_budgets(&self, tenant: TenantId) -> [Money; 2] {
-        let everything = [Money(i64::MAX); 2];
-        let Some(config) = self.tenant(tenant).filter(|config| config.reseller.is_empty()) else {
-            return everything;
-        };
-        let Some(cap) = self.find::<SpendCap>(TenantId::PROVIDER, &config.currency) else {
-            return everything;
-        };
-        let pays = |id: &TenantId| {
-            let other = self.tenant(*id);
-            other.is_some_and(|other| other.reseller.is_empty() && other.currency == config.currency)
-        };
-        let used = self.billing.reserved.iter().filter(|(_, usage)| usage.credit != Money(0));
-        let reserved = used.filter(|(id, _)| pays(id)).map(|(_, usage)| usage.credit.0);
-        let reserved = Money(reserved.fold(0, i64::saturating_add));
-        let spent =
-            self.billing.provider_spend.get(&config.currency).copied().unwrap_or_default().at(self.time);
-        [left(cap.daily, Some(spent.today), reserved), left(cap.monthly, Some(spent.this_month), reserved)]
-    }
-
-    /// The amount left under the provider's spend cap; `None` if no cap applies to the tenant.
-    pub fn spend_cap_left(&self, tenant: TenantId) -> Option<Money> {
-        self.spend_cap_budgets(tenant).into_iter().min().filter(|left| *left < Money(i64::MAX))
-    }
-
-    /// Counts a call's cost towards the provider's spend cap, unless the tenant pays a reseller.
-    fn add_provider_spend(&mut self, tenant: TenantId, cost: Money) {
-        let Some(config) = self.tenant(tenant).filter(|config| config.reseller.is_empty()) else { return };
-        let currency = config.currency.clone();
-        let spent = self.billing.provider_spend.get(&currency).copied().unwrap_or_default().at(self.time);
-        let more = |sum: Money| Money(sum.0.saturating_add(cost.0));
-        let spent = Spend { today: more(spent.today), this_month: more(spent.this_month), ..spent };
-        self.billing.provider_spend.insert(currency, spent);
-    }
-
-    /// The amount left under one number's daily limit, with the refusal for exceeding it.
-    fn caller_budget(&self, tenant: TenantId, terms: &AccountSettings, caller: &str) -> (Money, Refusal) {
-        let Some(limit) = terms.spend_limits.extension_daily.filter(|_| caller != WHOLE_TENANT) else {
-            return (Money(i64::MAX), Refusal::NoCredit);
-        };
-        let left = [Initiator::Payer, Initiator::Other].into_iter().fold(limit, |limit, initiator| {
-            let spent = self
-                .billing
-                .accounts
-                .get(&tenant)
-                .map(|account| account.caller(caller, initiator, self.time).spent);
-            left(Some(limit), spent, self.exposure(tenant, caller, initiator).reserved)
-        });
-        (left, Refusal::SpendLimit(format!("daily (extension {caller})")))
-    }
-
-    pub(crate) fn exposure(&self, tenant: TenantId, payer: &str, initiator: Initiator) -> Exposure {
-        self.billing.reservations.get(&(tenant, payer.to_owned(), initiator)).copied().unwrap_or_default()
     }
 
     /// Checks that the tenant may make the call's new attempts, and can pay for the additional reservation. Also
@@ -211,14 +141,14 @@ impl State {
         // A tenant whose account was removed must still pay for the attempts that it began.
         let none = AccountSettings::default();
         let terms = terms.unwrap_or(&none);
-        self.allocate_free_minutes(former, call);
-        self.check_forwarded_fraud_limits(former, call)?;
+        self.billing.allocate_free_minutes(&self.common, former, call);
+        self.billing.check_forwarded_fraud_limits(&self.common, former, call)?;
         let more = exposure_change_by_payer(Some(former), call);
         for (payer, more) in more.iter().filter(|(_, more)| more.reserved > Money(0) || more.calls > 0) {
-            if self.fraud_block(tenant, payer).is_some() {
+            if self.billing.fraud_block(tenant, payer).is_some() {
                 return Err(Refusal::ExtensionBlocked((*payer).to_owned()));
             }
-            check_budget(more.reserved, self.caller_budget(tenant, terms, payer))?;
+            check_budget(more.reserved, self.billing.caller_budget(&self.common, tenant, terms, payer))?;
         }
         let more = more.values().fold(Money(0), |sum, more| Money(sum.0.saturating_add(more.reserved.0)));
         if more > Money(0) {
@@ -243,12 +173,98 @@ impl State {
         }
         Ok(())
     }
+}
+
+impl Billing {
+    /// Counts a cost, or a refund, towards the spend limits. The refund of an earlier day's cost leaves today's as is.
+    pub(crate) fn count_spending(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        caller: &str,
+        cost: Money,
+        incurred: ClusterTime,
+    ) {
+        let now = common.time;
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
+        account.month.spent = account.month.spent.plus(cost);
+        if cost < Money(0) && account.day.ends.since_ms(incurred) > crate::bounds::DAY_MS {
+            return;
+        }
+        account.day.spent = account.day.spent.plus(cost);
+        if caller != WHOLE_TENANT {
+            let counters = account.caller_mut(caller, Initiator::Payer, now);
+            counters.spent = counters.spent.plus(cost);
+        }
+        self.add_provider_spend(common, tenant, cost);
+    }
+
+    /// The amounts left under the provider's spend cap, today and this month. The cap applies only to tenants without a
+    /// reseller.
+    fn spend_cap_budgets(&self, common: &Common, tenant: TenantId) -> [Money; 2] {
+        let everything = [Money(i64::MAX); 2];
+        let Some(config) = common.tenant(tenant).filter(|config| config.reseller.is_empty()) else {
+            return everything;
+        };
+        let Some(cap) = common.find::<SpendCap>(TenantId::PROVIDER, &config.currency) else {
+            return everything;
+        };
+        let pays = |id: &TenantId| {
+            let other = common.tenant(*id);
+            other.is_some_and(|other| other.reseller.is_empty() && other.currency == config.currency)
+        };
+        let used = self.reserved.iter().filter(|(_, usage)| usage.credit != Money(0));
+        let reserved = used.filter(|(id, _)| pays(id)).map(|(_, usage)| usage.credit.0);
+        let reserved = Money(reserved.fold(0, i64::saturating_add));
+        let spent = self.provider_spend.get(&config.currency).copied().unwrap_or_default().at(common.time);
+        [left(cap.daily, Some(spent.today), reserved), left(cap.monthly, Some(spent.this_month), reserved)]
+    }
+
+    /// The amount left under the provider's spend cap; `None` if no cap applies to the tenant.
+    pub fn spend_cap_left(&self, common: &Common, tenant: TenantId) -> Option<Money> {
+        self.spend_cap_budgets(common, tenant).into_iter().min().filter(|left| *left < Money(i64::MAX))
+    }
+
+    /// Counts a call's cost towards the provider's spend cap, unless the tenant pays a reseller.
+    fn add_provider_spend(&mut self, common: &Common, tenant: TenantId, cost: Money) {
+        let Some(config) = common.tenant(tenant).filter(|config| config.reseller.is_empty()) else { return };
+        let currency = config.currency.clone();
+        let spent = self.provider_spend.get(&currency).copied().unwrap_or_default().at(common.time);
+        let more = |sum: Money| Money(sum.0.saturating_add(cost.0));
+        let spent = Spend { today: more(spent.today), this_month: more(spent.this_month), ..spent };
+        self.provider_spend.insert(currency, spent);
+    }
+
+    /// The amount left under one number's daily limit, with the refusal for exceeding it.
+    fn caller_budget(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        terms: &AccountSettings,
+        caller: &str,
+    ) -> (Money, Refusal) {
+        let Some(limit) = terms.spend_limits.extension_daily.filter(|_| caller != WHOLE_TENANT) else {
+            return (Money(i64::MAX), Refusal::NoCredit);
+        };
+        let left = [Initiator::Payer, Initiator::Other].into_iter().fold(limit, |limit, initiator| {
+            let spent = self
+                .accounts
+                .get(&tenant)
+                .map(|account| account.caller(caller, initiator, common.time).spent);
+            left(Some(limit), spent, self.exposure(tenant, caller, initiator).reserved)
+        });
+        (left, Refusal::SpendLimit(format!("daily (extension {caller})")))
+    }
+
+    pub(crate) fn exposure(&self, tenant: TenantId, payer: &str, initiator: Initiator) -> Exposure {
+        self.reservations.get(&(tenant, payer.to_owned(), initiator)).copied().unwrap_or_default()
+    }
 
     /// Allocates the remaining free minutes to open attempts, up to each one's paid duration.
-    fn allocate_free_minutes(&self, former: &Call, call: &mut Call) {
-        let Some(plan) = self.free_plan(call.tenant) else { return };
-        let used = self.billing.accounts.get(&call.tenant).map_or(0, |account| account.free_s);
-        let reserved = self.billing.reserved_by(call.tenant).free_s;
+    fn allocate_free_minutes(&self, common: &Common, former: &Call, call: &mut Call) {
+        let Some(plan) = common.free_plan(call.tenant) else { return };
+        let used = self.accounts.get(&call.tenant).map_or(0, |account| account.free_s);
+        let reserved = self.reserved_by(call.tenant).free_s;
         let mut left = (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved));
         for attempt in call.attempts.values_mut() {
             let is_open = attempt.end.is_none() || !former.attempts.contains_key(&attempt.number);
@@ -261,9 +277,15 @@ impl State {
     }
 
     /// Debits an attempt's cost. Clears the CDR's cost if the tenant has no account.
-    pub(crate) fn settle(&mut self, step: &mut ApplyStep<'_>, cdr: &mut Cdr, initiator: Initiator) {
-        self.settle_resale(step, cdr);
-        let Some((cost, account)) = cdr.cost.zip(self.billing.accounts.get_mut(&cdr.tenant)) else {
+    pub(crate) fn settle(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        cdr: &mut Cdr,
+        initiator: Initiator,
+    ) {
+        self.settle_resale(common, step, cdr);
+        let Some((cost, account)) = cdr.cost.zip(self.accounts.get_mut(&cdr.tenant)) else {
             cdr.cost = None;
             return;
         };
@@ -280,25 +302,25 @@ impl State {
             add(&mut payer.spent);
             add(&mut payer.hour.spent);
         }
-        self.add_provider_spend(cdr.tenant, cost);
-        self.post_entry(step, cdr.tenant, call_entry(cost, &cdr.id));
+        self.add_provider_spend(common, cdr.tenant, cost);
+        self.post_entry(common, step, cdr.tenant, call_entry(cost, &cdr.id));
     }
 
     /// Debits each reseller at its own rate.
-    fn settle_resale(&mut self, step: &mut ApplyStep<'_>, cdr: &mut Cdr) {
+    fn settle_resale(&mut self, common: &Common, step: &mut ApplyStep<'_>, cdr: &mut Cdr) {
         let Some((charge, answer)) = cdr.charge.as_mut().zip(cdr.answer) else { return };
         let seconds = cdr.billed_s.min(charge.paid_s);
         let mut level = charge.reseller_charge.as_deref_mut();
         while let Some(ResellerCharge { reseller, charge, cost }) = level {
-            let paid = charge.price(answer, seconds).zip(self.billing.accounts.get_mut(reseller));
+            let paid = charge.price(answer, seconds).zip(self.accounts.get_mut(reseller));
             *cost = paid.map(|(paid, account)| {
                 account.day.spent = Money(account.day.spent.0.saturating_add(paid.0));
                 account.month.spent = Money(account.month.spent.0.saturating_add(paid.0));
                 paid
             });
             if let Some(paid) = cost.filter(|paid| *paid > Money(0)) {
-                self.add_provider_spend(*reseller, paid);
-                self.post_entry(step, *reseller, call_entry(paid, &cdr.id));
+                self.add_provider_spend(common, *reseller, paid);
+                self.post_entry(common, step, *reseller, call_entry(paid, &cdr.id));
             }
             level = charge.reseller_charge.as_deref_mut();
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::lifecycle::{call_info, clamp_time};
 use super::scheduler::end_scheduled_call;
 use crate::apply::{ApplyStep, Publication};
-use crate::billing::nearest_second;
+use crate::billing::{Billing, nearest_second};
 use crate::bounds::truncate_party;
 use crate::calls::{
     Attempt, AttemptEnd, Call, CallDirection, Calls, Cause, Cdr, LegDirection, Party, RefusedCall,
@@ -13,6 +13,7 @@ use crate::calls::{
 use crate::config::Common;
 use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::phones::endpoint::endpoints;
 use crate::tables::{FIRST_APPLY_VERSION, State};
@@ -95,7 +96,7 @@ impl State {
             if !attempt.is_stream() {
                 last = cdr.cause;
             }
-            self.settle(step, &mut cdr, call.initiator(call.payer(attempt)));
+            self.billing.settle(&self.common, step, &mut cdr, call.initiator(call.payer(attempt)));
             step.effects.push(Publication::Cdr(Box::new(cdr)));
         }
         step.event(Some(call.tenant), EventKind::CallEnded(call_info(&call), last));
@@ -103,22 +104,33 @@ impl State {
         self.distribute_calls(step, call.tenant);
         u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
     }
+}
+
+impl Calls {
+    /// The trunk on which the call arrived.
+    fn inbound_trunk(&self, call: &Call) -> String {
+        let mut legs = call.legs.iter().filter_map(|leg| self.legs.get(leg));
+        legs.find(|leg| leg.direction == LegDirection::In).map_or_else(String::new, |leg| leg.trunk.clone())
+    }
 
     pub(crate) fn refuse_call(
-        &mut self,
+        &self,
+        common: &Common,
+        billing: &mut Billing,
+        nodes: &Nodes,
         step: &mut ApplyStep<'_>,
         epoch: NodeEpoch,
         refused: &RefusedCall,
     ) -> Outcome {
-        self.nodes.acting_node(step, epoch)?;
-        let tenant = self.tenant(refused.tenant);
+        nodes.acting_node(step, epoch)?;
+        let tenant = common.tenant(refused.tenant);
         let tenant = tenant.ok_or_else(|| Refusal::NoTenant(refused.tenant.to_string()))?;
-        if self.calls.active.contains_key(&refused.id) {
+        if self.active.contains_key(&refused.id) {
             return Err(Refusal::Exists(format!("call {}", refused.id)));
         }
         let cdr = refused_cdr(refused, step, tenant.currency.clone());
         if refused.cause == Cause::ClassNotAllowed {
-            self.count_barred_call(step, refused.tenant, &refused.from.number);
+            billing.count_barred_call(common, step, refused.tenant, &refused.from.number);
         }
         let facts = CallInfo {
             id: cdr.call,
@@ -128,8 +140,8 @@ impl State {
             to: cdr.to.clone(),
             connected: None,
         };
-        let limit_hit = refused.cause == Cause::LimitReached
-            && !self.calls.is_at_calls_limit(&self.common, refused.tenant);
+        let limit_hit =
+            refused.cause == Cause::LimitReached && !self.is_at_calls_limit(common, refused.tenant);
         step.effects.push(Publication::Cdr(Box::new(cdr)));
         let ended = if refused.answer.is_some() { EventKind::CallEnded } else { EventKind::CallRefused };
         step.event(Some(refused.tenant), ended(facts, refused.cause));
@@ -137,14 +149,6 @@ impl State {
             step.event(Some(refused.tenant), EventKind::LimitHit("calls_per_second".to_owned()));
         }
         Ok(Reply::Ended(1))
-    }
-}
-
-impl Calls {
-    /// The trunk on which the call arrived.
-    fn inbound_trunk(&self, call: &Call) -> String {
-        let mut legs = call.legs.iter().filter_map(|leg| self.legs.get(leg));
-        legs.find(|leg| leg.direction == LegDirection::In).map_or_else(String::new, |leg| leg.trunk.clone())
     }
 
     /// Tells the two limits apart. `CreateCall` has already emitted the event for the concurrent call limit. Otherwise

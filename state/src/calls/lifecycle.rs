@@ -148,7 +148,7 @@ impl State {
         if let Some(event) = change.event {
             step.event(Some(call.tenant), event_kind(event, call_info(&call)));
         }
-        self.count_barred_attempts(step, &call);
+        self.billing.count_barred_attempts(&self.common, &self.calls, step, &call);
         self.trunks.record_carrier_responses(&self.common, &self.calls, step, &call);
         // The stored call still has its open attempts, which name the destination of a party in a call flow.
         let parties = self.calls.event_parties(&self.common, id);
@@ -235,8 +235,8 @@ impl State {
         if let Some(event) = event {
             step.event(Some(changed.call.tenant), event_kind(event, call_info(&changed.call)));
         }
-        self.count_calls_for_fraud(step, &changed.call);
-        self.count_barred_attempts(step, &changed.call);
+        self.billing.count_calls_for_fraud(&self.common, &self.calls, step, &changed.call);
+        self.billing.count_barred_attempts(&self.common, &self.calls, step, &changed.call);
         self.trunks.record_carrier_responses(&self.common, &self.calls, step, &changed.call);
         let mut call = changed.call;
         self.queues.sync_queue(&mut self.common, &self.calls, step, &mut call);

@@ -1,32 +1,39 @@
 //! Salvages CDRs that a lost node wrote and this cluster never received.
 
 use crate::apply::{ApplyStep, Publication};
+use crate::billing::Billing;
 use crate::bounds::{invalid, truncate_party};
-use crate::calls::{Cdr, Initiator};
+use crate::calls::{Calls, Cdr, Initiator};
+use crate::config::Common;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
 
-impl State {
+impl Calls {
     /// Archives and bills a salvaged CDR. Refuses it if the call is still active here, because that call writes its own
     /// CDRs.
-    pub(crate) fn salvage(&mut self, step: &mut ApplyStep<'_>, cdr: &Cdr) -> Outcome {
+    pub(crate) fn salvage(
+        &self,
+        common: &Common,
+        billing: &mut Billing,
+        step: &mut ApplyStep<'_>,
+        cdr: &Cdr,
+    ) -> Outcome {
         if cdr.id != format!("{}-{}", cdr.call, cdr.attempt) {
             return Err(invalid("id", "is not that of its call and attempt"));
         }
-        if self.tenant(cdr.tenant).is_none() {
+        if common.tenant(cdr.tenant).is_none() {
             return Err(Refusal::NoTenant(cdr.tenant.to_string()));
         }
         if cdr.currency.len() > CURRENCY_MAX {
             return Err(invalid("currency", "is no ISO 4217 code, such as GBP"));
         }
-        if self.calls.active.contains_key(&cdr.call) {
+        if self.active.contains_key(&cdr.call) {
             return Err(Refusal::Exists(format!("call {}", cdr.call)));
         }
         step.effects.push(Publication::Audit(format!("salvage CDR {}", cdr.id)));
         let mut cdr = Cdr { from: truncate_party(&cdr.from), to: truncate_party(&cdr.to), ..cdr.clone() };
         // The call took place, but this cluster has not billed it.
-        if self.billing.accounts.contains_key(&cdr.tenant) {
-            self.settle(step, &mut cdr, Initiator::Payer);
+        if billing.accounts().contains_key(&cdr.tenant) {
+            billing.settle(common, step, &mut cdr, Initiator::Payer);
         }
         step.effects.push(Publication::Cdr(Box::new(cdr)));
         Ok(Reply::Done)

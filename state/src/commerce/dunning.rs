@@ -118,7 +118,7 @@ impl State {
     /// The steps that should have been taken by `now`.
     pub(crate) fn dunning_at(&self, tenant: TenantId, now: ClusterTime) -> Dunning {
         let now = self.clock.confirmed(now);
-        let overdue = || self.receivables_of(tenant).map(|(_, one)| one).filter(|one| one.due <= now);
+        let overdue = || self.billing.receivables_of(tenant).map(|(_, one)| one).filter(|one| one.due <= now);
         let is_postponed = self.customer(tenant).postponed_until.is_some_and(|until| now < until);
         let oldest = overdue().map(|one| one.due).min().filter(|_| !is_postponed);
         let Some((due, policy)) = oldest.and_then(|due| Some((due, self.dunning_policy(tenant)?))) else {

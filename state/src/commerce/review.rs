@@ -10,7 +10,7 @@ use crate::tables::State;
 impl State {
     /// The tenants for which an [`Action::Review`](super::Action::Review) would change something at `now`.
     pub fn due_reviews(&self, now: ClusterTime) -> Vec<TenantId> {
-        let debtors = self.billing.receivables.keys().map(|(tenant, _)| *tenant);
+        let debtors = self.billing.receivables().keys().map(|(tenant, _)| *tenant);
         let all: BTreeSet<TenantId> = self.commerce.customers.keys().copied().chain(debtors).collect();
         let is_due = |tenant: &TenantId| {
             self.is_probation_over(*tenant, now)

@@ -120,7 +120,7 @@ impl Shop {
     }
 
     fn end_month(&mut self) {
-        self.wait(self.state.billing.accounts[&ACME].month.ends.since_ms(self.state.time));
+        self.wait(self.state.billing.accounts()[&ACME].month.ends.since_ms(self.state.time));
         self.open_month();
     }
 
@@ -131,7 +131,7 @@ impl Shop {
 
     /// Invoices the tenant's monthly fees, due at once. Returns the invoice's number.
     fn invoice(&mut self, tenant: TenantId) -> String {
-        let (month, files) = (&self.state.billing.accounts[&tenant].closed_months[0], self.files());
+        let (month, files) = (&self.state.billing.accounts()[&tenant].closed_months[0], self.files());
         let (until, total, number) = (month.until, Some(month.cost().rounded("GBP")), files.number.clone());
         let bill =
             MonthBill { tenant, until, booked: Money(0), added_tax: Money(0), total, files: Some(files) };
@@ -140,7 +140,7 @@ impl Shop {
     }
 
     fn balance(&self, tenant: TenantId) -> String {
-        self.state.billing.accounts[&tenant].balance.to_string()
+        self.state.billing.accounts()[&tenant].balance.to_string()
     }
 
     fn number_state(&self, number: &str) -> Option<NumberState> {

@@ -146,7 +146,7 @@ impl<'de> Visitor<'de> for Fields {
 /// spent.
 fn with_current_balance(state: &State, id: TenantId, tenant: &Tenant) -> Tenant {
     let mut tenant = tenant.clone();
-    if let Some((terms, account)) = tenant.account.as_mut().zip(state.billing.accounts.get(&id)) {
+    if let Some((terms, account)) = tenant.account.as_mut().zip(state.billing.accounts().get(&id)) {
         terms.balance = account.balance;
     }
     tenant

@@ -113,7 +113,7 @@ impl State {
             names.push(name);
             touched.push(tenant);
         }
-        billed.into_iter().for_each(|tenant| self.sync_meters(tenant));
+        billed.into_iter().for_each(|tenant| self.billing.sync_meters(&self.common, tenant));
         let mut notified = std::collections::BTreeSet::new();
         for id in touched {
             self.distribute_calls(step, id);
@@ -208,8 +208,8 @@ impl State {
         }
         let former = self.put_resource(id, submitted.clone());
         if T::IS_TENANT {
-            self.open_account(step, id);
-            self.sync_plan_subscriptions(step, id);
+            self.billing.open_account(&self.common, step, id);
+            self.billing.sync_plan_subscriptions(&self.common, step, id);
         }
         self.follow_integration(id, T::KIND, submitted.key());
         if T::KIND == Kind::VoicemailMessage && former.is_none() {
@@ -223,7 +223,7 @@ impl State {
             self.numbers.added_at.insert(submitted.key().to_owned(), step.position);
         }
         if T::KIND == Kind::CdrFeed {
-            self.sync_feed_positions();
+            self.billing.sync_feed_positions(&self.common, &self.archive);
         }
         if former.as_ref().is_some_and(|former| former.ends_registrations(Some(submitted))) {
             drop_bindings(
@@ -269,7 +269,7 @@ impl State {
         }
         self.follow_integration(id, T::KIND, key);
         match T::KIND {
-            Kind::CdrFeed => self.sync_feed_positions(),
+            Kind::CdrFeed => self.billing.sync_feed_positions(&self.common, &self.archive),
             Kind::Trunk => self.trunks.remove_trunk_health(key),
             Kind::Number => drop(self.emergency.addresses.remove(&(id, key.to_owned()))),
             Kind::Extension => drop(self.queues.agents.remove(&(id, key.to_owned()))),

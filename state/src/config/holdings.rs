@@ -38,7 +38,7 @@ impl State {
                 return billed.extend(users.filter_map(|by| self.index.by_name.get(&by.key)));
             }
             HoldingChange::Tenant(Some(former)) if self.reseller(tenant) != Some(former) => {
-                self.stop_meters(former, tenant);
+                self.billing.stop_meters(&self.common, former, tenant);
             }
             HoldingChange::NumberPut(number) => self.number_assigned(tenant, &number),
             HoldingChange::NumberRemoved(number) => {

@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use super::{Digest, RetainedData};
 use crate::apply::ApplyStep;
 use crate::archive::{ArchivePayload, ArchiveRecord, Stream, StreamHead};
+use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, invalid};
 use crate::calls::Cdr;
@@ -77,7 +78,7 @@ impl State {
     /// webhook still needs it.
     pub fn expiry_test(&self, stream: Stream) -> impl Fn(&ArchiveRecord) -> bool {
         let keep_ms = stream_retention_ms(&self.common, stream).unwrap_or(u64::MAX);
-        let unfed = self.first_unfed_cdr();
+        let unfed = first_unfed_cdr(&self.common, &self.billing);
         let unlogged = self.crms.cursors.values().map(|cursor| cursor.next).min();
         let delivered = self.webhooks.backlogs.values().map(|backlog| backlog.after).min();
         move |record: &ArchiveRecord| {
@@ -86,32 +87,13 @@ impl State {
             let is_needed = match &record.payload {
                 ArchivePayload::Cdr(cdr) => {
                     let awaits_crm = !is_overdue && unlogged.is_some_and(|next| record.seq >= next);
-                    record.seq >= unfed || awaits_crm || self.awaits_invoice(cdr)
+                    record.seq >= unfed || awaits_crm || awaits_invoice(&self.common, &self.billing, cdr)
                 }
                 ArchivePayload::Event(event) => !is_overdue && delivered.is_some_and(|last| event.id > last),
                 _ => false,
             };
             age_ms > keep_ms && !is_needed
         }
-    }
-
-    /// The lowest position of the feeds that the leader delivers.
-    fn first_unfed_cdr(&self) -> u64 {
-        let delivered = self.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.writes_files());
-        delivered
-            .filter_map(|feed| self.billing.feed_positions.get(&feed.name).copied())
-            .min()
-            .unwrap_or(u64::MAX)
-    }
-
-    fn awaits_invoice(&self, cdr: &Cdr) -> bool {
-        let is_open = |payer: TenantId| {
-            let account = self.billing.accounts.get(&payer).filter(|_| self.tenant(payer).is_some());
-            account.is_some_and(|own| {
-                cdr.start >= own.closed_months.first().map_or(own.month_start, |one| one.from)
-            })
-        };
-        cdr.payers().any(|(payer, cost)| cost.is_some() && is_open(payer))
     }
 
     pub(super) fn expire_records(&mut self, step: &ApplyStep<'_>, expiry: &Expiry) -> Outcome {
@@ -124,7 +106,7 @@ impl State {
         }
         let is_old = stream_retention_ms(&self.common, *stream)
             .is_some_and(|keep| step.now.since_ms(floor.until) > keep);
-        if !is_old || (*stream == Stream::Cdrs && first > self.first_unfed_cdr()) {
+        if !is_old || (*stream == Stream::Cdrs && first > first_unfed_cdr(&self.common, &self.billing)) {
             return Err(invalid("floor", "includes records that must be kept"));
         }
         self.privacy.streams.entry(*stream).or_default().floor = *floor;
@@ -140,7 +122,7 @@ impl State {
 
     /// Moves the starts of file feeds, and the cursors of CRMs whose grace has ended, to the floor.
     fn skip_expired_cdrs(&mut self, first: u64) {
-        let feeds = self.billing.feed_positions.iter().map(|(name, next)| (name.clone(), first.max(*next)));
+        let feeds = self.billing.feed_positions().iter().map(|(name, next)| (name.clone(), first.max(*next)));
         self.billing.feed_positions = feeds.collect();
         for ((tenant, crm), cursor) in &self.crms.cursors.clone() {
             if cursor.next < first {
@@ -152,4 +134,19 @@ impl State {
 
 fn stream_retention_ms(common: &Common, stream: Stream) -> Option<u64> {
     common.retention_ms(RetainedData::ALL.into_iter().find(|data| data.stream() == Some(stream))?)
+}
+
+/// The lowest position of the feeds that the leader delivers.
+fn first_unfed_cdr(common: &Common, billing: &Billing) -> u64 {
+    let delivered = common.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.writes_files());
+    delivered.filter_map(|feed| billing.feed_positions().get(&feed.name).copied()).min().unwrap_or(u64::MAX)
+}
+
+fn awaits_invoice(common: &Common, billing: &Billing, cdr: &Cdr) -> bool {
+    let is_open = |payer: TenantId| {
+        let account = billing.accounts().get(&payer).filter(|_| common.tenant(payer).is_some());
+        account
+            .is_some_and(|own| cdr.start >= own.closed_months.first().map_or(own.month_start, |one| one.from))
+    };
+    cdr.payers().any(|(payer, cost)| cost.is_some() && is_open(payer))
 }

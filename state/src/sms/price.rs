@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 use super::OutboundSms;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
-use crate::billing::{EntryKind, WHOLE_TENANT};
+use crate::billing::{Billing, EntryKind, WHOLE_TENANT};
 use crate::bounds::{RATES_MAX, excerpt, invalid};
 use crate::config::{Common, Rate, RateDeck, ValidationError, check_e164};
 use crate::ids::TenantId;
@@ -71,32 +71,6 @@ impl State {
         }
         Ok(charges)
     }
-
-    pub(super) fn charge_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms) {
-        let parts = if sms.parts == 1 { "1 part".to_owned() } else { format!("{} parts", sms.parts) };
-        let reason = format!("SMS {}-{}, {parts}", id.thread, id.number);
-        for &(payer, cost) in &sms.charges {
-            self.count_spending(payer, sms.spender(payer), cost, sms.created);
-            self.book(step, payer, EntryKind::Sms, cost.negated(), &reason);
-        }
-    }
-
-    /// Refunds a failed message. Returns the negative charges.
-    pub(super) fn refund_sms(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: MessageId,
-        sms: &OutboundSms,
-    ) -> Vec<(TenantId, Money)> {
-        let reason = format!("SMS {}-{} failed", id.thread, id.number);
-        let paid = sms.charges.iter().filter(|(payer, _)| self.billing.accounts.contains_key(payer));
-        let refunds: Vec<(TenantId, Money)> = paid.map(|(payer, cost)| (*payer, cost.negated())).collect();
-        for &(payer, cost) in &refunds {
-            self.count_spending(payer, sms.spender(payer), cost, sms.created);
-            self.book(step, payer, EntryKind::Sms, cost.negated(), &reason);
-        }
-        refunds
-    }
 }
 
 impl Common {
@@ -110,6 +84,39 @@ impl Common {
         let both = marked_up.into_iter().chain(best_rate(deck, number));
         both.max_by_key(|(length, _)| *length).map(|(_, price)| price)
     }
+}
+
+pub(super) fn charge_sms(
+    common: &Common,
+    billing: &mut Billing,
+    step: &mut ApplyStep<'_>,
+    id: MessageId,
+    sms: &OutboundSms,
+) {
+    let parts = if sms.parts == 1 { "1 part".to_owned() } else { format!("{} parts", sms.parts) };
+    let reason = format!("SMS {}-{}, {parts}", id.thread, id.number);
+    for &(payer, cost) in &sms.charges {
+        billing.count_spending(common, payer, sms.spender(payer), cost, sms.created);
+        billing.book(common, step, payer, EntryKind::Sms, cost.negated(), &reason);
+    }
+}
+
+/// Refunds a failed message. Returns the negative charges.
+pub(super) fn refund_sms(
+    common: &Common,
+    billing: &mut Billing,
+    step: &mut ApplyStep<'_>,
+    id: MessageId,
+    sms: &OutboundSms,
+) -> Vec<(TenantId, Money)> {
+    let reason = format!("SMS {}-{} failed", id.thread, id.number);
+    let paid = sms.charges.iter().filter(|(payer, _)| billing.accounts().contains_key(payer));
+    let refunds: Vec<(TenantId, Money)> = paid.map(|(payer, cost)| (*payer, cost.negated())).collect();
+    for &(payer, cost) in &refunds {
+        billing.count_spending(common, payer, sms.spender(payer), cost, sms.created);
+        billing.book(common, step, payer, EntryKind::Sms, cost.negated(), &reason);
+    }
+    refunds
 }
 
 impl OutboundSms {

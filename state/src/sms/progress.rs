@@ -2,6 +2,7 @@
 
 use tandem_encoding::Record;
 
+use super::price::refund_sms;
 use super::{FIRST_ID, OutboundSms, ROWS_MAX, Stage, Submission};
 use crate::apply::ApplyStep;
 use crate::bounds::truncate;
@@ -180,7 +181,7 @@ impl State {
 
     pub(super) fn fail_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms, why: &str) {
         self.sms.take(id);
-        let bookings = self.refund_sms(step, id, sms);
+        let bookings = refund_sms(&self.common, &mut self.billing, step, id, sms);
         let details = sms.details(DeliveryState::Failed, truncate(why, ERROR_BYTES_MAX));
         self.publish_sms(step, id, sms, SmsDetails { bookings, ..details });
     }

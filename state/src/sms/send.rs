@@ -1,5 +1,6 @@
 //! Accepts an outbound message: checks its sender, limits and price, and queues it or delivers it within the cluster.
 
+use super::price::charge_sms;
 use super::segments::Segments;
 use super::{
     OutboundSms, PARTS_MAX, PROBATION_PARTS_PER_DAY, QUEUED_PER_TENANT_MAX, ROWS_MAX, SmsEvent, Stage,
@@ -76,7 +77,7 @@ impl State {
         if self.standing(sms.tenant) != Standing::Active {
             return Err(Refusal::Suspended);
         }
-        if self.fraud_block(sms.tenant, &sms.extension).is_some() {
+        if self.billing.fraud_block(sms.tenant, &sms.extension).is_some() {
             return Err(Refusal::ExtensionBlocked(sms.extension.clone()));
         }
         let config = self.known_tenant(sms.tenant)?;
@@ -156,7 +157,7 @@ impl State {
             original: None,
         };
         let id = self.post_chat(step, message)?;
-        self.charge_sms(step, id, sms);
+        charge_sms(&self.common, &mut self.billing, step, id, sms);
         sms.announce(step, id, sms.details(delivery, ""));
         Ok(id)
     }

@@ -139,7 +139,7 @@ impl World {
     }
 
     fn balance(&self, tenant: TenantId) -> String {
-        self.state.billing.accounts[&tenant].balance.to_string()
+        self.state.billing.accounts()[&tenant].balance.to_string()
     }
 }
 
@@ -186,7 +186,7 @@ fn a_failed_message_is_refunded_once_at_both_levels() {
     }
     assert_eq!([world.balance(ACME), world.balance(partner)], ["1.00", "1.00"]);
     assert_eq!(world.names(), ["sms.queued", "sms.sent", "sms.failed"]);
-    assert_eq!((world.booked, world.state.billing.accounts[&ACME].day.spent), (Money(0), Money(0)));
+    assert_eq!((world.booked, world.state.billing.accounts()[&ACME].day.spent), (Money(0), Money(0)));
 }
 
 #[test]

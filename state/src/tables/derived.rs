@@ -3,8 +3,12 @@
 
 use imbl::OrdMap;
 
+use crate::billing::Billing;
 use crate::calls::Call;
+use crate::conferences::Conferences;
 use crate::ids::CallId;
+use crate::queues::Queues;
+use crate::recordings::Recordings;
 use crate::tables::State;
 
 /// A table of counters, which has no row for zero.
@@ -36,30 +40,36 @@ impl State {
     /// Inserts or replaces a call.
     pub(crate) fn put_call(&mut self, call: Call) {
         let former = self.calls.active().get_shared(&call.id);
-        former.iter().for_each(|former| self.unindex_elsewhere(former));
-        self.index_elsewhere(&call);
+        former.iter().for_each(|former| {
+            unindex_elsewhere(
+                &mut self.billing,
+                &mut self.conferences,
+                &mut self.queues,
+                &mut self.recordings,
+                former,
+            )
+        });
+        index_elsewhere(
+            &mut self.billing,
+            &mut self.conferences,
+            &mut self.queues,
+            &mut self.recordings,
+            &call,
+        );
         self.calls.put(&mut self.trunks, former.as_deref(), call);
     }
 
     /// Removes a call and its legs.
     pub(crate) fn take_call(&mut self, id: CallId) -> Option<Call> {
         let call = self.calls.take(&mut self.trunks, id)?;
-        self.unindex_elsewhere(&call);
+        unindex_elsewhere(
+            &mut self.billing,
+            &mut self.conferences,
+            &mut self.queues,
+            &mut self.recordings,
+            &call,
+        );
         Some(call)
-    }
-
-    fn index_elsewhere(&mut self, call: &Call) {
-        self.billing.update_reservations(call, 1);
-        self.queues.index_queued(call);
-        self.conferences.index_call(call);
-        self.recordings.index_call(call);
-    }
-
-    fn unindex_elsewhere(&mut self, call: &Call) {
-        self.billing.update_reservations(call, -1);
-        self.queues.unindex_queued(call);
-        self.conferences.unindex_call(call);
-        self.recordings.unindex_call(call);
     }
 
     pub(crate) fn rebuild_derived(&mut self) {
@@ -74,6 +84,40 @@ impl State {
         self.queues.clear_index();
         self.recordings.clear_index();
         self.conferences = Default::default();
-        self.calls.active().clone().values().for_each(|call| self.index_elsewhere(call));
+        self.calls.active().clone().values().for_each(|call| {
+            index_elsewhere(
+                &mut self.billing,
+                &mut self.conferences,
+                &mut self.queues,
+                &mut self.recordings,
+                call,
+            )
+        });
     }
+}
+
+fn index_elsewhere(
+    billing: &mut Billing,
+    conferences: &mut Conferences,
+    queues: &mut Queues,
+    recordings: &mut Recordings,
+    call: &Call,
+) {
+    billing.update_reservations(call, 1);
+    queues.index_queued(call);
+    conferences.index_call(call);
+    recordings.index_call(call);
+}
+
+fn unindex_elsewhere(
+    billing: &mut Billing,
+    conferences: &mut Conferences,
+    queues: &mut Queues,
+    recordings: &mut Recordings,
+    call: &Call,
+) {
+    billing.update_reservations(call, -1);
+    queues.unindex_queued(call);
+    conferences.unindex_call(call);
+    recordings.unindex_call(call);
 }

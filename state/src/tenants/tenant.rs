@@ -274,7 +274,7 @@ impl Resource for Tenant {
         if let Some((id, former)) = former.filter(|(_, former)| former.currency != self.currency) {
             if state
                 .billing
-                .accounts
+                .accounts()
                 .get(&id)
                 .is_some_and(|account| account.entries > 1 || account.balance != Money(0))
             {

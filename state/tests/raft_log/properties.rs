@@ -73,8 +73,8 @@ proptest! {
         let log = with_accounts(log);
         let applied: Vec<Applied> =
             log.iter().zip(1..).map(|(entry, position)| state.apply_unchecked(position, entry)).collect();
-        prop_assert!(state.billing.accounts.len() >= 2, "{:?}", applied[0].outcomes);
-        for (tenant, account) in &state.billing.accounts {
+        prop_assert!(state.billing.accounts().len() >= 2, "{:?}", applied[0].outcomes);
+        for (tenant, account) in state.billing.accounts() {
             let (mut balance, mut entries, mut calls, mut costs) = (0, 0, 0, 0);
             for archived in applied.iter().flat_map(|entry| &entry.archive) {
                 match &archived.record.payload {
@@ -110,7 +110,7 @@ proptest! {
         }
         for (entry, position) in log.iter().zip(1..) {
             state.apply_unchecked(position, entry);
-            for (tenant, account) in &state.billing.accounts {
+            for (tenant, account) in state.billing.accounts() {
                 let reserved = state.billing.reserved_by(*tenant).credit.0;
                 prop_assert!(account.day.spent.0 + reserved <= DAILY.0);
             }

@@ -61,7 +61,7 @@ pub(crate) fn set(
             let known = state.extension(tenant, number).filter(|known| {
                 // A forwarded call cannot ask for the PIN. And forwarding that a fraudster sets during a block would
                 // carry calls once the block is lifted.
-                let may_call = !known.asks_pin && state.fraud_block(tenant, number).is_none();
+                let may_call = !known.asks_pin && state.billing.fraud_block(tenant, number).is_none();
                 may_call || routing::external_number(state, tenant, to).is_none()
             })?;
             let mut forward = known.forward.as_deref().cloned().unwrap_or_default();

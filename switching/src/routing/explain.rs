@@ -269,7 +269,7 @@ fn explain_rating(
     else {
         return steps.push(("price", "the tenant has no account, so its calls are not charged".to_owned()));
     };
-    if let Some(block) = ctx.view.fraud_block(tenant, from) {
+    if let Some(block) = ctx.view.billing.fraud_block(tenant, from) {
         let why = block.why.as_text();
         steps.push(("block", format!("outbound calls from {from} are blocked for suspected fraud: {why}")));
     }
@@ -302,7 +302,7 @@ fn explain_rating(
             None => format!("rate deck {} has no rate for this number", terms.rate_deck),
         },
     ));
-    let free_s = ctx.view.free_seconds_left(tenant, class);
+    let free_s = ctx.view.billing.free_seconds_left(&ctx.view.common, tenant, class);
     if free_s > 0 {
         steps.push(("free", format!("{free_s} s of the plan's free minutes remain and are used first")));
     }
@@ -317,7 +317,7 @@ fn explain_rating(
         ));
     }
     let left = ctx.view.spendable(tenant, from);
-    steps.push(match ctx.view.spend_cap_left(tenant) {
+    steps.push(match ctx.view.billing.spend_cap_left(&ctx.view.common, tenant) {
         Some(cap) if cap <= left => ("cap", format!("{left} available, limited by the provider's spend cap")),
         _ => ("credit", format!("{left} available, based on balance, credit and spend limits")),
     });

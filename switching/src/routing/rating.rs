@@ -61,7 +61,7 @@ pub(crate) fn charge(
     else {
         return Ok(None);
     };
-    if ctx.view.fraud_block(tenant, caller).is_some() {
+    if ctx.view.billing.fraud_block(tenant, caller).is_some() {
         return Err(Cause::ExtensionBlocked);
     }
     let (price, class) = allowed_price(ctx, config, terms, number)?;
@@ -139,7 +139,7 @@ fn first_reservation(
     resold: Option<ResellerCharge>,
 ) -> Charge {
     let tariff = price.rate.tariff();
-    let free_s = ctx.view.free_seconds_left(tenant, class).min(RESERVATION_S);
+    let free_s = ctx.view.billing.free_seconds_left(&ctx.view.common, tenant, class).min(RESERVATION_S);
     let paid_s = match (free_s, tariff.affordable_seconds(funds, RESERVATION_S)) {
         (0, Some(paid_s)) => paid_s,
         // The funds do not cover the first increment. `apply` will refuse the call.

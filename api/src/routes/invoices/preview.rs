@@ -76,7 +76,7 @@ async fn running(api: &Api, session: &Session, name: &str) -> Result<(ClosedMont
 async fn open_month(api: &Api, tenant: TenantId) -> Result<(Arc<State>, ClosedMonth), Problem> {
     for _ in 0..OPENING_POLLS {
         let view = api.cluster.view();
-        if let Some(month) = view.running_month(tenant) {
+        if let Some(month) = view.billing.running_month(tenant) {
             return Ok((view, month));
         }
         tokio::time::sleep(OPENING_POLL).await;

@@ -57,7 +57,7 @@ fn closed(currency: &str, monthly: Money, settings: InvoiceSettings) -> (State, 
         let periods = vec![PeriodBounds { tenant: ACME, day_ends, month_ends, month_begins }];
         run(&mut state, month_begins, Command::OpenPeriods { periods });
     }
-    let month = state.billing.accounts[&ACME].closed_months[0].clone();
+    let month = state.billing.accounts()[&ACME].closed_months[0].clone();
     (state, month)
 }
 
@@ -131,7 +131,7 @@ proptest! {
         let (number, file) = (state.next_invoice_number(0), FileHash::default());
         bill.files = invoice.map(|(_, due)| InvoiceFiles { number, document: file, pdf: file, due });
         run(&mut state, UNTIL, Command::from(Action::BillMonths(vec![bill])));
-        prop_assert_eq!(totals.cost().minus(state.billing.accounts[&ACME].balance), statement.total.value());
+        prop_assert_eq!(totals.cost().minus(state.billing.accounts()[&ACME].balance), statement.total.value());
     }
 
     #[test]

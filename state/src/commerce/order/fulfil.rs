@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use super::*;
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
 use crate::bounds::{ACTION_MAX, invalid, truncate};
 use crate::commerce::{CommerceEvent, Topic, Work};
-use crate::config::{Addon, ConfigChange, Number, Plan};
+use crate::config::{Addon, Common, ConfigChange, Number, Plan};
 use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
 
@@ -23,7 +24,9 @@ impl State {
         }
         match self.atomically(step, |state, step| state.deliver_items(step, tenant, &order)) {
             Ok(()) => {
-                self.book_setup_fees(step, tenant, &order, |_, fee| fee.negated());
+                book_setup_fees(&self.common, &mut self.billing, step, tenant, &order, |_, fee| {
+                    fee.negated()
+                });
                 self.close_order(step, tenant, order, OrderState::Completed);
             }
             Err(refusal) => self.abandon_order(step, tenant, order, Some(&refusal.to_string())),
@@ -86,23 +89,6 @@ impl State {
             });
         }
         self.change_all(step, changes.iter()).map(drop)
-    }
-
-    /// Books one ledger entry for each item and payer. `signed` turns a payer's fee into the entry's amount.
-    fn book_setup_fees(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        order: &Order,
-        signed: impl Fn(TenantId, Money) -> Money,
-    ) {
-        for item in &order.items {
-            let subject = [&item.title, &item.line.number, &item.mac].map(String::as_str);
-            let subject = subject.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
-            let resold = order.reseller.map(|by| (by, signed(by, item.reseller_setup)));
-            let fees = (signed(tenant, item.setup), resold);
-            self.book_one_time_fee(step, tenant, fees, &format!("{subject}, order {}", order.id));
-        }
     }
 
     fn close_order(
@@ -202,12 +188,9 @@ impl State {
         let charged = order.finished.filter(|_| self.apply_version >= 4);
         let is_owed = |payer: &TenantId| charged.is_none_or(|at| !self.is_credited_in_full(*payer, at));
         let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
-        self.book_setup_fees(
-            step,
-            tenant,
-            &order,
-            |payer, fee| if owed.contains(&payer) { fee } else { Money(0) },
-        );
+        book_setup_fees(&self.common, &mut self.billing, step, tenant, &order, |payer, fee| {
+            if owed.contains(&payer) { fee } else { Money(0) }
+        });
         self.close_order(step, tenant, order, OrderState::Cancelled);
         for payer in owed {
             self.use_refund(step, payer);
@@ -279,5 +262,23 @@ impl State {
             _ => self.give_back(tenant, id, &item),
         }
         Ok(())
+    }
+}
+
+/// Books one ledger entry for each item and payer. `signed` turns a payer's fee into the entry's amount.
+fn book_setup_fees(
+    common: &Common,
+    billing: &mut Billing,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    order: &Order,
+    signed: impl Fn(TenantId, Money) -> Money,
+) {
+    for item in &order.items {
+        let subject = [&item.title, &item.line.number, &item.mac].map(String::as_str);
+        let subject = subject.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
+        let resold = order.reseller.map(|by| (by, signed(by, item.reseller_setup)));
+        let fees = (signed(tenant, item.setup), resold);
+        billing.book_one_time_fee(common, step, tenant, fees, &format!("{subject}, order {}", order.id));
     }
 }

@@ -69,7 +69,7 @@ impl State {
 
     /// Refuses a tenant without an account, or in bad standing.
     pub(crate) fn check_may_order(&self, tenant: TenantId) -> Result<(), Refusal> {
-        self.account_of(tenant)?;
+        self.billing.account_of(&self.common, tenant)?;
         if self.standing(tenant) == Standing::Active { Ok(()) } else { Err(Refusal::Suspended) }
     }
 

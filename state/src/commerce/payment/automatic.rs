@@ -22,9 +22,10 @@ impl State {
         if customer.cards.is_empty() || customer.paused_until.is_some_and(|until| now < until) {
             return None;
         }
-        let balance = self.billing.accounts.get(&tenant)?.balance;
+        let balance = self.billing.accounts().get(&tenant)?.balance;
         let top_up = customer.auto_top_up.filter(|settings| balance < settings.below);
-        let mut unpaid = self.receivables_of(tenant).filter(|(_, one)| one.attempts < COLLECTIONS_MAX);
+        let mut unpaid =
+            self.billing.receivables_of(tenant).filter(|(_, one)| one.attempts < COLLECTIONS_MAX);
         let unpaid = unpaid.next().filter(|_| !customer.pays_manually);
         if top_up.is_none() && unpaid.is_none() {
             return None;

@@ -179,7 +179,7 @@ impl State {
                 PaymentMethod::BankTransfer => format!("bank transfer {id} {}", payment.request.reference),
                 _ => format!("card payment {id}"),
             };
-            self.book(step, tenant, EntryKind::TopUp, amount, reason.trim_end());
+            self.billing.book(&self.common, step, tenant, EntryKind::TopUp, amount, reason.trim_end());
             self.queue_mail(tenant, Topic::PaymentReceived(id));
             self.use_credit(step, tenant, &payment.request.invoice, amount);
             credited = amount;
@@ -201,7 +201,7 @@ impl State {
         let cause = if payment.disputes.is_empty() { "refund" } else { "dispute" };
         let reason =
             format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
-        self.book(step, tenant, EntryKind::PaymentReversal, change, &reason);
+        self.billing.book(&self.common, step, tenant, EntryKind::PaymentReversal, change, &reason);
         step.commerce_event(
             tenant,
             CommerceEvent::PaymentReversed { id: payment.id, amount: change.negated() },
@@ -209,7 +209,7 @@ impl State {
         if change > Money(0) {
             self.use_credit(step, tenant, &payment.request.invoice, change);
         } else {
-            self.reopen_invoices(tenant, change.negated());
+            self.billing.reopen_invoices(&self.common, tenant, change.negated());
         }
     }
 

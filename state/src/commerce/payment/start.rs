@@ -82,7 +82,7 @@ impl State {
     }
 
     fn check_payment(&self, tenant: TenantId, request: &NewPayment, currency: &str) -> Result<(), Refusal> {
-        self.account_of(tenant)?;
+        self.billing.account_of(&self.common, tenant)?;
         check_len("return_url", &request.return_url, URL_MAX)?;
         check_len("reference", &request.reference, ACTION_MAX / 2)?;
         match request.method {

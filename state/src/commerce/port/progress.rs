@@ -193,7 +193,8 @@ impl State {
                 if let Some(product) = product.filter(|_| self.pays_in(tenant, &config.currency)) {
                     let resold = self.reseller(tenant).map(|by| (by, product.wholesale().porting.negated()));
                     let fees = (self.price(tenant, &product).porting.negated(), resold);
-                    self.book_one_time_fee(
+                    self.billing.book_one_time_fee(
+                        &self.common,
                         step,
                         tenant,
                         fees,

@@ -3,12 +3,12 @@ use crate::CallDirection;
 use crate::config::Extension;
 
 fn fees(shop: &Shop, tenant: TenantId) -> Vec<String> {
-    let month = shop.state.billing.accounts[&tenant].closed_months.last().unwrap();
+    let month = shop.state.billing.accounts()[&tenant].closed_months.last().unwrap();
     month.fees.iter().map(|fee| format!("{} {}", fee.item.name, month.cost_of_fee(fee))).collect()
 }
 
 fn open_amounts(shop: &Shop) -> Vec<String> {
-    shop.state.receivables_of(ACME).map(|(_, one)| one.open.to_string()).collect()
+    shop.state.billing.receivables_of(ACME).map(|(_, one)| one.open.to_string()).collect()
 }
 
 /// An account with 10.00 of credit has had a month of fees of 15.00.
@@ -66,7 +66,7 @@ fn the_ledger_gets_the_tax_and_the_rounding() {
     shop.wait(MONTH_MS / 3);
     shop.order(ACME, &[product("ivr")]).unwrap();
     shop.end_month();
-    let until = shop.state.billing.accounts[&ACME].closed_months[0].until;
+    let until = shop.state.billing.accounts()[&ACME].closed_months[0].until;
     let (added_tax, total, files) = (money("0.67"), Some(money("4.00")), Some(shop.files()));
     let bill = Action::BillMonths(vec![MonthBill {
         tenant: ACME,
@@ -113,7 +113,7 @@ fn payment_does_not_lift_a_suspension_by_staff_and_termination_ends_all_fees() {
     assert_eq!(shop.state.standing(ACME), Standing::Suspended);
     shop.act(ACME, set(Standing::Terminated, true)).unwrap();
     shop.end_month();
-    assert_eq!(shop.state.billing.accounts[&ACME].closed_months[0].cost(), Money(0));
+    assert_eq!(shop.state.billing.accounts()[&ACME].closed_months[0].cost(), Money(0));
     shop.act(PARTNER, set(Standing::Suspended, true)).unwrap();
     assert_eq!(shop.state.standing(RESOLD), Standing::Restricted);
 }
@@ -165,7 +165,7 @@ fn in_debt_for_an_order() -> (Shop, u64, String) {
 
 /// Invoices the monthly fees and an amount that the ledger already has.
 fn bill(shop: &mut Shop, booked: &str) -> String {
-    let (month, files) = (&shop.state.billing.accounts[&ACME].closed_months[0], shop.files());
+    let (month, files) = (&shop.state.billing.accounts()[&ACME].closed_months[0], shop.files());
     let (until, booked, number) = (month.until, money(booked), files.number.clone());
     let total = Some(month.cost().plus(booked).rounded("GBP"));
     let bill = MonthBill { tenant: ACME, until, booked, added_tax: Money(0), total, files: Some(files) };

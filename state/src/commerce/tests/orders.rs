@@ -152,7 +152,7 @@ fn a_new_customers_order_waits_for_the_payment_and_then_expires() {
             shop.number_state(OWN),
             Some(if pays { NumberState::InService } else { NumberState::Available })
         );
-        assert_eq!(shop.state.billing.accounts[&new].subscriptions.len(), usize::from(pays));
+        assert_eq!(shop.state.billing.accounts()[&new].subscriptions.len(), usize::from(pays));
         assert!(!bars(&shop, "+4917012345678"));
     }
 }

@@ -37,12 +37,12 @@ fn each_number_is_routed_at_its_foc_and_billed_from_its_cut_over() {
     shop.act(ACME, news(id, FIRST, PortState::Scheduled)).unwrap();
     assert!(shop.state.find_did(FIRST).is_some() && shop.state.find_hosted_did(FIRST).is_none());
     assert!(shop.release(ACME, FIRST).is_err());
-    assert_eq!((shop.balance(ACME), shop.state.meters_of(ACME).count()), ("10.00".into(), 0));
+    assert_eq!((shop.balance(ACME), shop.state.billing.meters_of(ACME).count()), ("10.00".into(), 0));
     shop.assert_snapshot_keeps_everything();
     for state in [PortState::Completed, PortState::Completed, PortState::Scheduled] {
         shop.act(ACME, news(id, FIRST, state)).unwrap();
     }
-    assert_eq!((shop.balance(ACME), shop.state.meters_of(ACME).count()), ("7.00".into(), 1));
+    assert_eq!((shop.balance(ACME), shop.state.billing.meters_of(ACME).count()), ("7.00".into(), 1));
     assert_eq!(shop.state.port_order(ACME, id).unwrap().state(), PortState::Submitted);
     shop.act(ACME, news(id, SECOND, PortState::Scheduled)).unwrap();
     shop.act(ACME, news(id, SECOND, PortState::Rejected)).unwrap();
@@ -59,7 +59,7 @@ fn a_ported_out_number_is_neither_billed_nor_sold_again() {
     shop.act(ACME, news(id, OWN, PortState::Completed)).unwrap();
     shop.end_month();
     assert_eq!(
-        (shop.number_state(OWN), shop.state.meters_of(ACME).count()),
+        (shop.number_state(OWN), shop.state.billing.meters_of(ACME).count()),
         (Some(NumberState::PortedOut), 0)
     );
     assert!(shop.order(PARTNER, &[number(OWN)]).is_err() && shop.state.find_did(OWN).is_none());

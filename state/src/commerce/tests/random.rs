@@ -58,7 +58,7 @@ proptest! {
             prop_assert_eq!(shop.state.check_invariants(), Ok(()));
         }
         for tenant in [ACME, PARTNER, RESOLD] {
-            let metered = shop.state.meters_of(tenant).filter(|(key, meter)| key.1 == tenant && meter.quantity > 0);
+            let metered = shop.state.billing.meters_of(tenant).filter(|(key, meter)| key.1 == tenant && meter.quantity > 0);
             let priced = shop.state.all_of::<Number>(tenant).filter(|one| one.product.is_some());
             prop_assert!(metered.map(|(key, _)| &key.2.number).eq(priced.map(|one| &one.number)));
         }

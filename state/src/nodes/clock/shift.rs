@@ -83,5 +83,5 @@ fn accounts(state: &mut State, by_ms: i64) {
         (tenant, account)
     };
     state.billing.accounts =
-        state.billing.accounts.clone().into_iter().map(set_back).collect::<OrdMap<_, _>>();
+        state.billing.accounts().clone().into_iter().map(set_back).collect::<OrdMap<_, _>>();
 }

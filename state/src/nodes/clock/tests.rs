@@ -63,7 +63,7 @@ impl Cluster {
     }
 
     fn account(&self) -> &crate::Account {
-        &self.state.billing.accounts[&ACME]
+        &self.state.billing.accounts()[&ACME]
     }
 }
 
