@@ -40,7 +40,7 @@ pub(crate) async fn refresh(api: &Api) {
 
 fn refresh_commerce(view: &State) {
     let tasks = |is_counted: fn(&Work, &WorkStatus) -> bool| {
-        saturating_u32(view.commerce.work.iter().filter(|(work, status)| is_counted(work, status)).count())
+        saturating_u32(view.commerce.work().iter().filter(|(work, status)| is_counted(work, status)).count())
     };
     gauge!("tandem_orders_waiting").set(tasks(|work, _| matches!(work, Work::Order(..))));
     gauge!("tandem_port_orders_waiting").set(tasks(|work, _| matches!(work, Work::Port(..))));
@@ -48,7 +48,7 @@ fn refresh_commerce(view: &State) {
     gauge!("tandem_tasks_failing").set(tasks(|_, status| !status.error.is_empty()));
     let overdue = view.billing.receivables().values().filter(|unpaid| unpaid.due < view.time);
     gauge!("tandem_invoices_overdue").set(saturating_u32(overdue.count()));
-    let restricted = view.commerce.customers.values().filter(|one| one.standing() != Standing::Active);
+    let restricted = view.commerce.customers().values().filter(|one| one.standing() != Standing::Active);
     gauge!("tandem_tenants_restricted").set(saturating_u32(restricted.count()));
 }
 

@@ -78,7 +78,8 @@ impl TokenIdentity {
 
     /// The brand that the identity sees. An operator sees none.
     pub(crate) fn brand<'a>(&self, view: &'a State) -> Option<&'a Brand> {
-        view.brand_for(self.owner).filter(|_| self.role != UserRole::Operator)
+        tandem_state::tenants::brand_for(&view.common, &view.commerce, self.owner)
+            .filter(|_| self.role != UserRole::Operator)
     }
 
     /// Whether the identity may see this queue of its tenant.

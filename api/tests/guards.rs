@@ -160,7 +160,7 @@ async fn run_gateway(node: &Node) {
     loop {
         let view = node.cluster.view();
         for ((tenant, id), payment) in
-            view.commerce.payments.iter().filter(|(_, one)| one.state == PaymentState::Pending)
+            view.commerce.payments().iter().filter(|(_, one)| one.state == PaymentState::Pending)
         {
             if payment.is_cancelling || payment.checkout_url.is_empty() {
                 let state = payment.is_cancelling.then_some(PaymentState::Cancelled);

@@ -32,7 +32,7 @@ async fn start() -> Node {
 async fn open_page(node: &Node) -> String {
     loop {
         let view = node.cluster.view();
-        if let Some(((tenant, id), payment)) = view.commerce.payments.iter().next() {
+        if let Some(((tenant, id), payment)) = view.commerce.payments().iter().next() {
             let (session, checkout_url) = ("cs_1".into(), "https://pay.example/cs_1".into());
             let report = Box::new(GatewayReport { session, checkout_url, ..GatewayReport::default() });
             let command = Action::Tenant(*tenant, TenantAction::ReportPayment(*id, report)).into();

@@ -101,7 +101,7 @@ async fn sign_up_is_off_until_a_page_exists() {
 async fn a_link_opens_one_account_on_probation_and_logs_its_admin_in() {
     let node = with_page().await;
     let body = sign_up(&node, "Ann@Baker.example").await;
-    assert!(node.cluster.view().index().by_name.is_empty() && node.cluster.view().numbers.held.is_empty());
+    assert!(node.cluster.view().index().by_name.is_empty() && node.cluster.view().numbers.held().is_empty());
     assert_eq!(post(&node, "/v1/signup/link", json!({"token": body["token"]})).await.field("email"), ANN);
     let cut = &body["token"].as_str().unwrap()[2..];
     assert_eq!(confirm(&node, &with(&body, "token", json!(cut))).await.status, 401);

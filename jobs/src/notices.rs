@@ -73,17 +73,17 @@ fn compose(reader: &Reader<'_>, id: u64, topic: &Topic) -> Option<TextMail> {
 fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
     let (view, tenant) = (reader.view, reader.id);
     Some(match *topic {
-        Topic::OrderCompleted(id) => orders::completed(reader, view.order(tenant, id)?),
-        Topic::OrderFailed(id) => orders::failed(reader, view.order(tenant, id)?),
-        Topic::PortChanged(id, state) => ports::changed(reader, view.port_order(tenant, id)?, state),
+        Topic::OrderCompleted(id) => orders::completed(reader, view.commerce.order(tenant, id)?),
+        Topic::OrderFailed(id) => orders::failed(reader, view.commerce.order(tenant, id)?),
+        Topic::PortChanged(id, state) => ports::changed(reader, view.commerce.port_order(tenant, id)?, state),
         Topic::PortComment(id, index) => {
-            let port = view.port_order(tenant, id)?;
+            let port = view.commerce.port_order(tenant, id)?;
             ports::commented(reader, port, port.comments.get(index as usize)?)
         }
-        Topic::PortRequest(id) => ports::request(reader, view.port_order(tenant, id)?)?,
-        Topic::PortCancellation(id) => ports::cancellation(view.port_order(tenant, id)?),
-        Topic::PaymentReceived(id) => payments::received(reader, view.payment(tenant, id)?),
-        Topic::PaymentFailed(id) => payments::failed(reader, view.payment(tenant, id)?),
+        Topic::PortRequest(id) => ports::request(reader, view.commerce.port_order(tenant, id)?)?,
+        Topic::PortCancellation(id) => ports::cancellation(view.commerce.port_order(tenant, id)?),
+        Topic::PaymentReceived(id) => payments::received(reader, view.commerce.payment(tenant, id)?),
+        Topic::PaymentFailed(id) => payments::failed(reader, view.commerce.payment(tenant, id)?),
         Topic::Dunning(action) => payments::dunning(reader, action)?,
         Topic::ServiceRestored => payments::restored(reader)?,
     })
@@ -94,11 +94,11 @@ fn recipient<'a>(reader: &Reader<'a>, topic: &Topic) -> Option<&'a str> {
     let given = |email: &'a String| Some(email.as_str()).filter(|email| !email.is_empty());
     match *topic {
         Topic::PortRequest(id) | Topic::PortCancellation(id) => {
-            let supplier = &view.port_order(reader.id, id)?.supplier;
+            let supplier = &view.commerce.port_order(reader.id, id)?.supplier;
             given(&view.find::<NumberSupplier>(TenantId::PROVIDER, supplier)?.email)
         }
         Topic::PortChanged(id, _) | Topic::PortComment(id, _) => {
-            given(&view.port_order(reader.id, id)?.holder.email)
+            given(&view.commerce.port_order(reader.id, id)?.holder.email)
                 .filter(|to| recipients::is_allowed(view, reader.id, to))
                 .or_else(|| reader.address())
         }
@@ -121,7 +121,7 @@ fn provider_name(reader: &Reader<'_>) -> String {
 
 fn documents<'a>(view: &'a State, tenant: TenantId, topic: &Topic) -> &'a [PortDocument] {
     let Topic::PortRequest(id) = *topic else { return &[] };
-    view.port_order(tenant, id).map(|port| port.documents.as_slice()).unwrap_or_default()
+    view.commerce.port_order(tenant, id).map(|port| port.documents.as_slice()).unwrap_or_default()
 }
 
 async fn attachments(cluster: &Cluster, documents: &[PortDocument]) -> Result<Vec<Attachment>, String> {

@@ -36,7 +36,7 @@ pub(crate) trait Worker: Send + Sync + 'static {
     fn destination(&self, view: &State, work: &Work) -> Option<String>;
 
     /// Advances a task. It may run again at any point, also on another node, so it must look an action up before it
-    /// repeats it. After `Ok`, the task is removed unless [`State::is_outstanding`] holds; then it is polled.
+    /// repeats it. After `Ok`, the task is removed unless [`tandem_state::commerce::Commerce::is_outstanding`] holds; then it is polled.
     fn perform(&self, egress: &Egress, work: &Work) -> impl Future<Output = Result<(), RemoteError>> + Send;
 
     /// Whether a task ends with this failure, which `perform` has made visible.
@@ -87,9 +87,9 @@ impl<W: Worker> Outbox<W> {
         result: &Result<(), RemoteError>,
     ) -> Result<Duration, String> {
         let view = self.cluster.view();
-        let Some(status) = view.commerce.work.get(work) else { return Ok(Duration::ZERO) };
+        let Some(status) = view.commerce.work().get(work) else { return Ok(Duration::ZERO) };
         let error = result.as_ref().err().map_or("", |error| error.text.as_str());
-        if result.is_ok() && !view.is_outstanding(work) {
+        if result.is_ok() && !view.commerce.is_outstanding(work) {
             crate::commit(&self.cluster, Action::Finish(work.clone(), version).into()).await?;
         } else if status.error.is_empty() != error.is_empty() || !error.starts_with(&status.error) {
             crate::commit(&self.cluster, Action::NoteError(work.clone(), error.to_owned()).into()).await?;
@@ -100,7 +100,7 @@ impl<W: Worker> Outbox<W> {
 
 impl<W: Worker> Tasks for Outbox<W> {
     async fn perform(&self, (work, version, _): &Key, _: u32) -> Result<(), RemoteError> {
-        if !self.cluster.view().commerce.work.contains_key(work) {
+        if !self.cluster.view().commerce.work().contains_key(work) {
             return Ok(());
         }
         let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.egress, work)).await;
@@ -146,7 +146,7 @@ impl<W: Worker> Job<RemoteError> for Outbox<W> {
         let (view, now, mut waits) = (self.cluster.view(), Instant::now(), self.waits());
         waits.retain(|_, until| *until > now);
         // A failing task stays listed, so that the runner keeps its back-off.
-        let due = view.commerce.work.iter().filter(|(work, status)| {
+        let due = view.commerce.work().iter().filter(|(work, status)| {
             !status.error.is_empty() || !waits.contains_key(&((*work).clone(), status.version))
         });
         due.filter_map(|(work, status)| {

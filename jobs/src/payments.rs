@@ -27,7 +27,7 @@ impl Worker for Payments {
     fn destination(&self, view: &State, work: &Work) -> Option<String> {
         match work {
             Work::Payment(tenant, id) => {
-                Some(view.payment(*tenant, *id).map(|one| one.gateway.clone()).unwrap_or_default())
+                Some(view.commerce.payment(*tenant, *id).map(|one| one.gateway.clone()).unwrap_or_default())
             }
             Work::DetachCard(gateway, _) => Some(gateway.clone()),
             _ => None,
@@ -39,7 +39,7 @@ impl Worker for Payments {
         let name = self.destination(&view, work).unwrap_or_default();
         let gateway = view.find::<PaymentGateway>(TenantId::PROVIDER, &name);
         let Some(stripe) = gateway.map(|gateway| Stripe(gateway.clone(), egress.http().clone())) else {
-            let is_needed = view.is_outstanding(work);
+            let is_needed = view.commerce.is_outstanding(work);
             return if is_needed {
                 Err(format!("the payment gateway {name} no longer exists").into())
             } else {
@@ -48,7 +48,7 @@ impl Worker for Payments {
         };
         match work {
             Work::Payment(tenant, id) => {
-                let Some(payment) = view.payment(*tenant, *id).cloned() else { return Ok(()) };
+                let Some(payment) = view.commerce.payment(*tenant, *id).cloned() else { return Ok(()) };
                 Run { cluster, stripe, tenant: *tenant, payment }.advance().await
             }
             // A refusal means that the card is already gone.

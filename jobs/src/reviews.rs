@@ -19,7 +19,7 @@ impl Job for Reviews {
 
     fn keys(&self) -> Vec<()> {
         let view = self.0.view();
-        if view.commerce.customers.is_empty() && view.billing.receivables().is_empty() {
+        if view.commerce.customers().is_empty() && view.billing.receivables().is_empty() {
             Vec::new()
         } else {
             vec![()]

@@ -78,7 +78,7 @@ impl Numbers {
     async fn order(&self, egress: &Egress, tenant: TenantId, id: u64) -> error::Result<()> {
         let cluster = egress.cluster();
         let (count, mut result) =
-            (cluster.view().order(tenant, id).map_or(0, |order| order.items.len()), Ok(()));
+            (cluster.view().commerce.order(tenant, id).map_or(0, |order| order.items.len()), Ok(()));
         for index in (0..).take(count) {
             let Some((item, name)) = Item::open(&cluster.view(), tenant, id, index) else { continue };
             let supplier = supplier(&cluster.view(), &name).unwrap_or_default();
@@ -113,7 +113,7 @@ impl Numbers {
 
     async fn release(&self, egress: &Egress, number: &str) -> error::Result<()> {
         let view = egress.cluster().view();
-        let Some(held) = view.numbers.held.get(number) else { return Ok(()) };
+        let Some(held) = view.numbers.held().get(number) else { return Ok(()) };
         let Some(supplier) = supplier(&view, &held.supplier) else { return Ok(()) };
         match supplier.kind {
             SupplierKind::Telnyx => self.at(egress, &supplier, Telnyx).release(number).await,
@@ -148,12 +148,13 @@ impl Worker for Numbers {
         let name = match work {
             Work::Order(tenant, id) => {
                 let offer = view
+                    .commerce
                     .order(*tenant, *id)
                     .and_then(|order| order.items.iter().find_map(|one| one.line.offer.as_ref()));
                 offer.map(|offer| &offer.supplier)
             }
-            Work::Port(tenant, id) => view.port_order(*tenant, *id).map(|port| &port.supplier),
-            Work::Release(number) => view.numbers.held.get(number).map(|held| &held.supplier),
+            Work::Port(tenant, id) => view.commerce.port_order(*tenant, *id).map(|port| &port.supplier),
+            Work::Release(number) => view.numbers.held().get(number).map(|held| &held.supplier),
             Work::Payment(..) | Work::DetachCard(..) | Work::Redirect(_) | Work::Mail(..) => return None,
         };
         Some(name.cloned().unwrap_or_default())
@@ -163,7 +164,7 @@ impl Worker for Numbers {
         match work {
             Work::Order(tenant, id) => self.order(egress, *tenant, *id).await?,
             Work::Port(tenant, id) => {
-                let Some(port) = egress.cluster().view().port_order(*tenant, *id).cloned() else {
+                let Some(port) = egress.cluster().view().commerce.port_order(*tenant, *id).cloned() else {
                     return Ok(());
                 };
                 self.port(egress, *tenant, &port).await?;

@@ -42,7 +42,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     ] {
         let run = |_| {
             let begun = Instant::now();
-            let found = state.inventory(query).take(100).count();
+            let found = state.numbers.inventory(&state.common, query).take(100).count();
             (begun.elapsed(), found)
         };
         let mut runs = [(); 5].map(run);

@@ -25,6 +25,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{RECORDS_KEPT, invalid};
 use crate::config::{Common, Tenant, ValidationError};
@@ -104,13 +105,6 @@ fn field_refusal(ValidationError { field, why }: ValidationError) -> Refusal {
 }
 
 impl State {
-    /// A new ID. It follows the clock, so that a cluster that is restored from a backup does not reuse one that a
-    /// supplier or gateway has already seen.
-    fn next_commerce_id(&mut self) -> u64 {
-        self.commerce.last_id = self.commerce.last_id.saturating_add(1).max(self.time.0);
-        self.commerce.last_id
-    }
-
     /// Runs a change, and undoes it and its events if it is refused.
     pub(crate) fn atomically<T>(
         &mut self,
@@ -123,6 +117,15 @@ impl State {
             step.effects.truncate(effects);
         })
     }
+}
+
+impl Commerce {
+    /// A new ID. It follows the clock, so that a cluster that is restored from a backup does not reuse one that a
+    /// supplier or gateway has already seen.
+    fn next_commerce_id(&mut self, common: &Common) -> u64 {
+        self.last_id = self.last_id.saturating_add(1).max(common.time.0);
+        self.last_id
+    }
 
     /// The unfinished business that prevents the removal of a tenant or of its account.
     pub(crate) fn open_business(&self, tenant: TenantId) -> Option<String> {
@@ -133,30 +136,37 @@ impl State {
         let open = order.map(|one| format!("order {}", one.id));
         let open = open.or_else(|| port().map(|one| format!("port order {}", one.id)));
         let open = open.or_else(|| payment().map(|one| format!("payment {}", one.id)));
-        let resold = || self.commerce.holds.get(&tenant).map(|_| "order of a customer".to_owned());
+        let resold = || self.holds.get(&tenant).map(|_| "order of a customer".to_owned());
         open.or_else(resold).map(|open| format!("has the unfinished {open}: wait for it, or cancel it"))
     }
 
     /// Removes the records of a tenant that is being removed.
-    pub(crate) fn remove_business(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    pub(crate) fn remove_business(
+        &mut self,
+        common: &Common,
+        billing: &mut Billing,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+    ) {
         let cards: Vec<String> = self.customer(tenant).cards.iter().map(|card| card.id.clone()).collect();
-        cards.iter().for_each(|card| drop(self.remove_card(step, tenant, card)));
-        self.commerce.customers.remove(&tenant);
-        remove_rows(&mut self.commerce.orders, tenant);
-        remove_rows(&mut self.commerce.ports, tenant);
-        for payment in remove_rows(&mut self.commerce.payments, tenant) {
-            self.commerce.work.remove(&Work::Payment(tenant, payment.id));
+        cards.iter().for_each(|card| drop(self.remove_card(common, step, tenant, card)));
+        self.customers.remove(&tenant);
+        remove_rows(&mut self.orders, tenant);
+        remove_rows(&mut self.ports, tenant);
+        for payment in remove_rows(&mut self.payments, tenant) {
+            self.work.remove(&Work::Payment(tenant, payment.id));
             self.forget_references(&payment);
         }
         let unpaid: Vec<String> =
-            self.billing.receivables_of(tenant).map(|(number, _)| number.to_owned()).collect();
+            billing.receivables_of(tenant).map(|(number, _)| number.to_owned()).collect();
         for number in unpaid {
-            self.billing.receivables.remove(&(tenant, number));
+            billing.receivables.remove(&(tenant, number));
         }
-        self.reseller(tenant)
+        common
+            .reseller(tenant)
             .into_iter()
-            .for_each(|reseller| self.billing.stop_meters(&self.common, reseller, tenant));
-        self.billing.remove_meters(tenant);
+            .for_each(|reseller| billing.stop_meters(common, reseller, tenant));
+        billing.remove_meters(tenant);
     }
 }
 

@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 
 use crate::bounds::*;
 use crate::calls::Calls;
-use crate::commerce::NumberState;
+use crate::commerce::{Commerce, NumberState};
 use crate::config::*;
 use crate::emergency::Emergency;
 use crate::ids::*;
 use crate::nodes::{Nodes, ServiceAddress};
+use crate::numbers::Numbers;
 use crate::queues::{QueueStage, Queues};
 use crate::registrations::Registrations;
 use crate::tables::State;
@@ -66,34 +67,9 @@ impl State {
         leases_match_nodes_and_are_not_from_the_future(&self.common, &self.nodes)?;
         service_addresses_belong_to_nodes(&self.nodes)?;
         queue_positions_and_offers_are_unique(&self.calls, &self.queues)?;
-        self.inventory_matches_the_dids()?;
+        inventory_matches_the_dids(&self.common, &self.numbers)?;
         address_registrations_have_a_did(&self.common, &self.emergency)?;
-        self.held_credit_matches_the_orders()
-    }
-
-    /// 13: a number in service belongs to its tenant, and one that is reserved, ageing or ported out belongs to none.
-    fn inventory_matches_the_dids(&self) -> Checked {
-        self.numbers.held.iter().try_for_each(|(number, held)| {
-            let owner = self.find_did(number).map(|(tenant, _)| tenant);
-            let fits = match held.state {
-                NumberState::InService | NumberState::PortingOut => owner == Some(held.tenant),
-                NumberState::PortingIn => owner.is_none_or(|owner| owner == held.tenant),
-                NumberState::Reserved | NumberState::Aging | NumberState::PortedOut => owner.is_none(),
-                NumberState::Available => false,
-            };
-            ensure(13, fits, || format!("inventory number {number}"))
-        })
-    }
-
-    /// 14: the held credit is the sum of the set-up fees of the pending orders.
-    fn held_credit_matches_the_orders(&self) -> Checked {
-        let mut left = self.commerce.holds.clone();
-        let holding = self.commerce.orders.iter().filter(|(_, order)| order.holds_credit());
-        for (payer, fees) in holding.flat_map(|((tenant, _), order)| order.fees(*tenant)) {
-            let held = left.entry(payer).or_default();
-            *held = held.minus(fees);
-        }
-        ensure(14, left.values().all(|rest| rest.is_zero()), || "held credit".to_owned())
+        held_credit_matches_the_orders(&self.commerce)
     }
 
     /// 1: the derived tables equal those rebuilt from the primary tables.
@@ -103,6 +79,31 @@ impl State {
         ensure(1, rebuilt.index() == self.index(), || "the index of the configuration".to_owned())?;
         self.other_derived_table(&rebuilt).map_or(Ok(()), |table| ensure(1, false, || table.to_owned()))
     }
+}
+
+/// 13: a number in service belongs to its tenant, and one that is reserved, ageing or ported out belongs to none.
+fn inventory_matches_the_dids(common: &Common, numbers: &Numbers) -> Checked {
+    numbers.held().iter().try_for_each(|(number, held)| {
+        let owner = common.find_did(number).map(|(tenant, _)| tenant);
+        let fits = match held.state {
+            NumberState::InService | NumberState::PortingOut => owner == Some(held.tenant),
+            NumberState::PortingIn => owner.is_none_or(|owner| owner == held.tenant),
+            NumberState::Reserved | NumberState::Aging | NumberState::PortedOut => owner.is_none(),
+            NumberState::Available => false,
+        };
+        ensure(13, fits, || format!("inventory number {number}"))
+    })
+}
+
+/// 14: the held credit is the sum of the set-up fees of the pending orders.
+fn held_credit_matches_the_orders(commerce: &Commerce) -> Checked {
+    let mut left = commerce.holds().clone();
+    let holding = commerce.orders().iter().filter(|(_, order)| order.holds_credit());
+    for (payer, fees) in holding.flat_map(|((tenant, _), order)| order.fees(*tenant)) {
+        let held = left.entry(payer).or_default();
+        *held = held.minus(fees);
+    }
+    ensure(14, left.values().all(|rest| rest.is_zero()), || "held credit".to_owned())
 }
 
 /// 15: the registration of an emergency address is stored under its own key, and its tenant has the DID.

@@ -11,7 +11,7 @@ pub(crate) mod supplier;
 
 use crate::config::{Common, Kind, Number};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::{State, subject_tables};
+use crate::tables::subject_tables;
 use imbl::OrdMap;
 
 subject_tables! {
@@ -28,13 +28,6 @@ subject_tables! {
     }
 }
 
-impl State {
-    /// Like [`crate::config::Common::find_did`], but without numbers that another provider still has, because they are being ported in.
-    pub fn find_hosted_did(&self, number: &str) -> Option<(TenantId, &Number)> {
-        self.find_did(number).filter(|_| self.held_state(number) != Some(inventory::NumberState::PortingIn))
-    }
-}
-
 impl Common {
     /// Looks up a DID in E.164 form, and returns it with its tenant.
     pub fn find_did(&self, number: &str) -> Option<(TenantId, &Number)> {
@@ -45,5 +38,12 @@ impl Common {
     /// Whether `dialled` is one of the tenant's emergency numbers. Emergency calls bypass all restrictions and limits.
     pub fn is_emergency(&self, tenant: TenantId, dialled: &str) -> bool {
         crate::emergency::numbers::resolve(self, tenant, dialled).is_some()
+    }
+}
+
+impl Numbers {
+    /// Like [`crate::config::Common::find_did`], but without numbers that another provider still has, because they are being ported in.
+    pub fn find_hosted_did<'a>(&'a self, common: &'a Common, number: &str) -> Option<(TenantId, &'a Number)> {
+        common.find_did(number).filter(|_| self.held_state(number) != Some(inventory::NumberState::PortingIn))
     }
 }

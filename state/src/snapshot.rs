@@ -122,7 +122,7 @@ impl State {
             cluster_key: self.nodes.cluster_key(),
             restored_cdrs: self.billing.restored_cdrs(),
             last_queue_position: self.queues.last_position(),
-            last_commerce_id: self.commerce.last_id,
+            last_commerce_id: self.commerce.last_id(),
             clock: self.clock,
             recovered_at: self.archive.recovered_at(),
         };

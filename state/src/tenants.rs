@@ -17,6 +17,8 @@ pub(crate) mod user;
 use crate::config::{Common, Extension, Kind, Object, Recording, Reference, Tenant, Token, VoicemailMessage};
 use crate::ids::TenantId;
 
+pub use brand::brand_for;
+pub use brand::seller_brand;
 pub use pin_failures::PinFailures;
 
 impl Common {

@@ -176,7 +176,9 @@ pub fn route(
         None => CallDirection::Inbound,
     };
     // Only an inbound call can be exempt, so the caller is looked up only for a suspended tenant.
-    let is_suspended = |direction| state.is_call_suspended(tenant, direction, dialled);
+    let is_suspended = |direction| {
+        state.commerce.is_call_suspended(&state.common, &state.emergency, tenant, direction, dialled)
+    };
     if is_suspended(CallDirection::Internal) && is_suspended(direction()) {
         return Err(unknown(Cause::AccountSuspended));
     }

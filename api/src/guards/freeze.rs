@@ -8,7 +8,7 @@ use crate::session::Session;
 
 /// Fails with 403 if the session's own tenant is frozen.
 pub(crate) fn check(Session { identity, view, .. }: &Session) -> Result<(), Problem> {
-    if identity.role == UserRole::Operator || !view.customer(identity.owner).is_frozen() {
+    if identity.role == UserRole::Operator || !view.commerce.customer(identity.owner).is_frozen() {
         return Ok(());
     }
     Err(Problem::forbidden("the account is frozen, so you can only read and pay; contact your provider"))

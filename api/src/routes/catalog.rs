@@ -33,8 +33,10 @@ async fn catalog(session: Session, Path(tenant): Path<String>) -> Result<JsonRes
     Ok(session.respond(CatalogView {
         currency: tenant.currency.clone(),
         tax_is_added: is_tax_added(tenant),
-        available_credit: has_account.then(|| state.available_credit(id).in_currency(&tenant.currency)),
-        can_order: has_account && state.standing(id) == Standing::Active,
+        available_credit: has_account.then(|| {
+            state.billing.available_credit(&state.common, &state.commerce, id).in_currency(&tenant.currency)
+        }),
+        can_order: has_account && state.commerce.standing(&state.common, id) == Standing::Active,
         extensions: u32::try_from(state.all_of::<Extension>(id).count()).unwrap_or(u32::MAX),
         plans: public_plans(state, id, tenant),
         products: state

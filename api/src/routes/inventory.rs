@@ -77,7 +77,7 @@ async fn list(
         let wanted = page.limit()? + 1;
         let found = match &tenant {
             Some(name) => numbers_of_tenants(&session.view, query, &name.trim().to_lowercase(), wanted),
-            None => session.view.inventory(query).take(wanted).collect(),
+            None => session.view.numbers.inventory(&session.view.common, query).take(wanted).collect(),
         };
         let (found, next_cursor) = page.paginate(found.into_iter(), |entry| entry.number.clone())?;
         let items = found.into_iter().map(|entry| InventoryNumberView::of(&session.view, entry)).collect();
@@ -98,8 +98,13 @@ fn numbers_of_tenants<'a>(
         |entry: &InventoryEntry<'_>| entry.tenant.is_some_and(|id| state.tenant_name(id).contains(name));
     let states = [Reserved, InService, PortingIn, PortingOut, Aging, PortedOut].map(Some);
     let states = states.into_iter().filter(|one| query.state.is_none() || query.state == *one);
-    let of_state =
-        |one| state.inventory(InventoryQuery { state: one, ..query }).filter(is_named).take(wanted);
+    let of_state = |one| {
+        state
+            .numbers
+            .inventory(&state.common, InventoryQuery { state: one, ..query })
+            .filter(is_named)
+            .take(wanted)
+    };
     let mut found: Vec<InventoryEntry<'a>> = states.flat_map(of_state).collect();
     found.sort_unstable_by(|one, other| one.number.cmp(&other.number));
     found
@@ -230,7 +235,7 @@ async fn requirements(
     let (_, tenant) = session.tenant(&tenant)?;
     let number = typed::prefix("number", &query.number, tenant.dial_rules.as_ref())?;
     check_e164("number", &number).map_err(|_| Problem::bad_parameter("number", "number is missing"))?;
-    let items = match session.view.is_in_inventory(&number) {
+    let items = match session.view.numbers.is_in_inventory(&session.view.common, &number) {
         true => Vec::new(),
         false => suppliers::requirements_of(&api, &session.view, &number).await?,
     };

@@ -35,7 +35,7 @@ fn view_of(session: &Session, tenant: TenantId, order: &Order) -> OrderView {
 }
 
 fn find(session: &Session, tenant: TenantId, id: u64) -> Result<&Order, Problem> {
-    session.view.order(tenant, id).ok_or_else(|| Problem::not_found(format!("no order {id}")))
+    session.view.commerce.order(tenant, id).ok_or_else(|| Problem::not_found(format!("no order {id}")))
 }
 
 /// List all orders
@@ -46,7 +46,7 @@ fn find(session: &Session, tenant: TenantId, id: u64) -> Result<&Order, Problem>
 async fn list_all(list: Listing) -> Listed {
     list.read(move |session, page| {
         let view = |tenant, order: &Order| view_of(session, tenant, order);
-        provider_page(session, &session.view.commerce.orders, page, view)
+        provider_page(session, session.view.commerce.orders(), page, view)
     })
     .await
 }
@@ -60,7 +60,7 @@ async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
         let (tenant, _) = session.tenant(&tenant)?;
         let view = |order: &Order| view_of(session, tenant, order);
-        tenant_page(&session.view.commerce.orders, tenant, page, view)
+        tenant_page(session.view.commerce.orders(), tenant, page, view)
     })
     .await
 }

@@ -54,7 +54,11 @@ pub(super) fn add_to(table: &mut RouteTable) {
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
         let (tenant, _) = session.tenant(&tenant)?;
-        page_of(session, page, session.view.payments_of(tenant).rev().map(|payment| (tenant, payment)))
+        page_of(
+            session,
+            page,
+            session.view.commerce.payments_of(tenant).rev().map(|payment| (tenant, payment)),
+        )
     })
     .await
 }
@@ -86,7 +90,8 @@ fn parse_id(id: &str) -> Result<u64, Problem> {
 }
 
 fn find(session: &Session, view: &State, tenant: TenantId, id: u64) -> Result<PaymentView, Problem> {
-    let payment = view.payment(tenant, id).ok_or_else(|| Problem::not_found(format!("no payment {id}")))?;
+    let payment =
+        view.commerce.payment(tenant, id).ok_or_else(|| Problem::not_found(format!("no payment {id}")))?;
     Ok(PaymentView::of(view, tenant, payment, session.sells_to(tenant)))
 }
 
@@ -202,7 +207,7 @@ pub(super) async fn wait_until(
     let deadline = Instant::now() + GATEWAY_WAIT;
     loop {
         let (view, left) = (api.cluster.view(), deadline.saturating_duration_since(Instant::now()));
-        let is_over = left.is_zero() || view.payment(tenant, id).is_none_or(&is_ready);
+        let is_over = left.is_zero() || view.commerce.payment(tenant, id).is_none_or(&is_ready);
         if is_over || !api.cluster.wait_applied(view.position + 1, left).await {
             return view;
         }
@@ -225,7 +230,7 @@ fn return_url(
     requested: Option<String>,
 ) -> Result<String, Problem> {
     let Some(url) = requested else {
-        let console = console_url(api, session.view.signup_page_of(tenant));
+        let console = console_url(api, session.view.commerce.signup_page_of(&session.view.common, tenant));
         return Ok(format!("{console}/t/{}/billing", session.view.tenant_name(tenant)));
     };
     let is_absolute = url.parse::<Uri>().is_ok_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")));

@@ -42,7 +42,11 @@ fn view_of(session: &Session, tenant: TenantId, port: &PortOrder) -> PortOrderVi
 }
 
 fn find(session: &Session, tenant: TenantId, id: u64) -> Result<&PortOrder, Problem> {
-    session.view.port_order(tenant, id).ok_or_else(|| Problem::not_found(format!("no port order {id}")))
+    session
+        .view
+        .commerce
+        .port_order(tenant, id)
+        .ok_or_else(|| Problem::not_found(format!("no port order {id}")))
 }
 
 /// Finds the port order that a write is about. Another node may have created it, so the session's view is renewed.
@@ -76,7 +80,7 @@ async fn change(
 async fn list_all(list: Listing) -> Listed {
     list.read(move |session, page| {
         let view = |tenant, port: &PortOrder| view_of(session, tenant, port);
-        provider_page(session, &session.view.commerce.ports, page, view)
+        provider_page(session, session.view.commerce.ports(), page, view)
     })
     .await
 }
@@ -91,7 +95,7 @@ async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
         let (tenant, _) = session.tenant(&tenant)?;
         let view = |port: &PortOrder| view_of(session, tenant, port);
-        tenant_page(&session.view.commerce.ports, tenant, page, view)
+        tenant_page(session.view.commerce.ports(), tenant, page, view)
     })
     .await
 }

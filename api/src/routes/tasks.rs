@@ -23,7 +23,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 async fn list(list: Listing) -> Listed {
     list.read(move |session, page| {
         let (view, after): (&State, u64) = (&session.view, page.after()?.unwrap_or_default());
-        let following = (1_u64..).zip(&view.commerce.work).filter(|(rank, _)| *rank > after);
+        let following = (1_u64..).zip(view.commerce.work()).filter(|(rank, _)| *rank > after);
         let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
         let items = found.into_iter().map(|(_, (work, status))| view_of(view, work, status)).collect();
         Ok(List { items, next_cursor })
@@ -47,6 +47,6 @@ fn view_of(view: &State, work: &Work, status: &WorkStatus) -> TaskView {
         subject,
         destination: work.destination(view).to_owned(),
         since: rfc3339(status.since),
-        error: view.work_error(work).map(str::to_owned),
+        error: view.commerce.work_error(work).map(str::to_owned),
     }
 }

@@ -50,8 +50,8 @@ impl AccountView {
             rate_deck: settings.rate_deck.clone(),
             spent_today: account.day.spent.to_string(),
             spent_this_month: account.month.spent.to_string(),
-            held: state.commerce.holds.get(&id).copied().unwrap_or_default().to_string(),
-            standing: state.standing(id),
+            held: state.commerce.holds().get(&id).copied().unwrap_or_default().to_string(),
+            standing: state.commerce.standing(&state.common, id),
         })
     }
 }

@@ -96,7 +96,7 @@ fn held_total(totals: &StateTotals) -> (u64, Money) {
 impl InventoryShareView {
     /// One row for each supplier and currency.
     pub(crate) fn all(state: &State) -> Vec<InventoryShareView> {
-        let totals = state.inventory_totals();
+        let totals = state.numbers.inventory_totals(&state.common);
         let whole = totals.values().map(|one| held_total(one).0).fold(0, u64::saturating_add);
         totals.iter().map(|((supplier, currency), one)| Self::of(supplier, currency, one, whole)).collect()
     }

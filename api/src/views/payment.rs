@@ -106,7 +106,7 @@ impl PaymentView {
             checkout_url: non_empty(&payment.checkout_url).filter(|_| !payment.is_cancelling),
             invoice: non_empty(&request.invoice),
             reference: non_empty(&request.reference),
-            card: state.customer(tenant).cards.iter().find(is_used).cloned(),
+            card: state.commerce.customer(tenant).cards.iter().find(is_used).cloned(),
             automatic: payment.is_automatic,
             cancelling: payment.is_cancelling,
             failure: non_empty(&payment.failure),
@@ -119,7 +119,7 @@ impl PaymentView {
             finished: payment.finished.map(rfc3339),
             gateway: for_staff(&payment.gateway),
             gateway_reference: for_staff(&payment.intent).or_else(|| for_staff(&payment.session)),
-            error: state.work_error(&Work::Payment(tenant, payment.id)).and_then(for_staff),
+            error: state.commerce.work_error(&Work::Payment(tenant, payment.id)).and_then(for_staff),
         }
     }
 }
@@ -166,7 +166,7 @@ pub struct PaymentSettingsView {
 
 impl PaymentSettingsView {
     pub(crate) fn of(state: &State, tenant: TenantId) -> PaymentSettingsView {
-        let (config, customer) = (state.tenant(tenant), state.customer(tenant));
+        let (config, customer) = (state.tenant(tenant), state.commerce.customer(tenant));
         let currency = config.map(|config| config.currency.clone()).unwrap_or_default();
         let gateway =
             state.gateway_for(tenant).filter(|_| config.is_some_and(|config| config.account.is_some()));

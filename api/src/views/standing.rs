@@ -90,10 +90,10 @@ pub struct PostponementBody {
 
 impl StandingView {
     pub(crate) fn of(state: &State, tenant: TenantId) -> StandingView {
-        let customer = state.customer(tenant);
+        let customer = state.commerce.customer(tenant);
         let currency = state.tenant(tenant).map_or("", |config| config.currency.as_str());
         StandingView {
-            standing: state.standing(tenant),
+            standing: state.commerce.standing(&state.common, tenant),
             hold: customer.hold.as_ref().map(|hold| HoldView {
                 standing: hold.standing,
                 reason: non_empty(&hold.reason),

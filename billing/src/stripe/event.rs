@@ -16,11 +16,11 @@ pub fn read_event(state: &State, gateway: &str, event: &Value) -> Option<(Tenant
 }
 
 fn find_payment<'a>(state: &'a State, object: &Value) -> Option<(TenantId, &'a Payment)> {
-    let by_reference = |field: &str| state.payment_by_reference(text(object, field));
+    let by_reference = |field: &str| state.commerce.payment_by_reference(text(object, field));
     by_reference("/id").or_else(|| by_reference("/payment_intent")).or_else(|| {
         let metadata = |key: &str| text(object, &format!("/metadata/{key}"));
         let tenant = TenantId(metadata(TENANT_KEY).parse().ok()?);
-        Some((tenant, state.payment(tenant, metadata(PAYMENT_KEY).parse().ok()?)?))
+        Some((tenant, state.commerce.payment(tenant, metadata(PAYMENT_KEY).parse().ok()?)?))
     })
 }
 

@@ -14,7 +14,8 @@ pub(super) async fn compose(cluster: &Cluster, invoice: &Invoice, domain: &str) 
     let content = match (stored, invoice.pdf) {
         (Some(StoredDocument::Rounded(statement)), Some(pdf)) => {
             let view = cluster.view();
-            let card = view.collecting_card(invoice.tenant).map(|card| card.last4.clone());
+            let card =
+                view.commerce.collecting_card(&view.common, invoice.tenant).map(|card| card.last4.clone());
             Some(rounded(id, &number, &statement, read(cluster, pdf).await?, card.as_deref()))
         }
         (Some(StoredDocument::Unrounded(document)), _) => {

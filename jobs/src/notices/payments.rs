@@ -32,7 +32,7 @@ fn purpose(payment: &Payment) -> String {
 
 /// `None` if nothing is overdue any more.
 pub(super) fn dunning(reader: &Reader<'_>, action: DunningAction) -> Option<Notice> {
-    reader.view.customer(reader.id).dunning.action?;
+    reader.view.commerce.customer(reader.id).dunning.action?;
     let overdue =
         reader.view.billing.receivables_of(reader.id).filter(|(_, one)| one.due <= reader.view.time);
     let invoices = list(overdue.map(|(number, one)| {
@@ -66,6 +66,6 @@ pub(super) fn restored(reader: &Reader<'_>) -> Option<Notice> {
     let opening =
         "The block for overdue invoices is lifted. You can make and receive calls again.".to_owned();
     let link = reader.link("See your balance and invoices", BILLING_PAGE);
-    let is_active = reader.view.standing(reader.id) == Standing::Active;
+    let is_active = reader.view.commerce.standing(&reader.view.common, reader.id) == Standing::Active;
     is_active.then(|| Notice::new("Your phone service is restored", [opening, link]))
 }

@@ -37,13 +37,18 @@ pub(super) struct Reader<'a> {
 impl<'a> Reader<'a> {
     /// `None` if the tenant was removed. Links lead to its sign-up page's URL, or else to `node_url`.
     pub(super) fn new(view: &'a State, id: TenantId, node_url: &'a str) -> Option<Reader<'a>> {
-        let page = view.signup_page_of(id).map(|page| page.url.as_str()).filter(|url| !url.is_empty());
+        let page = view
+            .commerce
+            .signup_page_of(&view.common, id)
+            .map(|page| page.url.as_str())
+            .filter(|url| !url.is_empty());
         Some(Reader { view, id, tenant: view.tenant(id)?, console: page.unwrap_or(node_url) })
     }
 
     /// The name under which the tenant knows its provider.
     pub(super) fn brand(&self) -> &'a str {
-        self.view.seller_brand(self.id).map_or(PRODUCT, |brand| &brand.name)
+        tandem_state::tenants::seller_brand(&self.view.common, &self.view.commerce, self.id)
+            .map_or(PRODUCT, |brand| &brand.name)
     }
 
     /// The address for invoices unless probation bars it, or else that of the first tenant admin.

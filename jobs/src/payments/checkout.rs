@@ -61,7 +61,7 @@ impl Run<'_> {
 
     /// The recorded ID, unless the gateway has lost it, as after a change from a test key to a live one.
     async fn known_customer(&self) -> Result<Option<String>, RemoteError> {
-        let known = self.cluster.view().customer(self.tenant).gateway_customer.clone();
+        let known = self.cluster.view().commerce.customer(self.tenant).gateway_customer.clone();
         if known.is_empty() {
             return Ok(None);
         }

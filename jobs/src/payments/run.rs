@@ -43,7 +43,8 @@ impl Run<'_> {
         report(self.cluster, self.tenant, TenantAction::ReportPayment(self.payment.id, Box::new(news)))
             .await?;
         let view = self.cluster.view();
-        self.payment = view.payment(self.tenant, self.payment.id).ok_or("the payment was removed")?.clone();
+        self.payment =
+            view.commerce.payment(self.tenant, self.payment.id).ok_or("the payment was removed")?.clone();
         Ok(())
     }
 

@@ -156,8 +156,9 @@ impl Job<RemoteError> for EmergencyAddresses {
             return Vec::new();
         }
         // The supplier has a ported number only after the cut-over.
-        let is_due =
-            |did: &DidAddress<'_>| did.pending_at().is_some() && state.find_hosted_did(did.number).is_some();
+        let is_due = |did: &DidAddress<'_>| {
+            did.pending_at().is_some() && state.numbers.find_hosted_did(&state.common, did.number).is_some()
+        };
         let of_tenant = |tenant: &TenantId| {
             DidAddress::unregistered(state, *tenant).filter(is_due).take(TENANT_TASKS_MAX)
         };

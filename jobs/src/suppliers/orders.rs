@@ -78,11 +78,11 @@ pub(super) struct Item {
 impl Item {
     /// The item and its supplier's name, if the item still waits for the supplier.
     pub(super) fn open(view: &State, tenant: TenantId, id: u64, index: u32) -> Option<(Item, String)> {
-        let order = view.order(tenant, id).filter(|order| order.awaits_payment_until.is_none())?;
+        let order = view.commerce.order(tenant, id).filter(|order| order.awaits_payment_until.is_none())?;
         let OrderItem { line, delivery, note, .. } = order.items.get(index as usize)?;
         let supplier = line.offer.as_ref().filter(|_| *delivery <= Delivery::Sent)?.supplier.clone();
         let queued =
-            view.commerce.work.get(&Work::Order(tenant, id)).map_or(view.time, |status| status.since);
+            view.commerce.work().get(&Work::Order(tenant, id)).map_or(view.time, |status| status.since);
         let item = Item {
             tenant,
             order: id,

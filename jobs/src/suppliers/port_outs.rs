@@ -58,7 +58,7 @@ fn forms(view: &State, supplier: &str, PortOut { remote, carrier }: &PortOut) ->
     let mut forms = BTreeMap::new();
     for one in remote.numbers.iter().filter(|_| remote.stage != Stage::Cancelled) {
         let Some((tenant, _)) = view.find_did(&one.number) else { continue };
-        let held = view.numbers.held.get(&one.number);
+        let held = view.numbers.held().get(&one.number);
         // A number that came back after its port-out has been in service only since then.
         let is_earlier = |since| remote.stage == Stage::Completed && one.foc.is_some_and(|foc| foc < since);
         if held.is_some_and(|held| held.state != NumberState::InService || is_earlier(held.since))
@@ -79,7 +79,7 @@ fn forms(view: &State, supplier: &str, PortOut { remote, carrier }: &PortOut) ->
 }
 
 fn is_followed(view: &State, tenant: TenantId, remote: &RemotePort) -> bool {
-    let mut numbers = view.port_orders(tenant).flat_map(|port| &port.numbers);
+    let mut numbers = view.commerce.port_orders(tenant).flat_map(|port| &port.numbers);
     numbers.any(|one| one.supplier_ref == remote.id && one.state != PortState::Draft)
 }
 
@@ -93,7 +93,7 @@ impl Job for PortOuts {
     fn keys(&self) -> Vec<String> {
         let view = self.0.cluster().view();
         let all = view.all_of::<NumberSupplier>(TenantId::PROVIDER);
-        let has_numbers = |name: &String| view.numbers.held.values().any(|held| held.supplier == *name);
+        let has_numbers = |name: &String| view.numbers.held().values().any(|held| held.supplier == *name);
         all.filter(|one| one.kind == SupplierKind::Telnyx && has_numbers(&one.name))
             .map(|one| one.name.clone())
             .collect()

@@ -13,10 +13,11 @@ pub(super) fn of_account(state: &State, id: TenantId, account: &Account) -> Vec<
         let of_balance = low_balance(tenant, settings, account);
         fraud_blocks(tenant, account).chain(of_balance).chain(spend_limit(tenant, settings, account))
     });
-    let ports = state.port_orders(id).filter(|port| port.state() == PortState::ActionRequired).map(|port| {
-        let message = format!("A port order of {} must be corrected and submitted again.", tenant.name);
-        Alert::warning(AlertKind::PortActionRequired, &port.id.to_string(), message).since(port.changed)
-    });
+    let ports =
+        state.commerce.port_orders(id).filter(|port| port.state() == PortState::ActionRequired).map(|port| {
+            let message = format!("A port order of {} must be corrected and submitted again.", tenant.name);
+            Alert::warning(AlertKind::PortActionRequired, &port.id.to_string(), message).since(port.changed)
+        });
     limits.chain(overdue_invoice(state, id, tenant)).chain(ports).map(|alert| alert.of(id)).collect()
 }
 
@@ -34,7 +35,7 @@ fn fraud_blocks(tenant: &Tenant, account: &Account) -> impl Iterator<Item = Aler
 /// The tenant's oldest overdue invoice.
 fn overdue_invoice(state: &State, id: TenantId, Tenant { name, currency, .. }: &Tenant) -> Option<Alert> {
     let (number, unpaid) = state.billing.receivables_of(id).find(|(_, unpaid)| unpaid.due < state.time)?;
-    let effect = match state.customer(id).dunning.action {
+    let effect = match state.commerce.customer(id).dunning.action {
         None | Some(DunningAction::Remind) => "",
         Some(DunningAction::Restrict) => " Outbound calls are refused until it is paid.",
         Some(DunningAction::Suspend) => " Calls are refused until it is paid.",

@@ -17,7 +17,8 @@ pub fn name(state: &State, hash: FileHash) -> Option<String> {
     let decks = config.rate_tables.values().filter(|one| one.file == hash);
     let invoices = config.invoices.values().filter(|one| one.document == hash || one.pdf == Some(hash));
     let transcripts = state.speech.transcripts.values().filter(|one| one.file == Some(hash));
-    let ports = state.commerce.ports.values().filter(|one| one.documents.iter().any(|own| own.file == hash));
+    let ports =
+        state.commerce.ports().values().filter(|one| one.documents.iter().any(|own| own.file == hash));
     of_tenants
         .map(|(tenant, what)| format!("{what} of {}", state.tenant_name(tenant)))
         .chain(prompts.map(|((_, name), _)| format!("system prompt {name}")))

@@ -41,7 +41,8 @@ impl State {
             return Err(invalid("amount", "is more than an account can have"));
         }
         if requested.amount < Money(0)
-            && self.available_credit(tenant).0 < requested.amount.0.saturating_neg()
+            && self.billing.available_credit(&self.common, &self.commerce, tenant).0
+                < requested.amount.0.saturating_neg()
         {
             return Err(Refusal::NoCredit);
         }

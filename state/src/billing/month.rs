@@ -3,7 +3,7 @@
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{Billing, ClosedMonth, EntryKind, NewEntry, PlanSubscription};
-use crate::commerce::OrderState;
+use crate::commerce::{Commerce, OrderState};
 use crate::config::{Common, Invoice, Mail, Plan};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -13,32 +13,6 @@ use crate::tables::State;
 const CLOSED_MAX: usize = 24;
 
 impl State {
-    /// The reason why a tenant's account cannot yet be deleted, alone or with the tenant, or change its currency: money
-    /// or an invoice would be lost.
-    pub(crate) fn unsettled_reason(&self, tenant: TenantId) -> Option<String> {
-        if let Some(why) = self.open_business(tenant) {
-            return Some(why);
-        }
-        let account = self.billing.accounts.get(&tenant)?;
-        if account.balance != Money(0) {
-            return Some(format!("has {} in its account: put that to zero first", account.balance));
-        }
-        if self.billing.reserved.contains_key(&tenant) {
-            return Some("pays for calls that are up: wait until they have ended".to_owned());
-        }
-        let gets_invoices = self.tenant(tenant)?.account.as_ref()?.invoices.is_some();
-        let is_used =
-            account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
-        let is_recent = |at: Option<ClusterTime>| at.is_some_and(|at| at >= account.month_start);
-        let has_ordered = self.orders_of(tenant).any(|one| {
-            one.state == OrderState::Completed && is_recent(one.finished) && !one.setup().is_zero()
-        });
-        let is_used = is_used || has_ordered || self.billing.meters_of(tenant).next().is_some();
-        let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
-            `invoices` away";
-        (gets_invoices && (is_used || !account.closed_months.is_empty())).then(|| why.to_owned())
-    }
-
     /// Issues the unrounded invoice of state machine version 2, and debits the plan fees. A month without usage has no
     /// `document` and gets no invoice. A repeated request is refused.
     pub(crate) fn issue_invoice(
@@ -129,6 +103,37 @@ impl Billing {
         let used = self.accounts.get(&tenant).map_or(0, |account| account.free_s);
         let reserved = self.reserved_by(tenant).free_s;
         (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
+    }
+
+    /// The reason why a tenant's account cannot yet be deleted, alone or with the tenant, or change its currency: money
+    /// or an invoice would be lost.
+    pub(crate) fn unsettled_reason(
+        &self,
+        common: &Common,
+        commerce: &Commerce,
+        tenant: TenantId,
+    ) -> Option<String> {
+        if let Some(why) = commerce.open_business(tenant) {
+            return Some(why);
+        }
+        let account = self.accounts.get(&tenant)?;
+        if account.balance != Money(0) {
+            return Some(format!("has {} in its account: put that to zero first", account.balance));
+        }
+        if self.reserved.contains_key(&tenant) {
+            return Some("pays for calls that are up: wait until they have ended".to_owned());
+        }
+        let gets_invoices = common.tenant(tenant)?.account.as_ref()?.invoices.is_some();
+        let is_used =
+            account.month.spent != Money(0) || account.free_s > 0 || !account.subscriptions.is_empty();
+        let is_recent = |at: Option<ClusterTime>| at.is_some_and(|at| at >= account.month_start);
+        let has_ordered = commerce.orders_of(tenant).any(|one| {
+            one.state == OrderState::Completed && is_recent(one.finished) && !one.setup().is_zero()
+        });
+        let is_used = is_used || has_ordered || self.meters_of(tenant).next().is_some();
+        let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
+            `invoices` away";
+        (gets_invoices && (is_used || !account.closed_months.is_empty())).then(|| why.to_owned())
     }
 
     /// Closes a month, which then awaits its invoice. The next month starts with the active plans at their current
@@ -314,7 +319,7 @@ mod tests {
         with_plans(&mut state, 1_000, &[]);
         open(&mut state, 1_000 + 10 * DAY, 1_000 + 20 * DAY);
         run(&mut state, invoice(900, 1_000 + 10 * DAY, 0));
-        assert_eq!(state.unsettled_reason(ACME), None);
+        assert_eq!(state.billing.unsettled_reason(&state.common, &state.commerce, ACME), None);
     }
 
     #[test]
@@ -329,7 +334,7 @@ mod tests {
         run(&mut state, propose(1, 70, Command::PostEntry { tenant: ACME, entry: adjust }));
         assert_eq!(
             (
-                state.available_credit(ACME),
+                state.billing.available_credit(&state.common, &state.commerce, ACME),
                 state.billing.free_seconds_left(&state.common, ACME, crate::NumberClass::International)
             ),
             (Money(0), 60)

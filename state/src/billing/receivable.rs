@@ -9,7 +9,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{Billing, EntryKind};
 use crate::bounds::{ACTION_MAX, DAY_MS, check_non_blank_len, invalid};
-use crate::commerce::CommerceEvent;
+use crate::commerce::{Commerce, CommerceEvent};
 use crate::config::{Common, Invoice, Kind, Reference};
 use crate::ids::*;
 use crate::outcome::Refusal;
@@ -85,7 +85,14 @@ impl State {
             self.billing.receivables.insert((tenant, files.number.clone()), unpaid);
         }
         self.billing.take_back_early_settlements(&self.common, tenant, files.due);
-        self.settle_invoices(step, tenant, "", self.billing.covered(&self.common, tenant));
+        self.billing.settle_invoices(
+            &self.common,
+            &mut self.commerce,
+            step,
+            tenant,
+            "",
+            self.billing.covered(&self.common, tenant),
+        );
         Ok(())
     }
 
@@ -149,33 +156,6 @@ impl State {
         step.effects.push(Publication::Audit(format!("write invoice {number}")));
         step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });
         Ok(())
-    }
-
-    /// Reduces the unpaid invoices by `amount`: the invoice `first`, and then the oldest.
-    pub(crate) fn settle_invoices(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        first: &str,
-        amount: Money,
-    ) {
-        let mut unpaid: Vec<_> =
-            self.billing.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
-        unpaid.sort_by_key(|(number, _)| number != first);
-        let mut left = amount;
-        for (number, one) in unpaid {
-            let paid = one.open.min(left.max(Money(0)));
-            left = left.minus(paid);
-            if paid < one.open {
-                self.billing
-                    .receivables
-                    .insert((tenant, number), Receivable { open: one.open.minus(paid), ..one });
-            } else {
-                self.billing.receivables.remove(&(tenant, number.clone()));
-                step.commerce_event(tenant, CommerceEvent::InvoicePaid { number });
-            }
-        }
-        self.update_dunning(step, tenant);
     }
 }
 
@@ -245,6 +225,33 @@ impl Billing {
         if let Some(account) = self.accounts.get_mut(&tenant) {
             account.settled_early = early.minus(reopened);
         }
+    }
+
+    /// Reduces the unpaid invoices by `amount`: the invoice `first`, and then the oldest.
+    pub(crate) fn settle_invoices(
+        &mut self,
+        common: &Common,
+        commerce: &mut Commerce,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        first: &str,
+        amount: Money,
+    ) {
+        let mut unpaid: Vec<_> =
+            self.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
+        unpaid.sort_by_key(|(number, _)| number != first);
+        let mut left = amount;
+        for (number, one) in unpaid {
+            let paid = one.open.min(left.max(Money(0)));
+            left = left.minus(paid);
+            if paid < one.open {
+                self.receivables.insert((tenant, number), Receivable { open: one.open.minus(paid), ..one });
+            } else {
+                self.receivables.remove(&(tenant, number.clone()));
+                step.commerce_event(tenant, CommerceEvent::InvoicePaid { number });
+            }
+        }
+        commerce.update_dunning(common, self, step, tenant);
     }
 
     /// Reopens the latest invoices after a payment was reversed, unless the balance still covers them.

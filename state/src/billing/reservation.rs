@@ -10,48 +10,49 @@ use crate::billing::{
 };
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, Cdr, Initiator};
-use crate::commerce::Standing;
+use crate::commerce::{Commerce, Standing};
 use crate::config::{AccountSettings, Common, SpendCap, SpendLimits};
 use crate::ids::*;
 use crate::outcome::Refusal;
-use crate::tables::State;
 
 /// The suffix that marks a refusal as caused by the provider's spend cap.
 pub(crate) const SPEND_CAP_SUFFIX: &str = "of all tenants";
 /// The reservation interval: a call is paid this far ahead if the funds allow it.
 pub const RESERVATION_S: u32 = 60;
 
-impl State {
+impl Billing {
     /// The amount that one number of a tenant can still spend, under all limits.
-    pub fn spendable(&self, tenant: TenantId, caller: &str) -> Money {
-        let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
+    pub fn spendable(&self, common: &Common, commerce: &Commerce, tenant: TenantId, caller: &str) -> Money {
+        let terms = common.tenant(tenant).and_then(|config| config.account.as_deref());
         let Some(terms) = terms else { return Money(i64::MAX) };
-        let all = self.tenant_budgets(tenant, terms).into_iter().chain([self.billing.caller_budget(
-            &self.common,
-            tenant,
-            terms,
-            caller,
-        )]);
+        let all = self
+            .tenant_budgets(common, commerce, tenant, terms)
+            .into_iter()
+            .chain([self.caller_budget(common, tenant, terms, caller)]);
         all.map(|(left, _)| left).min().unwrap_or_default().max(Money(0))
     }
 
     /// The refusal that `apply` would give now for a call with this charge, if any.
     pub fn credit_refusal(
         &self,
+        common: &Common,
+        commerce: &Commerce,
         tenant: TenantId,
         caller: &str,
         charge: &Charge,
         now: ClusterTime,
     ) -> Option<Refusal> {
         let cost = |charge: &Charge, paid_s| charge.price(now, paid_s).unwrap_or(Money(i64::MAX));
-        let own = self.tenant(tenant)?.account.as_deref()?;
-        let (caller, all) =
-            (self.billing.caller_budget(&self.common, tenant, own, caller), self.tenant_budgets(tenant, own));
+        let own = common.tenant(tenant)?.account.as_deref()?;
+        let (caller, all) = (
+            self.caller_budget(common, tenant, own, caller),
+            self.tenant_budgets(common, commerce, tenant, own),
+        );
         let own = std::iter::once(caller).chain(all).map(|purse| (cost(charge, charge.paid_s), purse));
         let above = charge.reseller_charges().flat_map(|level| {
             let terms =
-                self.tenant(level.reseller).and_then(|config| config.account.clone()).unwrap_or_default();
-            self.tenant_budgets(level.reseller, &terms)
+                common.tenant(level.reseller).and_then(|config| config.account.clone()).unwrap_or_default();
+            self.tenant_budgets(common, commerce, level.reseller, &terms)
                 .map(|purse| (cost(&level.charge, charge.paid_s), purse))
         });
         own.chain(above).find_map(|(cost, purse)| check_budget(cost, purse).err())
@@ -60,122 +61,20 @@ impl State {
     /// Checks that a tenant, and its number `caller`, can pay `cost` at once under all limits.
     pub(crate) fn check_spending(
         &self,
+        common: &Common,
+        commerce: &Commerce,
         tenant: TenantId,
         terms: &AccountSettings,
         caller: &str,
         cost: Money,
     ) -> Result<(), Refusal> {
-        let mut all = self.tenant_budgets(tenant, terms).into_iter().chain([self.billing.caller_budget(
-            &self.common,
-            tenant,
-            terms,
-            caller,
-        )]);
+        let mut all = self
+            .tenant_budgets(common, commerce, tenant, terms)
+            .into_iter()
+            .chain([self.caller_budget(common, tenant, terms, caller)]);
         all.try_for_each(|purse| check_budget(cost, purse))
     }
 
-    /// A tenant's available credit: its balance plus its credit limit, less reservations for calls and orders.
-    pub fn available_credit(&self, tenant: TenantId) -> Money {
-        let credit = self.tenant(tenant).and_then(|config| config.account.as_ref());
-        let credit = credit.map_or(0, |account| account.credit_limit.0);
-        let balance = self.billing.accounts.get(&tenant).map_or(0, |account| account.balance.0);
-        let reserved = self.billing.reserved_by(tenant).credit.0;
-        let ordered = self.commerce.holds.get(&tenant).copied().unwrap_or_default();
-        Money(balance.saturating_add(credit).saturating_sub(reserved)).minus(ordered)
-    }
-
-    /// The amount left under each tenant-wide limit, with the refusal for exceeding it.
-    fn tenant_budgets(&self, tenant: TenantId, terms: &AccountSettings) -> [(Money, Refusal); 5] {
-        let reserved = self.billing.reserved_by(tenant).credit;
-        let spent =
-            |of: fn(&Account) -> Period| self.billing.accounts.get(&tenant).map(|account| of(account).spent);
-        let (day, month) = (spent(|account| account.day), spent(|account| account.month));
-        let SpendLimits { daily, monthly, .. } = terms.spend_limits;
-        let daily = daily.into_iter().chain(self.customer(tenant).probation.map(|one| one.daily_spend)).min();
-        let [today, this_month] = self.billing.spend_cap_budgets(&self.common, tenant);
-        [
-            (self.available_credit(tenant), Refusal::NoCredit),
-            (left(daily, day, reserved), Refusal::SpendLimit("daily".to_owned())),
-            (left(monthly, month, reserved), Refusal::SpendLimit("monthly".to_owned())),
-            (today, Refusal::SpendLimit(format!("daily, {SPEND_CAP_SUFFIX}"))),
-            (this_month, Refusal::SpendLimit(format!("monthly, {SPEND_CAP_SUFFIX}"))),
-        ]
-    }
-
-    /// Checks that the tenant may make the call's new attempts, and can pay for the additional reservation. Also
-    /// allocates free minutes. A tenant without an account is not charged.
-    pub(crate) fn check_credit(&self, former: &Call, call: &mut Call) -> Result<(), Refusal> {
-        let terms = self.tenant(call.tenant).and_then(|config| config.account.as_deref());
-        let (tenant, direction) = (call.tenant, call.direction);
-        let is_new = |attempt: &Attempt| !former.attempts.contains_key(&attempt.number);
-        for attempt in call.attempts.values_mut().filter(|attempt| is_new(attempt)) {
-            let is_refused = attempt.end.is_some() && attempt.answer.is_none();
-            let is_free = is_refused || !attempt.is_outbound(direction);
-            match (terms, &attempt.charge) {
-                (None, _) => attempt.charge = None,
-                (Some(_), Some(charge))
-                    if !charge.is_inbound() && self.standing(tenant) != Standing::Active =>
-                {
-                    return Err(Refusal::Suspended);
-                }
-                (Some(terms), Some(charge))
-                    if !charge.is_tenant_wide()
-                        && (!terms.allow.contains(&charge.class)
-                            || self.probation_bars(tenant, charge.class, &attempt.to.number)) =>
-                {
-                    return Err(Refusal::ClassNotAllowed(attempt.to.number.clone()));
-                }
-                (Some(_), Some(charge))
-                    if charge.reseller_charges().next().map(|level| level.reseller)
-                        != self.reseller(tenant) =>
-                {
-                    return Err(invalid("change.attempts", "are not charged to the tenant's reseller"));
-                }
-                (Some(_), None) if !is_free && !self.is_emergency(tenant, &attempt.to.number) => {
-                    let why = format!("go to {} without a price, and the tenant pays", attempt.to.number);
-                    return Err(invalid("change.attempts", why));
-                }
-                (Some(_), _) => {}
-            }
-        }
-        // A tenant whose account was removed must still pay for the attempts that it began.
-        let none = AccountSettings::default();
-        let terms = terms.unwrap_or(&none);
-        self.billing.allocate_free_minutes(&self.common, former, call);
-        self.billing.check_forwarded_fraud_limits(&self.common, former, call)?;
-        let more = exposure_change_by_payer(Some(former), call);
-        for (payer, more) in more.iter().filter(|(_, more)| more.reserved > Money(0) || more.calls > 0) {
-            if self.billing.fraud_block(tenant, payer).is_some() {
-                return Err(Refusal::ExtensionBlocked((*payer).to_owned()));
-            }
-            check_budget(more.reserved, self.billing.caller_budget(&self.common, tenant, terms, payer))?;
-        }
-        let more = more.values().fold(Money(0), |sum, more| Money(sum.0.saturating_add(more.reserved.0)));
-        if more > Money(0) {
-            self.tenant_budgets(tenant, terms).into_iter().try_for_each(|purse| check_budget(more, purse))?;
-        }
-        self.check_reseller_credit(former, call)
-    }
-
-    fn check_reseller_credit(&self, former: &Call, call: &Call) -> Result<(), Refusal> {
-        let mut more: BTreeMap<TenantId, i64> = BTreeMap::new();
-        let mut add = |by: TenantId, amount: i64| {
-            let sum = more.entry(by).or_default();
-            *sum = sum.saturating_add(amount);
-        };
-        call.reseller_reservations().for_each(|(by, amount)| add(by, amount.0));
-        former.reseller_reservations().for_each(|(by, amount)| add(by, amount.0.saturating_neg()));
-        for (by, more) in more.into_iter().filter(|(_, more)| *more > 0) {
-            let terms = self.tenant(by).and_then(|config| config.account.clone()).unwrap_or_default();
-            self.tenant_budgets(by, &terms)
-                .into_iter()
-                .try_for_each(|purse| check_budget(Money(more), purse))?;
-        }
-        Ok(())
-    }
-}
-
-impl Billing {
     /// Counts a cost, or a refund, towards the spend limits. The refund of an earlier day's cost leaves today's as is.
     pub(crate) fn count_spending(
         &mut self,
@@ -197,6 +96,40 @@ impl Billing {
             counters.spent = counters.spent.plus(cost);
         }
         self.add_provider_spend(common, tenant, cost);
+    }
+
+    /// A tenant's available credit: its balance plus its credit limit, less reservations for calls and orders.
+    pub fn available_credit(&self, common: &Common, commerce: &Commerce, tenant: TenantId) -> Money {
+        let credit = common.tenant(tenant).and_then(|config| config.account.as_ref());
+        let credit = credit.map_or(0, |account| account.credit_limit.0);
+        let balance = self.accounts.get(&tenant).map_or(0, |account| account.balance.0);
+        let reserved = self.reserved_by(tenant).credit.0;
+        let ordered = commerce.holds().get(&tenant).copied().unwrap_or_default();
+        Money(balance.saturating_add(credit).saturating_sub(reserved)).minus(ordered)
+    }
+
+    /// The amount left under each tenant-wide limit, with the refusal for exceeding it.
+    fn tenant_budgets(
+        &self,
+        common: &Common,
+        commerce: &Commerce,
+        tenant: TenantId,
+        terms: &AccountSettings,
+    ) -> [(Money, Refusal); 5] {
+        let reserved = self.reserved_by(tenant).credit;
+        let spent = |of: fn(&Account) -> Period| self.accounts.get(&tenant).map(|account| of(account).spent);
+        let (day, month) = (spent(|account| account.day), spent(|account| account.month));
+        let SpendLimits { daily, monthly, .. } = terms.spend_limits;
+        let daily =
+            daily.into_iter().chain(commerce.customer(tenant).probation.map(|one| one.daily_spend)).min();
+        let [today, this_month] = self.spend_cap_budgets(common, tenant);
+        [
+            (self.available_credit(common, commerce, tenant), Refusal::NoCredit),
+            (left(daily, day, reserved), Refusal::SpendLimit("daily".to_owned())),
+            (left(monthly, month, reserved), Refusal::SpendLimit("monthly".to_owned())),
+            (today, Refusal::SpendLimit(format!("daily, {SPEND_CAP_SUFFIX}"))),
+            (this_month, Refusal::SpendLimit(format!("monthly, {SPEND_CAP_SUFFIX}"))),
+        ]
     }
 
     /// The amounts left under the provider's spend cap, today and this month. The cap applies only to tenants without a
@@ -258,6 +191,92 @@ impl Billing {
 
     pub(crate) fn exposure(&self, tenant: TenantId, payer: &str, initiator: Initiator) -> Exposure {
         self.reservations.get(&(tenant, payer.to_owned(), initiator)).copied().unwrap_or_default()
+    }
+
+    /// Checks that the tenant may make the call's new attempts, and can pay for the additional reservation. Also
+    /// allocates free minutes. A tenant without an account is not charged.
+    pub(crate) fn check_credit(
+        &self,
+        common: &Common,
+        commerce: &Commerce,
+        former: &Call,
+        call: &mut Call,
+    ) -> Result<(), Refusal> {
+        let terms = common.tenant(call.tenant).and_then(|config| config.account.as_deref());
+        let (tenant, direction) = (call.tenant, call.direction);
+        let is_new = |attempt: &Attempt| !former.attempts.contains_key(&attempt.number);
+        for attempt in call.attempts.values_mut().filter(|attempt| is_new(attempt)) {
+            let is_refused = attempt.end.is_some() && attempt.answer.is_none();
+            let is_free = is_refused || !attempt.is_outbound(direction);
+            match (terms, &attempt.charge) {
+                (None, _) => attempt.charge = None,
+                (Some(_), Some(charge))
+                    if !charge.is_inbound() && commerce.standing(common, tenant) != Standing::Active =>
+                {
+                    return Err(Refusal::Suspended);
+                }
+                (Some(terms), Some(charge))
+                    if !charge.is_tenant_wide()
+                        && (!terms.allow.contains(&charge.class)
+                            || commerce.probation_bars(common, tenant, charge.class, &attempt.to.number)) =>
+                {
+                    return Err(Refusal::ClassNotAllowed(attempt.to.number.clone()));
+                }
+                (Some(_), Some(charge))
+                    if charge.reseller_charges().next().map(|level| level.reseller)
+                        != common.reseller(tenant) =>
+                {
+                    return Err(invalid("change.attempts", "are not charged to the tenant's reseller"));
+                }
+                (Some(_), None) if !is_free && !common.is_emergency(tenant, &attempt.to.number) => {
+                    let why = format!("go to {} without a price, and the tenant pays", attempt.to.number);
+                    return Err(invalid("change.attempts", why));
+                }
+                (Some(_), _) => {}
+            }
+        }
+        // A tenant whose account was removed must still pay for the attempts that it began.
+        let none = AccountSettings::default();
+        let terms = terms.unwrap_or(&none);
+        self.allocate_free_minutes(common, former, call);
+        self.check_forwarded_fraud_limits(common, former, call)?;
+        let more = exposure_change_by_payer(Some(former), call);
+        for (payer, more) in more.iter().filter(|(_, more)| more.reserved > Money(0) || more.calls > 0) {
+            if self.fraud_block(tenant, payer).is_some() {
+                return Err(Refusal::ExtensionBlocked((*payer).to_owned()));
+            }
+            check_budget(more.reserved, self.caller_budget(common, tenant, terms, payer))?;
+        }
+        let more = more.values().fold(Money(0), |sum, more| Money(sum.0.saturating_add(more.reserved.0)));
+        if more > Money(0) {
+            self.tenant_budgets(common, commerce, tenant, terms)
+                .into_iter()
+                .try_for_each(|purse| check_budget(more, purse))?;
+        }
+        self.check_reseller_credit(common, commerce, former, call)
+    }
+
+    fn check_reseller_credit(
+        &self,
+        common: &Common,
+        commerce: &Commerce,
+        former: &Call,
+        call: &Call,
+    ) -> Result<(), Refusal> {
+        let mut more: BTreeMap<TenantId, i64> = BTreeMap::new();
+        let mut add = |by: TenantId, amount: i64| {
+            let sum = more.entry(by).or_default();
+            *sum = sum.saturating_add(amount);
+        };
+        call.reseller_reservations().for_each(|(by, amount)| add(by, amount.0));
+        former.reseller_reservations().for_each(|(by, amount)| add(by, amount.0.saturating_neg()));
+        for (by, more) in more.into_iter().filter(|(_, more)| *more > 0) {
+            let terms = common.tenant(by).and_then(|config| config.account.clone()).unwrap_or_default();
+            self.tenant_budgets(common, commerce, by, &terms)
+                .into_iter()
+                .try_for_each(|purse| check_budget(Money(more), purse))?;
+        }
+        Ok(())
     }
 
     /// Allocates the remaining free minutes to open attempts, up to each one's paid duration.
@@ -375,6 +394,7 @@ mod tests {
     use crate::fixture::*;
     use crate::numbers::class::NumberClass;
     use crate::outcome::{Outcome, Reply};
+    use crate::tables::State;
 
     const ACME: TenantId = TenantId(1);
 
@@ -392,7 +412,10 @@ mod tests {
         let one = paid_attempt(&state, "+49301234", 60);
         assert!(call(&mut state, 1, one.clone()).is_ok() && call(&mut state, 4, one.clone()).is_ok());
         assert_eq!(
-            (call(&mut state, 3, one.clone()), state.available_credit(ACME)),
+            (
+                call(&mut state, 3, one.clone()),
+                state.billing.available_credit(&state.common, &state.commerce, ACME)
+            ),
             (Err(Refusal::NoCredit), Money(50_000))
         );
 
@@ -405,7 +428,7 @@ mod tests {
         assert_eq!(run(&mut state, propose(1, 200, longer())).outcomes, [Err(Refusal::NoCredit)]);
         run(&mut state, propose(1, 201, end_call(4, CallChange::default())));
         assert_eq!(run(&mut state, propose(1, 202, longer())).outcomes, [Ok(Reply::Done)]);
-        assert_eq!(state.available_credit(ACME), Money(50_000));
+        assert_eq!(state.billing.available_credit(&state.common, &state.commerce, ACME), Money(50_000));
     }
 
     fn attempt_of(one: &Attempt, paid_s: u32) -> Attempt {
@@ -425,7 +448,10 @@ mod tests {
             assert_eq!(cdrs(&applied)[0].cost, Some(Money(100_000)));
         }
         assert_eq!(
-            (state.billing.accounts[&ACME].balance, state.available_credit(ACME)),
+            (
+                state.billing.accounts[&ACME].balance,
+                state.billing.available_credit(&state.common, &state.commerce, ACME)
+            ),
             (Money(800_000), Money(800_000))
         );
     }
@@ -579,6 +605,9 @@ mod tests {
         let entries: Vec<(u32, String)> =
             ledger(&ended).iter().map(|entry| (entry.tenant.0, entry.entry.amount.to_string())).collect();
         assert_eq!(entries, [(2, "-0.04".to_owned()), (1, "-0.10".to_owned())]);
-        assert_eq!(state.available_credit(TenantId(2)), Money(10_000));
+        assert_eq!(
+            state.billing.available_credit(&state.common, &state.commerce, TenantId(2)),
+            Money(10_000)
+        );
     }
 }

@@ -74,11 +74,17 @@ impl State {
         let change = self.validate_change(&call, &new_call.change, step.now);
         let change = change.inspect_err(|refusal| limit_hit(step, new_call.tenant, refusal))?;
         let is_emergency = self.is_emergency(new_call.tenant, &new_call.to.number);
-        if self.is_call_suspended(new_call.tenant, new_call.direction, &new_call.to.number) {
+        if self.commerce.is_call_suspended(
+            &self.common,
+            &self.emergency,
+            new_call.tenant,
+            new_call.direction,
+            &new_call.to.number,
+        ) {
             return Err(Refusal::Suspended);
         }
         if is_emergency {
-            self.allow_emergency_callback(new_call.tenant);
+            self.commerce.allow_emergency_callback(&self.common, new_call.tenant);
         }
         let used = self.calls.count_of(new_call.tenant);
         let is_called_back =
@@ -142,7 +148,7 @@ impl State {
         let mut call = former.clone();
         merge_attempts(&mut call, &change.attempts, step.now);
         // The call ends anyway, and is not charged beyond its reservation.
-        if self.check_credit(former, &mut call).is_err() {
+        if self.billing.check_credit(&self.common, &self.commerce, former, &mut call).is_err() {
             call.attempts.clone_from(&former.attempts);
         }
         if let Some(event) = change.event {
@@ -205,7 +211,7 @@ impl State {
         }
         check_pbx_channels(&self.common, &self.calls, former, &call)?;
         self.trunks.check_trunk_channels(&self.common, former, &call, &legs)?;
-        self.check_credit(former, &mut call)?;
+        self.billing.check_credit(&self.common, &self.commerce, former, &mut call)?;
         Ok(ChangedCall { call, legs, removed_legs })
     }
 

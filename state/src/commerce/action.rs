@@ -212,13 +212,15 @@ impl State {
             Action::Review(tenants) => {
                 tenants.iter().take(CHANGES_MAX).for_each(|tenant| self.review(step, *tenant))
             }
-            Action::NoteError(work, error) => self.note_work_error(work, error),
-            Action::Finish(work, version) => self.finish_work(work, *version),
+            Action::NoteError(work, error) => self.commerce.note_work_error(work, error),
+            Action::Finish(work, version) => {
+                self.commerce.finish_work(&mut self.common, &mut self.numbers, work, *version)
+            }
             Action::EndAging(number) => {
-                if self.held_state(number) != Some(NumberState::Aging) {
+                if self.numbers.held_state(number) != Some(NumberState::Aging) {
                     return Err(Refusal::Conflict("the number is not ageing".to_owned()));
                 }
-                self.give_up_number(number);
+                self.numbers.give_up_number(&self.common, &mut self.commerce, number);
                 step.effects.push(Publication::Audit(format!("end the ageing of {number}")));
             }
         }
@@ -237,10 +239,18 @@ impl State {
             TenantAction::ReportDelivery { order, item, report } => {
                 self.report_delivery(step, (tenant, *order, *item), report)?;
             }
-            TenantAction::CreatePort(form) => return self.create_port(tenant, form).map(Some),
-            TenantAction::EditPort(id, form) => self.edit_port(tenant, *id, form)?,
-            TenantAction::AddPortDocument(id, document) => self.add_port_document(tenant, *id, document)?,
-            TenantAction::CommentOnPort(id, comment) => self.comment_on_port(step, (tenant, *id), comment)?,
+            TenantAction::CreatePort(form) => {
+                return self.commerce.create_port(&self.common, &self.numbers, tenant, form).map(Some);
+            }
+            TenantAction::EditPort(id, form) => {
+                self.commerce.edit_port(&self.common, &self.numbers, tenant, *id, form)?
+            }
+            TenantAction::AddPortDocument(id, document) => {
+                self.commerce.add_port_document(&self.common, tenant, *id, document)?
+            }
+            TenantAction::CommentOnPort(id, comment) => {
+                self.commerce.comment_on_port(&self.common, step, (tenant, *id), comment)?
+            }
             TenantAction::SubmitPort(id) => self.submit_port(step, tenant, *id)?,
             TenantAction::CancelPort(id) => self.cancel_port(step, tenant, *id)?,
             TenantAction::UpdatePort { port, revision, updates } => {
@@ -255,9 +265,14 @@ impl State {
                 return self.refund_payment(step, (tenant, *payment), *amount, reason).map(Some);
             }
             TenantAction::SetPaymentSettings { auto_top_up, pays_manually, default_card } => {
-                self.set_payment_settings(step, tenant, (*auto_top_up, *pays_manually, default_card))?;
+                self.commerce.set_payment_settings(
+                    &self.common,
+                    step,
+                    tenant,
+                    (*auto_top_up, *pays_manually, default_card),
+                )?;
             }
-            TenantAction::RemoveCard(id) => self.remove_card(step, tenant, id)?,
+            TenantAction::RemoveCard(id) => self.commerce.remove_card(&self.common, step, tenant, id)?,
             TenantAction::SetStanding { standing, reason, by_operator } => {
                 self.set_standing(step, tenant, (*standing, reason, *by_operator))?;
             }
@@ -266,11 +281,11 @@ impl State {
             }
             TenantAction::Take(allowance) => allowance.take(&self.common, &mut self.commerce, tenant)?,
             TenantAction::LiftProbation => {
-                self.update_customer(step, tenant, |customer| customer.probation = None)
+                self.commerce.update_customer(step, tenant, |customer| customer.probation = None)
             }
             TenantAction::PostponeDunning(until) => {
-                self.update_customer(step, tenant, |customer| customer.postponed_until = *until);
-                self.update_dunning(step, tenant);
+                self.commerce.update_customer(step, tenant, |customer| customer.postponed_until = *until);
+                self.commerce.update_dunning(&self.common, &self.billing, step, tenant);
             }
             TenantAction::IssueCreditNote { invoice, amount, reason, files } => {
                 self.issue_credit_note(step, invoice, (*amount, reason), files)?;

@@ -9,7 +9,9 @@ use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, DAY_MS, check_len};
 use crate::calls::CallDirection;
-use crate::config::{Addon, ConfigChange, Number};
+use crate::commerce::Commerce;
+use crate::config::{Addon, Common, ConfigChange, Number};
+use crate::emergency::Emergency;
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
 use crate::outcome::Refusal;
@@ -139,42 +141,106 @@ impl Customer {
 }
 
 impl State {
+    /// Sets or lifts the hold of staff.
+    pub(crate) fn set_standing(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        (standing, reason, by_operator): (Standing, &str, bool),
+    ) -> Result<(), Refusal> {
+        check_len("reason", reason, ACTION_MAX)?;
+        if !by_operator && self.commerce.customer(tenant).hold.as_ref().is_some_and(|hold| hold.by_operator) {
+            return Err(Refusal::Conflict(
+                "the provider has set this tenant's standing; ask the provider".into(),
+            ));
+        }
+        if standing == Standing::Terminated {
+            self.end_subscriptions(step, tenant)?;
+        }
+        let hold = Hold { standing, reason: reason.to_owned(), since: step.now, by_operator };
+        self.commerce.update_customer(step, tenant, |customer| {
+            customer.hold = (standing != Standing::Active).then_some(hold)
+        });
+        Ok(())
+    }
+
+    /// Cancels a tenant's pending orders, and ends everything that has a monthly fee.
+    fn end_subscriptions(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) -> Result<(), Refusal> {
+        let mut config = self.known_tenant(tenant)?.clone();
+        if let Some(port) = self.commerce.port_orders(tenant).find(|port| port.is_in_progress()) {
+            return Err(Refusal::Conflict(format!(
+                "port order {} is in progress; finish or cancel it first",
+                port.id
+            )));
+        }
+        let pending = self.commerce.orders_of(tenant).filter(|order| order.state == OrderState::Pending);
+        for id in pending.map(|order| order.id).collect::<Vec<_>>() {
+            self.cancel_order(step, tenant, id, false)?;
+        }
+        let name = config.name.as_str();
+        let dids = self.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+'));
+        let mut changes: Vec<_> = dids.map(|one| ConfigChange::remove::<Number>(name, &one.number)).collect();
+        changes.extend(
+            self.all_of::<Addon>(tenant).map(|one| ConfigChange::remove::<Addon>(name, &one.product)),
+        );
+        config.account.iter_mut().for_each(|terms| terms.plans.clear());
+        changes.push(ConfigChange::tenant(config));
+        self.change_all(step, changes.iter())?;
+        self.commerce.update_customer(step, tenant, |customer| customer.auto_top_up = None);
+        Ok(())
+    }
+}
+
+impl Commerce {
     pub fn customer(&self, tenant: TenantId) -> &Customer {
-        self.commerce.customers.get(&tenant).unwrap_or(&NEW_CUSTOMER)
+        self.customers.get(&tenant).unwrap_or(&NEW_CUSTOMER)
     }
 
     /// A tenant's standing. A reseller pays for its customers' calls, so its own restriction extends to them.
-    pub fn standing(&self, tenant: TenantId) -> Standing {
-        if self.commerce.customers.is_empty() {
+    pub fn standing(&self, common: &Common, tenant: TenantId) -> Standing {
+        if self.customers.is_empty() {
             return Standing::Active;
         }
-        let above = self.reseller(tenant).map(|reseller| self.customer(reseller).standing());
+        let above = common.reseller(tenant).map(|reseller| self.customer(reseller).standing());
         self.customer(tenant).standing().max(above.unwrap_or_default().min(Standing::Restricted))
     }
 
     /// Whether a suspension refuses a new call to the number `to`.
-    pub fn is_call_suspended(&self, tenant: TenantId, direction: CallDirection, to: &str) -> bool {
+    pub fn is_call_suspended(
+        &self,
+        common: &Common,
+        emergency: &Emergency,
+        tenant: TenantId,
+        direction: CallDirection,
+        to: &str,
+    ) -> bool {
         let customer = self.customer(tenant);
         let may_be_callback = direction == CallDirection::Inbound
-            && (customer.callback_until.is_some_and(|until| self.time < until)
-                || self.emergency.calls().of_tenant(tenant).next().is_some());
-        customer.standing() >= Standing::Suspended && !may_be_callback && !self.is_emergency(tenant, to)
+            && (customer.callback_until.is_some_and(|until| common.time < until)
+                || emergency.calls().of_tenant(tenant).next().is_some());
+        customer.standing() >= Standing::Suspended && !may_be_callback && !common.is_emergency(tenant, to)
     }
 
-    pub(crate) fn allow_emergency_callback(&mut self, tenant: TenantId) {
+    pub(crate) fn allow_emergency_callback(&mut self, common: &Common, tenant: TenantId) {
         // A STIR/SHAKEN policy can reject any tenant's calls, also those of a tenant without a row.
-        if !self.config().stir_shaken.is_empty() {
-            self.commerce.customers.entry(tenant).or_default();
+        if !common.config().stir_shaken.is_empty() {
+            self.customers.entry(tenant).or_default();
         }
-        if let Some(customer) = self.commerce.customers.get_mut(&tenant) {
-            customer.callback_until = Some(self.common.time.plus_ms(DAY_MS));
+        if let Some(customer) = self.customers.get_mut(&tenant) {
+            customer.callback_until = Some(common.time.plus_ms(DAY_MS));
         }
     }
 
     /// Whether a tenant's probation bars a call. It allows fixed and mobile numbers of the tenant's own country.
-    pub fn probation_bars(&self, tenant: TenantId, class: NumberClass, number: &str) -> bool {
+    pub fn probation_bars(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        class: NumberClass,
+        number: &str,
+    ) -> bool {
         let is_at_home = || {
-            let country = self.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
+            let country = common.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
             NumberClass::of(number, None, country.map_or("", |rules| &rules.country)) == NumberClass::Domestic
         };
         self.customer(tenant).probation.is_some()
@@ -188,60 +254,11 @@ impl State {
         tenant: TenantId,
         update: impl FnOnce(&mut Customer),
     ) {
-        let customer = self.commerce.customers.entry(tenant).or_default();
+        let customer = self.customers.entry(tenant).or_default();
         let former = customer.standing();
         update(customer);
         if customer.standing() != former {
             step.commerce_event(tenant, CommerceEvent::Standing(customer.standing()));
         }
-    }
-
-    /// Sets or lifts the hold of staff.
-    pub(crate) fn set_standing(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        (standing, reason, by_operator): (Standing, &str, bool),
-    ) -> Result<(), Refusal> {
-        check_len("reason", reason, ACTION_MAX)?;
-        if !by_operator && self.customer(tenant).hold.as_ref().is_some_and(|hold| hold.by_operator) {
-            return Err(Refusal::Conflict(
-                "the provider has set this tenant's standing; ask the provider".into(),
-            ));
-        }
-        if standing == Standing::Terminated {
-            self.end_subscriptions(step, tenant)?;
-        }
-        let hold = Hold { standing, reason: reason.to_owned(), since: step.now, by_operator };
-        self.update_customer(step, tenant, |customer| {
-            customer.hold = (standing != Standing::Active).then_some(hold)
-        });
-        Ok(())
-    }
-
-    /// Cancels a tenant's pending orders, and ends everything that has a monthly fee.
-    fn end_subscriptions(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) -> Result<(), Refusal> {
-        let mut config = self.known_tenant(tenant)?.clone();
-        if let Some(port) = self.port_orders(tenant).find(|port| port.is_in_progress()) {
-            return Err(Refusal::Conflict(format!(
-                "port order {} is in progress; finish or cancel it first",
-                port.id
-            )));
-        }
-        let pending = self.orders_of(tenant).filter(|order| order.state == OrderState::Pending);
-        for id in pending.map(|order| order.id).collect::<Vec<_>>() {
-            self.cancel_order(step, tenant, id, false)?;
-        }
-        let name = config.name.as_str();
-        let dids = self.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+'));
-        let mut changes: Vec<_> = dids.map(|one| ConfigChange::remove::<Number>(name, &one.number)).collect();
-        changes.extend(
-            self.all_of::<Addon>(tenant).map(|one| ConfigChange::remove::<Addon>(name, &one.product)),
-        );
-        config.account.iter_mut().for_each(|terms| terms.plans.clear());
-        changes.push(ConfigChange::tenant(config));
-        self.change_all(step, changes.iter())?;
-        self.update_customer(step, tenant, |customer| customer.auto_top_up = None);
-        Ok(())
     }
 }

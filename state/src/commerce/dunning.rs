@@ -7,11 +7,12 @@ use utoipa::ToSchema;
 use super::catalog::product::check_prices;
 use super::{Standing, Topic};
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, PARTNERS_MAX};
+use crate::commerce::Commerce;
 use crate::config::{Common, Resource, ValidationError, check_name};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
 
 /// The policy of tenants that name none.
 const DEFAULT_POLICY: &str = "default";
@@ -114,14 +115,32 @@ impl Dunning {
     }
 }
 
-impl State {
+impl Common {
+    /// The dunning policy that applies to a tenant.
+    pub fn dunning_policy(&self, tenant: TenantId) -> Option<&DunningPolicy> {
+        let named =
+            self.tenant(tenant)?.account.as_ref()?.invoices.as_ref().map(|settings| &settings.dunning);
+        self.find(
+            TenantId::PROVIDER,
+            named.filter(|name| !name.is_empty()).map_or(DEFAULT_POLICY, String::as_str),
+        )
+    }
+}
+
+impl Commerce {
     /// The steps that should have been taken by `now`.
-    pub(crate) fn dunning_at(&self, tenant: TenantId, now: ClusterTime) -> Dunning {
-        let now = self.clock.confirmed(now);
-        let overdue = || self.billing.receivables_of(tenant).map(|(_, one)| one).filter(|one| one.due <= now);
+    pub(crate) fn dunning_at(
+        &self,
+        common: &Common,
+        billing: &Billing,
+        tenant: TenantId,
+        now: ClusterTime,
+    ) -> Dunning {
+        let now = common.clock.confirmed(now);
+        let overdue = || billing.receivables_of(tenant).map(|(_, one)| one).filter(|one| one.due <= now);
         let is_postponed = self.customer(tenant).postponed_until.is_some_and(|until| now < until);
         let oldest = overdue().map(|one| one.due).min().filter(|_| !is_postponed);
-        let Some((due, policy)) = oldest.and_then(|due| Some((due, self.dunning_policy(tenant)?))) else {
+        let Some((due, policy)) = oldest.and_then(|due| Some((due, common.dunning_policy(tenant)?))) else {
             return Dunning::default();
         };
         let is_tolerated = overdue().map(|one| one.open).sum::<Money>() <= policy.tolerance;
@@ -135,28 +154,27 @@ impl State {
     }
 
     /// Takes the steps that are due, or undoes those that no longer are.
-    pub(crate) fn update_dunning(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let (former, now) = (self.customer(tenant).dunning, self.dunning_at(tenant, step.now));
+    pub(crate) fn update_dunning(
+        &mut self,
+        common: &Common,
+        billing: &Billing,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+    ) {
+        let (former, now) =
+            (self.customer(tenant).dunning, self.dunning_at(common, billing, tenant, step.now));
         if former == now {
             return;
         }
         self.update_customer(step, tenant, |customer| customer.dunning = now);
         match now.action {
-            Some(action) if now.steps > former.steps => self.queue_mail(tenant, Topic::Dunning(action)),
-            _ if now.standing() < former.standing() => self.queue_mail(tenant, Topic::ServiceRestored),
+            Some(action) if now.steps > former.steps => {
+                self.queue_mail(common, tenant, Topic::Dunning(action))
+            }
+            _ if now.standing() < former.standing() => {
+                self.queue_mail(common, tenant, Topic::ServiceRestored)
+            }
             _ => {}
         }
-    }
-}
-
-impl Common {
-    /// The dunning policy that applies to a tenant.
-    pub fn dunning_policy(&self, tenant: TenantId) -> Option<&DunningPolicy> {
-        let named =
-            self.tenant(tenant)?.account.as_ref()?.invoices.as_ref().map(|settings| &settings.dunning);
-        self.find(
-            TenantId::PROVIDER,
-            named.filter(|name| !name.is_empty()).map_or(DEFAULT_POLICY, String::as_str),
-        )
     }
 }

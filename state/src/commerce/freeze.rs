@@ -29,7 +29,7 @@ pub(super) fn set(
     (frozen, reason, by_operator): (bool, &str, bool),
 ) -> Result<(), Refusal> {
     check_len("reason", reason, ACTION_MAX)?;
-    let former = state.customer(tenant).freeze.as_ref();
+    let former = state.commerce.customer(tenant).freeze.as_ref();
     if !by_operator && former.is_some_and(|former| former.by_operator) {
         return Err(Refusal::Conflict("the provider has frozen this tenant; ask the provider".into()));
     }
@@ -38,6 +38,6 @@ pub(super) fn set(
     }
     let since = former.map_or(step.now, |former| former.since);
     let freeze = frozen.then(|| Freeze { reason: reason.to_owned(), since, by_operator });
-    state.update_customer(step, tenant, |customer| customer.freeze = freeze);
+    state.commerce.update_customer(step, tenant, |customer| customer.freeze = freeze);
     Ok(())
 }

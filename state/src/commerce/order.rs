@@ -13,9 +13,9 @@ use utoipa::ToSchema;
 use crate::billing::address::PostalAddress;
 use crate::billing::money::Money;
 use crate::command::Principal;
+use crate::commerce::Commerce;
 use crate::config::{Device, NumberTarget};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
 
 /// The state of an order: `pending`, `completed`, `failed` or `cancelled`. Only a completed order costs money.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
@@ -200,13 +200,13 @@ impl Order {
     }
 }
 
-impl State {
+impl Commerce {
     pub fn order(&self, tenant: TenantId, id: u64) -> Option<&Order> {
-        self.commerce.orders.get(&(tenant, id)).map(|order| &**order)
+        self.orders.get(&(tenant, id)).map(|order| &**order)
     }
 
     /// A tenant's orders, oldest first.
     pub fn orders_of(&self, tenant: TenantId) -> impl DoubleEndedIterator<Item = &Order> {
-        super::rows_of(&self.commerce.orders, tenant)
+        super::rows_of(&self.orders, tenant)
     }
 }

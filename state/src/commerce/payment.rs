@@ -11,8 +11,8 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;
+use crate::commerce::Commerce;
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
 
 /// The state of a payment or refund: `pending`, `succeeded`, `failed` or `cancelled`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
@@ -261,19 +261,19 @@ impl Payment {
     }
 }
 
-impl State {
+impl Commerce {
     pub fn payment(&self, tenant: TenantId, id: u64) -> Option<&Payment> {
-        self.commerce.payments.get(&(tenant, id)).map(|payment| &**payment)
+        self.payments.get(&(tenant, id)).map(|payment| &**payment)
     }
 
     /// A tenant's payments, oldest first.
     pub fn payments_of(&self, tenant: TenantId) -> impl DoubleEndedIterator<Item = &Payment> {
-        super::rows_of(&self.commerce.payments, tenant)
+        super::rows_of(&self.payments, tenant)
     }
 
     /// The payment that has this Checkout Session or PaymentIntent of the gateway.
     pub fn payment_by_reference(&self, reference: &str) -> Option<(TenantId, &Payment)> {
-        let (tenant, id) = *self.commerce.payment_references.get(reference)?;
+        let (tenant, id) = *self.payment_references.get(reference)?;
         Some((tenant, self.payment(tenant, id)?))
     }
 }

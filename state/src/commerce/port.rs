@@ -9,9 +9,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::address::PostalAddress;
+use crate::commerce::Commerce;
 use crate::config::{NumberTarget, Secret};
 use crate::ids::{ClusterTime, FileHash, TenantId};
-use crate::tables::State;
 
 /// The direction of a port: `in` to this provider, or `out` to another.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -247,13 +247,13 @@ impl PortOrder {
     }
 }
 
-impl State {
+impl Commerce {
     pub fn port_order(&self, tenant: TenantId, id: u64) -> Option<&PortOrder> {
-        self.commerce.ports.get(&(tenant, id)).map(|port| &**port)
+        self.ports.get(&(tenant, id)).map(|port| &**port)
     }
 
     /// A tenant's port orders, oldest first.
     pub fn port_orders(&self, tenant: TenantId) -> impl DoubleEndedIterator<Item = &PortOrder> {
-        super::rows_of(&self.commerce.ports, tenant)
+        super::rows_of(&self.ports, tenant)
     }
 }

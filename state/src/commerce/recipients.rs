@@ -13,7 +13,7 @@ const UNCONFIRMED_RECIPIENT: &str = "unconfirmed_recipient";
 
 /// Whether an address that the tenant enters counts only after its owner has confirmed it.
 pub fn needs_confirmation(state: &State, tenant: TenantId) -> bool {
-    state.apply_version >= 5 && state.customer(tenant).probation.is_some()
+    state.apply_version >= 5 && state.commerce.customer(tenant).probation.is_some()
 }
 
 /// Whether an e-mail to this address may contain text that the tenant has written.

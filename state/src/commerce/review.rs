@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use super::OrderState;
 use crate::apply::ApplyStep;
+use crate::commerce::Commerce;
+use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -13,26 +15,29 @@ impl State {
         let debtors = self.billing.receivables().keys().map(|(tenant, _)| *tenant);
         let all: BTreeSet<TenantId> = self.commerce.customers.keys().copied().chain(debtors).collect();
         let is_due = |tenant: &TenantId| {
-            self.is_probation_over(*tenant, now)
-                || self.unpaid_order(*tenant, now).is_some()
-                || self.customer(*tenant).dunning != self.dunning_at(*tenant, now)
-                || self.due_payment(*tenant, now).is_some()
+            self.commerce.is_probation_over(*tenant, now)
+                || self.commerce.unpaid_order(&self.common, *tenant, now).is_some()
+                || self.commerce.customer(*tenant).dunning
+                    != self.commerce.dunning_at(&self.common, &self.billing, *tenant, now)
+                || self.commerce.due_payment(&self.common, &self.billing, *tenant, now).is_some()
         };
         all.into_iter().filter(is_due).collect()
     }
 
     pub(crate) fn review(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        if self.is_probation_over(tenant, step.now) {
-            self.update_customer(step, tenant, |customer| customer.probation = None);
+        if self.commerce.is_probation_over(tenant, step.now) {
+            self.commerce.update_customer(step, tenant, |customer| customer.probation = None);
         }
-        if let Some(order) = self.unpaid_order(tenant, step.now) {
+        if let Some(order) = self.commerce.unpaid_order(&self.common, tenant, step.now) {
             // A pending order can always be cancelled.
             let _ = self.cancel_order(step, tenant, order, false);
         }
-        self.update_dunning(step, tenant);
+        self.commerce.update_dunning(&self.common, &self.billing, step, tenant);
         self.start_due_payment(step, tenant);
     }
+}
 
+impl Commerce {
     fn is_probation_over(&self, tenant: TenantId, now: ClusterTime) -> bool {
         self.customer(tenant)
             .probation
@@ -40,8 +45,8 @@ impl State {
     }
 
     /// The order of a sign-up, if its payment has not come in time.
-    fn unpaid_order(&self, tenant: TenantId, now: ClusterTime) -> Option<u64> {
+    fn unpaid_order(&self, common: &Common, tenant: TenantId, now: ClusterTime) -> Option<u64> {
         let first = self.orders_of(tenant).next().filter(|order| order.state == OrderState::Pending)?;
-        first.awaits_payment_until.filter(|until| *until <= self.clock.confirmed(now)).map(|_| first.id)
+        first.awaits_payment_until.filter(|until| *until <= common.clock.confirmed(now)).map(|_| first.id)
     }
 }

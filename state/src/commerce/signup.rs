@@ -9,6 +9,7 @@ use super::{NewPayment, OrderLine, Probation};
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, PARTNERS_MAX, invalid};
+use crate::commerce::Commerce;
 use crate::config::credentials::check_url;
 use crate::config::{
     AccountSettings, Brand, Common, ConfigChange, DialRules, Kind, Limits, Plan, Reference, Resource,
@@ -230,13 +231,6 @@ pub struct Signup {
 }
 
 impl State {
-    /// The page at which a tenant signed up, or else a page of its seller. It gives the URL for links in e-mails.
-    pub fn signup_page_of(&self, tenant: TenantId) -> Option<&SignupPage> {
-        let own = self.find(TenantId::PROVIDER, &self.customer(tenant).signup_page);
-        let reseller = &self.tenant(tenant)?.reseller;
-        own.or_else(|| self.all_of::<SignupPage>(TenantId::PROVIDER).find(|page| page.reseller == *reseller))
-    }
-
     /// Creates a tenant on probation, with its first order and payment. Returns the payment's ID, or 0.
     pub(crate) fn sign_up(&mut self, step: &mut ApplyStep<'_>, signup: &Signup) -> Result<u64, Refusal> {
         let page = self.find::<SignupPage>(TenantId::PROVIDER, &signup.page);
@@ -256,7 +250,7 @@ impl State {
         self.change_all(step, std::iter::once(&first).chain(&signup.changes))?;
         let (tenant, now, terms) = (self.last_tenant, step.now, page.probation);
         let until = (terms.days > 0).then(|| now.plus_ms(u64::from(terms.days) * DAY_MS));
-        self.update_customer(step, tenant, |customer| {
+        self.commerce.update_customer(step, tenant, |customer| {
             (customer.signup_page, customer.signed_up) = (page.name, Some(now));
             customer.probation =
                 Some(Probation { until, daily_spend: terms.daily_spend, numbers: terms.numbers });
@@ -273,5 +267,16 @@ impl Common {
     pub fn signup_page_at(&self, host: &str) -> Option<&SignupPage> {
         let claimed = |host: &str| self.index().claims.get(&(Kind::SignupPage, host.to_ascii_lowercase()));
         claimed(host).or_else(|| claimed("*")).and_then(|(owner, name)| self.find(*owner, name))
+    }
+}
+
+impl Commerce {
+    /// The page at which a tenant signed up, or else a page of its seller. It gives the URL for links in e-mails.
+    pub fn signup_page_of<'a>(&'a self, common: &'a Common, tenant: TenantId) -> Option<&'a SignupPage> {
+        let own = common.find(TenantId::PROVIDER, &self.customer(tenant).signup_page);
+        let reseller = &common.tenant(tenant)?.reseller;
+        own.or_else(|| {
+            common.all_of::<SignupPage>(TenantId::PROVIDER).find(|page| page.reseller == *reseller)
+        })
     }
 }

@@ -144,7 +144,7 @@ impl Shop {
     }
 
     fn number_state(&self, number: &str) -> Option<NumberState> {
-        self.state.inventory_entry(number).map(|entry| entry.state)
+        self.state.numbers.inventory_entry(&self.state.common, number).map(|entry| entry.state)
     }
 
     fn finish(&mut self, work: Work) {

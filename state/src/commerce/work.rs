@@ -4,8 +4,10 @@ use tandem_encoding::Record;
 
 use super::{DunningAction, PortState};
 use crate::bounds::{ACTION_MAX, MESSAGES_MAX, truncate};
-use crate::config::{Handset, Kind, MailRelay};
+use crate::commerce::Commerce;
+use crate::config::{Common, Handset, Kind, MailRelay};
 use crate::ids::{ClusterTime, TenantId};
+use crate::numbers::Numbers;
 use crate::tables::State;
 
 /// A task for a job. It stays in the outbox until it is finished, so the next leader continues it.
@@ -38,11 +40,17 @@ impl Work {
     /// The name of the system that a task talks to.
     pub fn destination<'a>(&'a self, view: &'a State) -> &'a str {
         let name = match self {
-            Work::Order(tenant, id) => (view.order(*tenant, *id).into_iter().flat_map(|order| &order.items))
-                .find_map(|item| Some(item.line.offer.as_ref()?.supplier.as_str())),
-            Work::Port(tenant, id) => view.port_order(*tenant, *id).map(|port| port.supplier.as_str()),
-            Work::Release(number) => view.numbers.held.get(number).map(|held| held.supplier.as_str()),
-            Work::Payment(tenant, id) => view.payment(*tenant, *id).map(|payment| payment.gateway.as_str()),
+            Work::Order(tenant, id) => {
+                (view.commerce.order(*tenant, *id).into_iter().flat_map(|order| &order.items))
+                    .find_map(|item| Some(item.line.offer.as_ref()?.supplier.as_str()))
+            }
+            Work::Port(tenant, id) => {
+                view.commerce.port_order(*tenant, *id).map(|port| port.supplier.as_str())
+            }
+            Work::Release(number) => view.numbers.held().get(number).map(|held| held.supplier.as_str()),
+            Work::Payment(tenant, id) => {
+                view.commerce.payment(*tenant, *id).map(|payment| payment.gateway.as_str())
+            }
             Work::DetachCard(gateway, _) => Some(gateway.as_str()),
             Work::Redirect(mac) => (view.find::<Handset>(TenantId::PROVIDER, mac))
                 .and_then(|handset| Some(view.redirect_service_of(handset)?.name.as_str())),
@@ -96,44 +104,47 @@ pub struct WorkStatus {
     pub error: String,
 }
 
-impl State {
-    pub(crate) fn queue_work(&mut self, work: Work) {
-        let (version, since) = (self.next_commerce_id(), self.time);
-        let known =
-            self.commerce.work.entry(work).or_insert_with(|| WorkStatus { since, ..WorkStatus::default() });
+impl Commerce {
+    pub(crate) fn queue_work(&mut self, common: &Common, work: Work) {
+        let (version, since) = (self.next_commerce_id(common), common.time);
+        let known = self.work.entry(work).or_insert_with(|| WorkStatus { since, ..WorkStatus::default() });
         known.version = version;
     }
 
     /// Queues an e-mail. One to a customer is dropped if there is no relay to send it.
-    pub(crate) fn queue_mail(&mut self, tenant: TenantId, topic: Topic) {
-        let can_send = self.all_of::<MailRelay>(TenantId::PROVIDER).next().is_some();
+    pub(crate) fn queue_mail(&mut self, common: &Common, tenant: TenantId, topic: Topic) {
+        let can_send = common.all_of::<MailRelay>(TenantId::PROVIDER).next().is_some();
         let is_required = matches!(topic, Topic::PortRequest(_) | Topic::PortCancellation(_));
-        if is_required || (can_send && self.commerce.work.len() < MESSAGES_MAX) {
-            let id = self.next_commerce_id();
-            self.queue_work(Work::Mail(id, tenant, topic));
+        if is_required || (can_send && self.work.len() < MESSAGES_MAX) {
+            let id = self.next_commerce_id(common);
+            self.queue_work(common, Work::Mail(id, tenant, topic));
         }
     }
 
     pub(crate) fn note_work_error(&mut self, work: &Work, error: &str) {
-        if let Some(status) = self.commerce.work.get_mut(work) {
+        if let Some(status) = self.work.get_mut(work) {
             truncate(error, 2 * ACTION_MAX).clone_into(&mut status.error);
         }
     }
 
     /// Removes a task, unless it was queued again or its record still waits for the other system.
-    pub(crate) fn finish_work(&mut self, work: &Work, version: u64) {
-        if self.commerce.work.get(work).is_none_or(|status| status.version != version)
-            || self.is_outstanding(work)
-        {
+    pub(crate) fn finish_work(
+        &mut self,
+        common: &mut Common,
+        numbers: &mut Numbers,
+        work: &Work,
+        version: u64,
+    ) {
+        if self.work.get(work).is_none_or(|status| status.version != version) || self.is_outstanding(work) {
             return;
         }
-        self.commerce.work.remove(work);
+        self.work.remove(work);
         match work {
-            Work::Release(number) => drop(self.numbers.held.remove(number)),
+            Work::Release(number) => drop(numbers.held.remove(number)),
             Work::Redirect(mac) => {
                 let since =
-                    self.index().claims.contains_key(&(Kind::Device, mac.clone())).then_some(self.time);
-                self.update_handset(mac, |handset| handset.redirected = since);
+                    common.index().claims.contains_key(&(Kind::Device, mac.clone())).then_some(common.time);
+                common.update_handset(mac, |handset| handset.redirected = since);
             }
             _ => {}
         }
@@ -153,6 +164,6 @@ impl State {
 
     /// The last failure of a task, if it is still in the outbox.
     pub fn work_error(&self, work: &Work) -> Option<&str> {
-        self.commerce.work.get(work).map(|status| status.error.as_str()).filter(|error| !error.is_empty())
+        self.work.get(work).map(|status| status.error.as_str()).filter(|error| !error.is_empty())
     }
 }

@@ -1,5 +1,6 @@
 //! Applies configuration changes. The changes of one command are atomic, and only effective changes are reported.
 
+use super::holdings::release_holdings;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{CHANGES_MAX, excerpt, invalid};
 use crate::command::{Origin, Principal};
@@ -300,7 +301,7 @@ impl State {
         if self.calls.count_of(id) > 0 {
             return Err(Refusal::Busy(format!("tenant {name}")));
         }
-        if let Some(why) = self.unsettled_reason(id) {
+        if let Some(why) = self.billing.unsettled_reason(&self.common, &self.commerce, id) {
             return Err(invalid(format!("tenant {name}"), why));
         }
         if let Some((_, sold)) = self.resold_by(name).next() {
@@ -315,7 +316,15 @@ impl State {
             return Err(invalid(format!("tenant {name}"), format!("is referred to by trunk {}", trunk.name)));
         }
         drop_bindings(&self.nodes, &mut self.push, &mut self.registrations, step, id, None);
-        self.release_holdings(step, id);
+        release_holdings(
+            &self.common,
+            &mut self.billing,
+            &mut self.commerce,
+            &mut self.emergency,
+            &mut self.numbers,
+            step,
+            id,
+        );
         self.remove_all_of(id);
         self.remove_integrations(id);
         self.queues.agents = self

@@ -3,8 +3,12 @@
 use std::collections::BTreeSet;
 
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
+use crate::commerce::Commerce;
 use crate::config::*;
+use crate::emergency::Emergency;
 use crate::ids::TenantId;
+use crate::numbers::Numbers;
 use crate::tables::State;
 
 /// The part of a change that matters here, noted before the change is made.
@@ -32,7 +36,7 @@ impl State {
     ) {
         match change {
             HoldingChange::None => return,
-            HoldingChange::Device(mac) => return self.redirect_handset(&mac),
+            HoldingChange::Device(mac) => return self.commerce.redirect_handset(&self.common, &mac),
             HoldingChange::Plan(key) => {
                 let users = self.referring_to(TenantId::PROVIDER, &Reference { kind: Kind::Plan, key });
                 return billed.extend(users.filter_map(|by| self.index.by_name.get(&by.key)));
@@ -40,28 +44,14 @@ impl State {
             HoldingChange::Tenant(Some(former)) if self.reseller(tenant) != Some(former) => {
                 self.billing.stop_meters(&self.common, former, tenant);
             }
-            HoldingChange::NumberPut(number) => self.number_assigned(tenant, &number),
+            HoldingChange::NumberPut(number) => self.numbers.number_assigned(&self.common, tenant, &number),
             HoldingChange::NumberRemoved(number) => {
                 self.numbers.added_at.remove(&number);
-                self.number_released(step, tenant, &number);
+                self.numbers.number_released(&self.common, step, tenant, &number);
             }
             HoldingChange::Tenant(_) | HoldingChange::Quantity => {}
         }
         billed.insert(tenant);
-    }
-
-    /// Releases the numbers, handsets and records of a tenant that is being removed.
-    pub(super) fn release_holdings(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let numbers: Vec<String> = self.all_of::<Number>(tenant).map(|one| one.number.clone()).collect();
-        for number in &numbers {
-            self.numbers.added_at.remove(number);
-            self.emergency.addresses.remove(&(tenant, number.clone()));
-            self.number_released(step, tenant, number);
-        }
-        self.emergency.calls.remove_tenant(tenant);
-        let macs: Vec<String> = self.all_of::<Device>(tenant).map(|one| one.mac.clone()).collect();
-        macs.iter().for_each(|mac| self.redirect_handset(mac));
-        self.remove_business(step, tenant);
     }
 }
 
@@ -96,6 +86,28 @@ impl Common {
             ConfigChange::Remove { .. } => HoldingChange::None,
         }
     }
+}
+
+/// Releases the numbers, handsets and records of a tenant that is being removed.
+pub(super) fn release_holdings(
+    common: &Common,
+    billing: &mut Billing,
+    commerce: &mut Commerce,
+    emergency: &mut Emergency,
+    numbers_tables: &mut Numbers,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+) {
+    let numbers: Vec<String> = common.all_of::<Number>(tenant).map(|one| one.number.clone()).collect();
+    for number in &numbers {
+        numbers_tables.added_at.remove(number);
+        emergency.addresses.remove(&(tenant, number.clone()));
+        numbers_tables.number_released(common, step, tenant, number);
+    }
+    emergency.calls.remove_tenant(tenant);
+    let macs: Vec<String> = common.all_of::<Device>(tenant).map(|one| one.mac.clone()).collect();
+    macs.iter().for_each(|mac| commerce.redirect_handset(common, mac));
+    commerce.remove_business(common, billing, step, tenant);
 }
 
 impl State {

@@ -39,7 +39,7 @@ impl State {
             .chain(self.config.invoices.values().map(|invoice| invoice.document))
             .chain(self.config.invoices.values().filter_map(|invoice| invoice.pdf))
             .chain(
-                self.commerce.ports.values().flat_map(|port| &port.documents).map(|document| document.file),
+                self.commerce.ports().values().flat_map(|port| &port.documents).map(|document| document.file),
             )
     }
 }

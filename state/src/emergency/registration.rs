@@ -136,13 +136,13 @@ impl<'a> DidAddress<'a> {
             return None;
         }
         let state: &'a State = self.state;
-        let held = state.numbers.held.get(self.number)?;
+        let held = state.numbers.held().get(self.number)?;
         state.find::<NumberSupplier>(TenantId::PROVIDER, &held.supplier).filter(|one| one.has_api())
     }
 
     /// Whether the DID is older than this table. Its supplier can then have a newer address than Tandem.
     pub fn is_untracked(&self) -> bool {
-        self.row.is_none() && !self.state.numbers.added_at.contains_key(self.number)
+        self.row.is_none() && !self.state.numbers.added_at().contains_key(self.number)
     }
 
     fn to_json(self) -> Value {

@@ -19,7 +19,7 @@ impl State {
         self.stop_recordings_over_quota(step);
         self.extend_stream_charges(step);
         self.recordings.expire_recordings(&mut self.common, step);
-        self.expire_aging_numbers();
+        self.numbers.expire_aging_numbers(&self.common, &mut self.commerce);
         self.emergency.calls.expire(step.now);
         Ok(Reply::Done)
     }

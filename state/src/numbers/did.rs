@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::inventory::NumberState;
+use super::inventory::{NumberState, is_releasing};
 use crate::config::{
     Kind, LiveField, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError,
     check_e164,
@@ -180,7 +180,7 @@ impl Resource for Number {
             held.state == NumberState::Reserved
                 || (held.state == NumberState::PortingIn && held.tenant != tenant)
         });
-        if is_claimed || state.is_releasing(&self.number) {
+        if is_claimed || is_releasing(&state.commerce, &self.number) {
             return Err(ValidationError::new(
                 "number",
                 "is being ordered, ported in or given back to its supplier",
@@ -190,8 +190,10 @@ impl Resource for Number {
     }
 
     fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        let is_porting =
-            matches!(state.held_state(&self.number), Some(NumberState::PortingIn | NumberState::PortingOut));
+        let is_porting = matches!(
+            state.numbers.held_state(&self.number),
+            Some(NumberState::PortingIn | NumberState::PortingOut)
+        );
         is_porting.then(|| "is being ported; finish or cancel its port order first".to_owned())
     }
 

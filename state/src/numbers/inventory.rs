@@ -13,10 +13,10 @@ use super::range::AGING_DAYS;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, EXPIRED_PER_TICK_MAX};
-use crate::commerce::{CommerceEvent, Work};
-use crate::config::NumberSupplier;
+use crate::commerce::{Commerce, CommerceEvent, Work};
+use crate::config::{Common, NumberSupplier};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
+use crate::numbers::Numbers;
 
 pub use search::{InventoryEntry, InventoryQuery, InventoryTotals};
 
@@ -81,95 +81,114 @@ pub struct HeldNumber {
     pub until: Option<ClusterTime>,
 }
 
-impl State {
-    /// Whether a number is being given back to its supplier. No tenant can have it meanwhile.
-    pub(crate) fn is_releasing(&self, number: &str) -> bool {
-        self.commerce.work.contains_key(&Work::Release(number.to_owned()))
-    }
-
+impl Numbers {
     pub(crate) fn held_state(&self, number: &str) -> Option<NumberState> {
-        self.numbers.held.get(number).map(|held| held.state)
+        self.held.get(number).map(|held| held.state)
     }
 
     /// Whether `tenant` can order a number from the provider's own stock: a free number of a range, or one that the
     /// tenant has released.
-    pub fn is_in_stock_for(&self, tenant: TenantId, number: &str) -> bool {
-        match self.numbers.held.get(number) {
+    pub fn is_in_stock_for(
+        &self,
+        common: &Common,
+        commerce: &Commerce,
+        tenant: TenantId,
+        number: &str,
+    ) -> bool {
+        match self.held.get(number) {
             Some(held) => {
-                held.state == NumberState::Aging && held.tenant == tenant && !self.is_releasing(number)
+                held.state == NumberState::Aging && held.tenant == tenant && !is_releasing(commerce, number)
             }
-            None => self.range_of(number).is_some() && self.find_did(number).is_none(),
+            None => common.range_of(number).is_some() && common.find_did(number).is_none(),
         }
     }
 
     /// Whether the number is in the inventory, in any state.
-    pub fn is_in_inventory(&self, number: &str) -> bool {
-        self.numbers.held.contains_key(number)
-            || self.find_did(number).is_some()
-            || self.range_of(number).is_some()
+    pub fn is_in_inventory(&self, common: &Common, number: &str) -> bool {
+        self.held.contains_key(number)
+            || common.find_did(number).is_some()
+            || common.range_of(number).is_some()
     }
 
     /// Changes a number's state and tenant, and keeps its supplier.
-    pub(crate) fn hold_number(
-        &mut self,
+    pub(crate) fn hold_number<'a>(
+        &'a mut self,
+        common: &'a Common,
         number: &str,
         state: NumberState,
         tenant: TenantId,
-    ) -> &mut HeldNumber {
-        let held = self.numbers.held.entry(number.to_owned()).or_default();
-        (held.state, held.tenant, held.since) = (state, tenant, self.common.time);
+    ) -> &'a mut HeldNumber {
+        let held = self.held.entry(number.to_owned()).or_default();
+        (held.state, held.tenant, held.since) = (state, tenant, common.time);
         held
     }
 
     /// Updates the inventory after a tenant got a DID.
-    pub(crate) fn number_assigned(&mut self, tenant: TenantId, number: &str) {
-        let Some(held) = self.numbers.held.get(number) else { return };
+    pub(crate) fn number_assigned(&mut self, common: &Common, tenant: TenantId, number: &str) {
+        let Some(held) = self.held.get(number) else { return };
         if matches!(held.state, NumberState::Aging | NumberState::PortedOut) {
             // A number that moves between tenants in one command still counts as ordered.
-            let order = if held.since == self.time { held.order } else { 0 };
-            let held = self.hold_number(number, NumberState::InService, tenant);
+            let order = if held.since == common.time { held.order } else { 0 };
+            let held = self.hold_number(common, number, NumberState::InService, tenant);
             (held.order, held.until) = (order, None);
         }
     }
 
     /// Starts the ageing period after a tenant lost a DID of the inventory.
-    pub(crate) fn number_released(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, number: &str) {
-        let (held, range) = (self.numbers.held.get(number), self.range_of(number));
+    pub(crate) fn number_released(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        number: &str,
+    ) {
+        let (held, range) = (self.held.get(number), common.range_of(number));
         if !held.map_or(range.is_some(), |held| held.state == NumberState::InService) {
             return;
         }
-        let supplier = held.and_then(|held| self.find::<NumberSupplier>(TenantId::PROVIDER, &held.supplier));
+        let supplier =
+            held.and_then(|held| common.find::<NumberSupplier>(TenantId::PROVIDER, &held.supplier));
         let days = range.map(|range| range.aging_days).or(supplier.map(|supplier| supplier.aging_days));
-        self.age_number(number, tenant, step.now.plus_ms(u64::from(days.unwrap_or(AGING_DAYS)) * DAY_MS));
+        self.age_number(
+            common,
+            number,
+            tenant,
+            step.now.plus_ms(u64::from(days.unwrap_or(AGING_DAYS)) * DAY_MS),
+        );
         step.commerce_event(tenant, CommerceEvent::NumberReleased { number: number.to_owned() });
     }
 
-    pub(crate) fn age_number(&mut self, number: &str, tenant: TenantId, until: ClusterTime) {
-        self.hold_number(number, NumberState::Aging, tenant).until = Some(until);
-        self.numbers.aging.insert((until, number.to_owned()), ());
+    pub(crate) fn age_number(&mut self, common: &Common, number: &str, tenant: TenantId, until: ClusterTime) {
+        self.hold_number(common, number, NumberState::Aging, tenant).until = Some(until);
+        self.aging.insert((until, number.to_owned()), ());
     }
 
     /// Ends the ageing periods that are over.
-    pub(crate) fn expire_aging_numbers(&mut self) {
-        let now = self.clock.confirmed(self.time);
+    pub(crate) fn expire_aging_numbers(&mut self, common: &Common, commerce: &mut Commerce) {
+        let now = common.clock.confirmed(common.time);
         for _ in 0..EXPIRED_PER_TICK_MAX {
-            let first = self.numbers.aging.get_min().map(|(row, ())| row.clone());
+            let first = self.aging.get_min().map(|(row, ())| row.clone());
             let Some((until, number)) = first.filter(|(until, _)| *until <= now) else { return };
-            self.numbers.aging.remove(&(until, number.clone()));
-            let held = self.numbers.held.get(&number);
+            self.aging.remove(&(until, number.clone()));
+            let held = self.held.get(&number);
             if held.is_some_and(|held| held.state == NumberState::Aging && held.until == Some(until)) {
-                self.give_up_number(&number);
+                self.give_up_number(common, commerce, &number);
             }
         }
     }
 
     /// Makes a number of a range available, or has a supplier's number released there.
-    pub(crate) fn give_up_number(&mut self, number: &str) {
-        let has_supplier = self.numbers.held.get(number).is_some_and(|held| !held.supplier.is_empty());
-        if has_supplier && self.range_of(number).is_none() {
-            self.queue_work(Work::Release(number.to_owned()));
+    pub(crate) fn give_up_number(&mut self, common: &Common, commerce: &mut Commerce, number: &str) {
+        let has_supplier = self.held.get(number).is_some_and(|held| !held.supplier.is_empty());
+        if has_supplier && common.range_of(number).is_none() {
+            commerce.queue_work(common, Work::Release(number.to_owned()));
         } else {
-            self.numbers.held.remove(number);
+            self.held.remove(number);
         }
     }
+}
+
+/// Whether a number is being given back to its supplier. No tenant can have it meanwhile.
+pub(crate) fn is_releasing(commerce: &Commerce, number: &str) -> bool {
+    commerce.work().contains_key(&Work::Release(number.to_owned()))
 }

@@ -8,11 +8,11 @@ use utoipa::ToSchema;
 use crate::CounterpartError;
 use crate::config::credentials::{check_secret, check_url, keep_secret};
 use crate::config::{
-    Kind, LiveField, Reference, Resource, ResourceEnv, Secret, StatField, ValidationError, check_name,
-    check_prefixes,
+    Common, Kind, LiveField, Reference, Resource, ResourceEnv, Secret, StatField, ValidationError,
+    check_name, check_prefixes,
 };
 use crate::ids::TenantId;
-use crate::tables::State;
+use crate::numbers::Numbers;
 
 /// The protocol of an SMS gateway.
 ///
@@ -254,19 +254,22 @@ impl Resource for SmsGateway {
     }
 }
 
-impl State {
-    /// The gateway for a message. One that names the DID's supplier wins, then the longest sender prefix, then the
-    /// longest destination prefix, then the first name.
-    pub fn sms_gateway_for(&self, did: &str, remote: &str) -> Option<&SmsGateway> {
-        let supplier = self.numbers.held.get(did).map_or("", |held| &held.supplier);
-        let rank = |gateway: &SmsGateway| {
-            let lengths = (longest(&gateway.senders, did)?, longest(&gateway.prefixes, remote)?);
-            let is_named = !gateway.supplier.is_empty();
-            (!is_named || gateway.supplier == supplier).then_some(std::cmp::Reverse((is_named, lengths)))
-        };
-        let ranked = self.all_of(TenantId::PROVIDER).filter_map(|gateway| Some((rank(gateway)?, gateway)));
-        ranked.min_by_key(|(rank, _)| *rank).map(|(_, gateway)| gateway)
-    }
+/// The gateway for a message. One that names the DID's supplier wins, then the longest sender prefix, then the
+/// longest destination prefix, then the first name.
+pub fn sms_gateway_for<'a>(
+    common: &'a Common,
+    numbers: &'a Numbers,
+    did: &str,
+    remote: &str,
+) -> Option<&'a SmsGateway> {
+    let supplier = numbers.held().get(did).map_or("", |held| &held.supplier);
+    let rank = |gateway: &SmsGateway| {
+        let lengths = (longest(&gateway.senders, did)?, longest(&gateway.prefixes, remote)?);
+        let is_named = !gateway.supplier.is_empty();
+        (!is_named || gateway.supplier == supplier).then_some(std::cmp::Reverse((is_named, lengths)))
+    };
+    let ranked = common.all_of(TenantId::PROVIDER).filter_map(|gateway| Some((rank(gateway)?, gateway)));
+    ranked.min_by_key(|(rank, _)| *rank).map(|(_, gateway)| gateway)
 }
 
 /// The length of the longest matching prefix. An empty list matches every number.

@@ -8,7 +8,8 @@ use super::segments::Segments;
 use super::{FragmentKey, Fragments, ROWS_MAX, SmsEvent};
 use crate::apply::ApplyStep;
 use crate::bounds::{PARTY_NUMBER_MAX, check_len, check_non_blank_len, invalid, truncate};
-use crate::commerce::Standing;
+use crate::commerce::{Commerce, Standing};
+use crate::config::Common;
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::{ConversationKey, DeliveryState, NewMessage, SmsDetails};
@@ -63,17 +64,11 @@ pub struct Concatenation {
 }
 
 impl State {
-    /// The tenant that receives a DID's SMS now.
-    pub(super) fn sms_recipient(&self, did: &str) -> Option<TenantId> {
-        let (tenant, number) = self.find_did(did)?;
-        (number.sms.is_some() && self.customer(tenant).standing() < Standing::Suspended).then_some(tenant)
-    }
-
     pub(super) fn receive_sms(&mut self, step: &mut ApplyStep<'_>, sms: &InboundSms) -> Result<(), Refusal> {
         check_non_blank_len("from", &sms.remote, PARTY_NUMBER_MAX)?;
         check_len("fingerprint", &sms.fingerprint, 128)?;
-        let tenant =
-            self.sms_recipient(&sms.did).ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
+        let tenant = sms_recipient(&self.common, &self.commerce, &sms.did)
+            .ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
         if self.is_repeated(sms, step.now) {
             return Ok(());
         }
@@ -143,7 +138,9 @@ impl State {
         key: &FragmentKey,
     ) -> Result<(), Refusal> {
         let fragments = self.sms.fragments.remove(key);
-        let Some(fragments) = fragments.filter(|one| self.sms_recipient(&key.did) == Some(one.tenant)) else {
+        let Some(fragments) =
+            fragments.filter(|one| sms_recipient(&self.common, &self.commerce, &key.did) == Some(one.tenant))
+        else {
             return Ok(());
         };
         let part =
@@ -170,4 +167,10 @@ impl State {
         step.event(Some(tenant), EventKind::Sms(Box::new(event)));
         Ok(())
     }
+}
+
+/// The tenant that receives a DID's SMS now.
+pub(super) fn sms_recipient(common: &Common, commerce: &Commerce, did: &str) -> Option<TenantId> {
+    let (tenant, number) = common.find_did(did)?;
+    (number.sms.is_some() && commerce.customer(tenant).standing() < Standing::Suspended).then_some(tenant)
 }

@@ -9,11 +9,11 @@ use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::{Billing, EntryKind, WHOLE_TENANT};
 use crate::bounds::{RATES_MAX, excerpt, invalid};
+use crate::commerce::Commerce;
 use crate::config::{Common, Rate, RateDeck, ValidationError, check_e164};
 use crate::ids::TenantId;
 use crate::messaging::chat::MessageId;
 use crate::outcome::Refusal;
-use crate::tables::State;
 
 /// The price of SMS to the numbers with one prefix.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -55,24 +55,6 @@ fn best_rate(deck: &RateDeck, number: &str) -> Option<(usize, Money)> {
     matching.map(|rate| (rate.prefix.len(), rate.per_part)).max()
 }
 
-impl State {
-    /// The amounts that the tenant and its reseller owe for a message, if their credit and spend limits allow them.
-    pub(super) fn sms_charges(&self, sms: &OutboundSms) -> Result<Vec<(TenantId, Money)>, Refusal> {
-        let mut charges = Vec::new();
-        for payer in std::iter::once(sms.tenant).chain(self.reseller(sms.tenant)) {
-            let Some(terms) = self.tenant(payer).and_then(|config| config.account.as_deref()) else {
-                continue;
-            };
-            let unpriced = || invalid("to", "has no SMS price in the account's rate deck; ask your provider");
-            let each = self.sms_price(&terms.rate_deck, &sms.remote).ok_or_else(unpriced)?;
-            let cost = Money(each.0.saturating_mul(sms.parts.into()));
-            self.check_spending(payer, terms, sms.spender(payer), cost)?;
-            charges.push((payer, cost));
-        }
-        Ok(charges)
-    }
-}
-
 impl Common {
     /// A deck's price for one part. As for calls, its own rate beats a marked-up one with an equally long prefix.
     pub fn sms_price(&self, deck: &str, number: &str) -> Option<Money> {
@@ -84,6 +66,27 @@ impl Common {
         let both = marked_up.into_iter().chain(best_rate(deck, number));
         both.max_by_key(|(length, _)| *length).map(|(_, price)| price)
     }
+}
+
+/// The amounts that the tenant and its reseller owe for a message, if their credit and spend limits allow them.
+pub(super) fn sms_charges(
+    common: &Common,
+    billing: &Billing,
+    commerce: &Commerce,
+    sms: &OutboundSms,
+) -> Result<Vec<(TenantId, Money)>, Refusal> {
+    let mut charges = Vec::new();
+    for payer in std::iter::once(sms.tenant).chain(common.reseller(sms.tenant)) {
+        let Some(terms) = common.tenant(payer).and_then(|config| config.account.as_deref()) else {
+            continue;
+        };
+        let unpriced = || invalid("to", "has no SMS price in the account's rate deck; ask your provider");
+        let each = common.sms_price(&terms.rate_deck, &sms.remote).ok_or_else(unpriced)?;
+        let cost = Money(each.0.saturating_mul(sms.parts.into()));
+        billing.check_spending(common, commerce, payer, terms, sms.spender(payer), cost)?;
+        charges.push((payer, cost));
+    }
+    Ok(charges)
 }
 
 pub(super) fn charge_sms(

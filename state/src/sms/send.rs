@@ -1,17 +1,21 @@
 //! Accepts an outbound message: checks its sender, limits and price, and queues it or delivers it within the cluster.
 
-use super::price::charge_sms;
+use super::gateway::sms_gateway_for;
+use super::inbound::sms_recipient;
+use super::price::{charge_sms, sms_charges};
 use super::segments::Segments;
 use super::{
     OutboundSms, PARTS_MAX, PROBATION_PARTS_PER_DAY, QUEUED_PER_TENANT_MAX, ROWS_MAX, SmsEvent, Stage,
 };
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
 use crate::bounds::{DAY_MS, invalid};
-use crate::commerce::Standing;
+use crate::commerce::{Commerce, Standing};
 use crate::config::{Common, Number, RateDeck, check_e164};
 use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::messaging::chat::{ConversationKey, DeliveryState, MessageId, NewMessage, SmsDetails};
+use crate::numbers::Numbers;
 use crate::numbers::class::NumberClass;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -41,11 +45,11 @@ impl State {
             claim: 0,
             accepted: Vec::new(),
         };
-        self.check_sms_sender(&sms)?;
-        let recipient = self.find_hosted_did(remote).map(|(recipient, _)| recipient);
+        check_sms_sender(&self.common, &self.numbers, &sms)?;
+        let recipient = self.numbers.find_hosted_did(&self.common, remote).map(|(recipient, _)| recipient);
         if recipient != Some(tenant) {
-            self.check_sms_destination(&sms)?;
-            sms.charges = self.sms_charges(&sms)?;
+            check_sms_destination(&self.common, &self.billing, &self.commerce, &sms)?;
+            sms.charges = sms_charges(&self.common, &self.billing, &self.commerce, &sms)?;
             self.count_sms_parts(&sms)?;
         }
         match recipient {
@@ -54,54 +58,9 @@ impl State {
         }
     }
 
-    fn check_sms_sender(&self, sms: &OutboundSms) -> Result<(), Refusal> {
-        let own = self.find_hosted_did(&sms.did).filter(|(tenant, _)| *tenant == sms.tenant);
-        let (_, number) = own.ok_or_else(|| invalid("from", "is not one of the tenant's DIDs"))?;
-        let settings = number.sms.as_ref();
-        let settings =
-            settings.ok_or_else(|| invalid("from", "has no SMS; turn it on in the number's settings"))?;
-        if !sms.extension.is_empty() && !settings.extensions.contains(&sms.extension) {
-            return Err(invalid("from", format!("does not list extension {} for SMS", sms.extension)));
-        }
-        if check_e164("to", &sms.remote).is_err() || sms.remote.len() < "+1234567".len() {
-            return Err(invalid("to", "must be a complete phone number, such as +447700900123"));
-        }
-        if sms.remote == sms.did {
-            return Err(invalid("to", "is the sender's own number"));
-        }
-        Ok(())
-    }
-
-    /// Applies the rules of outbound calls: standing, fraud blocks, number classes and probation.
-    fn check_sms_destination(&self, sms: &OutboundSms) -> Result<(), Refusal> {
-        if self.standing(sms.tenant) != Standing::Active {
-            return Err(Refusal::Suspended);
-        }
-        if self.billing.fraud_block(sms.tenant, &sms.extension).is_some() {
-            return Err(Refusal::ExtensionBlocked(sms.extension.clone()));
-        }
-        let config = self.known_tenant(sms.tenant)?;
-        let Some(terms) = config.account.as_deref() else { return Ok(()) };
-        let rate = self
-            .find::<RateDeck>(TenantId::PROVIDER, &terms.rate_deck)
-            .and_then(|deck| deck.rate(&sms.remote));
-        let class =
-            NumberClass::of(&sms.remote, rate, config.dial_rules.as_ref().map_or("", |rules| &rules.country));
-        if !terms.allow.contains(&class) {
-            return Err(invalid(
-                "to",
-                format!("is a number of the class {class}, which the account does not allow"),
-            ));
-        }
-        if self.probation_bars(sms.tenant, class, &sms.remote) {
-            return Err(invalid("to", "is abroad, and a new account can send only within its country"));
-        }
-        Ok(())
-    }
-
     /// Counts a message towards the tenant's daily limit.
     fn count_sms_parts(&mut self, sms: &OutboundSms) -> Result<(), Refusal> {
-        let probation = self.customer(sms.tenant).probation.map(|_| PROBATION_PARTS_PER_DAY);
+        let probation = self.commerce.customer(sms.tenant).probation.map(|_| PROBATION_PARTS_PER_DAY);
         let limit = self.known_tenant(sms.tenant)?.limits.sms_per_day.into_iter().chain(probation).min();
         let today = sms.created.0 / DAY_MS;
         let known = self.sms.daily_parts.get(&sms.tenant).filter(|(day, _)| *day == today);
@@ -118,14 +77,15 @@ impl State {
         step: &mut ApplyStep<'_>,
         sms: &OutboundSms,
     ) -> Result<MessageId, Refusal> {
-        let recipient = self.sms_recipient(&sms.remote).ok_or_else(|| invalid("to", "cannot receive SMS"))?;
+        let recipient = sms_recipient(&self.common, &self.commerce, &sms.remote)
+            .ok_or_else(|| invalid("to", "cannot receive SMS"))?;
         let id = self.record_sms(step, sms, DeliveryState::Delivered)?;
         let posted = self.post_inbound_sms(step, recipient, (&sms.remote, &sms.did), &sms.text, sms.parts);
         posted.map(|()| id).map_err(|_| invalid("to", "cannot receive SMS at present"))
     }
 
     fn queue_sms(&mut self, step: &mut ApplyStep<'_>, mut sms: OutboundSms) -> Result<MessageId, Refusal> {
-        let gateway = self.sms_gateway_for(&sms.did, &sms.remote);
+        let gateway = sms_gateway_for(&self.common, &self.numbers, &sms.did, &sms.remote);
         let unreachable = || invalid("to", "is reached by no SMS gateway from this DID; ask your provider");
         sms.gateway = gateway.ok_or_else(unreachable)?.name.clone();
         let tables = &self.sms;
@@ -176,6 +136,55 @@ impl Common {
             |did: &&Number| did.sms.iter().flat_map(|sms| &sms.extensions).any(|one| one == extension);
         self.all_of::<Number>(tenant).filter(is_listed).map(|did| did.number.clone()).collect()
     }
+}
+
+fn check_sms_sender(common: &Common, numbers: &Numbers, sms: &OutboundSms) -> Result<(), Refusal> {
+    let own = numbers.find_hosted_did(common, &sms.did).filter(|(tenant, _)| *tenant == sms.tenant);
+    let (_, number) = own.ok_or_else(|| invalid("from", "is not one of the tenant's DIDs"))?;
+    let settings = number.sms.as_ref();
+    let settings =
+        settings.ok_or_else(|| invalid("from", "has no SMS; turn it on in the number's settings"))?;
+    if !sms.extension.is_empty() && !settings.extensions.contains(&sms.extension) {
+        return Err(invalid("from", format!("does not list extension {} for SMS", sms.extension)));
+    }
+    if check_e164("to", &sms.remote).is_err() || sms.remote.len() < "+1234567".len() {
+        return Err(invalid("to", "must be a complete phone number, such as +447700900123"));
+    }
+    if sms.remote == sms.did {
+        return Err(invalid("to", "is the sender's own number"));
+    }
+    Ok(())
+}
+
+/// Applies the rules of outbound calls: standing, fraud blocks, number classes and probation.
+fn check_sms_destination(
+    common: &Common,
+    billing: &Billing,
+    commerce: &Commerce,
+    sms: &OutboundSms,
+) -> Result<(), Refusal> {
+    if commerce.standing(common, sms.tenant) != Standing::Active {
+        return Err(Refusal::Suspended);
+    }
+    if billing.fraud_block(sms.tenant, &sms.extension).is_some() {
+        return Err(Refusal::ExtensionBlocked(sms.extension.clone()));
+    }
+    let config = common.known_tenant(sms.tenant)?;
+    let Some(terms) = config.account.as_deref() else { return Ok(()) };
+    let rate =
+        common.find::<RateDeck>(TenantId::PROVIDER, &terms.rate_deck).and_then(|deck| deck.rate(&sms.remote));
+    let class =
+        NumberClass::of(&sms.remote, rate, config.dial_rules.as_ref().map_or("", |rules| &rules.country));
+    if !terms.allow.contains(&class) {
+        return Err(invalid(
+            "to",
+            format!("is a number of the class {class}, which the account does not allow"),
+        ));
+    }
+    if commerce.probation_bars(common, sms.tenant, class, &sms.remote) {
+        return Err(invalid("to", "is abroad, and a new account can send only within its country"));
+    }
+    Ok(())
 }
 
 impl OutboundSms {

@@ -1,6 +1,7 @@
 use serde_json::{Value, json};
 use tandem_encoding::ApplyVersion;
 
+use super::gateway::sms_gateway_for;
 use super::*;
 use crate::archive::ArchivePayload;
 use crate::command::Command;
@@ -290,7 +291,9 @@ fn the_most_specific_gateway_sends() {
     let mut world = World::new();
     world.gateway(json!({"name": "germany", "prefixes": ["+49"]}));
     world.gateway(json!({"name": "mobile", "senders": ["+447"]}));
-    let chosen = |did, remote| world.state.sms_gateway_for(did, remote).unwrap().name.as_str();
+    let chosen = |did, remote| {
+        sms_gateway_for(&world.state.common, &world.state.numbers, did, remote).unwrap().name.as_str()
+    };
     assert_eq!(
         [chosen(DID, MOBILE), chosen(DID, "+4930"), chosen(MOBILE, "+4930")],
         ["carrier", "germany", "mobile"]

@@ -82,7 +82,7 @@ impl State {
                 .iter_mut()
                 .for_each(|charge| charge.paid_s = charge.paid_s.saturating_add(seconds));
             call.attempts.insert(attempt.number, attempt);
-            self.check_credit(former, &mut call).map(|()| call)
+            self.billing.check_credit(&self.common, &self.commerce, former, &mut call).map(|()| call)
         };
         let mut result: Result<Call, Refusal> = Err(Refusal::NoCredit);
         for seconds in INTERVALS_S {

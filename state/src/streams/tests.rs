@@ -83,12 +83,15 @@ fn a_bots_stream_lasts_as_long_as_its_step_and_is_billed_by_the_second() {
     let mut state = ringing("5.00");
     enter(&mut state, START_MS, "bot");
     enter(&mut state, START_MS, "bot");
-    assert_eq!((causes(&state), state.available_credit(ACME)), (vec![None], Money(4_400_000)));
+    assert_eq!(
+        (causes(&state), state.billing.available_credit(&state.common, &state.commerce, ACME)),
+        (vec![None], Money(4_400_000))
+    );
     tick_until(&mut state, START_MS + 150_000);
     enter(&mut state, START_MS + 150_000, "bye");
     assert_eq!(causes(&state), [Some(StreamCause::Completed)]);
     assert_eq!(hang_up(&mut state, START_MS + 200_000), ["1.50"]);
-    assert_eq!(state.available_credit(ACME), Money(3_500_000));
+    assert_eq!(state.billing.available_credit(&state.common, &state.commerce, ACME), Money(3_500_000));
 }
 
 #[test]
@@ -120,7 +123,7 @@ fn a_spend_limit_counts_streams() {
 fn a_fork_waits_for_the_answer_and_costs_nothing_if_it_never_connects() {
     let mut state = ringing("5.00");
     assert_eq!((0..5).filter(|_| fork(&mut state).is_ok()).count(), 4);
-    assert_eq!(state.available_credit(ACME), Money(5_000_000));
+    assert_eq!(state.billing.available_credit(&state.common, &state.commerce, ACME), Money(5_000_000));
     enter(&mut state, START_MS, "bye");
     assert!(state.streams_of(CALL).all(|(_, stream)| stream.is_running()));
     let (key, cause) = (StreamKey { call: CALL, number: 1 }, StreamCause::Unreachable);
@@ -147,5 +150,5 @@ fn a_reseller_pays_its_own_price_and_a_markup_applies() {
     submit(&mut state, START_MS, configure(changes.collect())).unwrap();
     enter(&mut state, START_MS, "bot");
     assert_eq!(hang_up(&mut state, START_MS + 30_000), ["0.06"]);
-    assert_eq!(state.available_credit(TenantId(2)), Money(4_970_000));
+    assert_eq!(state.billing.available_credit(&state.common, &state.commerce, TenantId(2)), Money(4_970_000));
 }

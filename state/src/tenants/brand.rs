@@ -7,9 +7,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{DISPLAY_NAME_MAX, LOGO_BYTES_MAX};
-use crate::config::{SignupPage, ValidationError};
+use crate::commerce::Commerce;
+use crate::config::{Common, SignupPage, ValidationError};
 use crate::ids::TenantId;
-use crate::tables::State;
 
 /// The name, colour and logo that the console shows to a tenant's users and to those of its customers.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -75,18 +75,16 @@ pub(crate) fn check_logo(url: &str) -> Result<(), String> {
     if has_signature { Ok(()) } else { Err(format!("must contain the image/{format} data that it declares")) }
 }
 
-impl State {
-    /// The brand that a tenant's users see: the tenant's own, its sign-up page's, or else its reseller's.
-    pub fn brand_for(&self, tenant: TenantId) -> Option<&Brand> {
-        self.tenant(tenant)?.brand.as_deref().or_else(|| self.seller_brand(tenant))
-    }
+/// The brand that a tenant's users see: the tenant's own, its sign-up page's, or else its reseller's.
+pub fn brand_for<'a>(common: &'a Common, commerce: &'a Commerce, tenant: TenantId) -> Option<&'a Brand> {
+    common.tenant(tenant)?.brand.as_deref().or_else(|| seller_brand(common, commerce, tenant))
+}
 
-    /// The brand of the party that bills a tenant: its sign-up page's, or else its reseller's.
-    pub fn seller_brand(&self, tenant: TenantId) -> Option<&Brand> {
-        let of = |id| self.tenant(id)?.brand.as_deref();
-        let page = || self.find::<SignupPage>(TenantId::PROVIDER, &self.customer(tenant).signup_page);
-        page().and_then(|page| page.brand.as_deref()).or_else(|| of(self.reseller(tenant)?))
-    }
+/// The brand of the party that bills a tenant: its sign-up page's, or else its reseller's.
+pub fn seller_brand<'a>(common: &'a Common, commerce: &'a Commerce, tenant: TenantId) -> Option<&'a Brand> {
+    let of = |id| common.tenant(id)?.brand.as_deref();
+    let page = || common.find::<SignupPage>(TenantId::PROVIDER, &commerce.customer(tenant).signup_page);
+    page().and_then(|page| page.brand.as_deref()).or_else(|| of(common.reseller(tenant)?))
 }
 
 #[cfg(test)]

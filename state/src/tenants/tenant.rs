@@ -281,7 +281,7 @@ impl Resource for Tenant {
                 let why = format!("can't be changed: the account has entries in {}", former.currency);
                 return Err(ValidationError::new("currency", why));
             }
-            if let Some(why) = state.unsettled_reason(id) {
+            if let Some(why) = state.billing.unsettled_reason(&state.common, &state.commerce, id) {
                 return Err(ValidationError::new("currency", format!("can't be changed: the tenant {why}")));
             }
         }
@@ -303,7 +303,9 @@ impl Resource for Tenant {
             }
         }
         let loses_account = former.filter(|(_, former)| former.account.is_some() && self.account.is_none());
-        if let Some(why) = loses_account.and_then(|(id, _)| state.unsettled_reason(id)) {
+        if let Some(why) = loses_account
+            .and_then(|(id, _)| state.billing.unsettled_reason(&state.common, &state.commerce, id))
+        {
             return Err(ValidationError::new("account", format!("can't be taken away: the tenant {why}")));
         }
         let error = |why: &str| Err(ValidationError::new("reseller", why));
@@ -325,7 +327,7 @@ impl Resource for Tenant {
 
     fn is_ordered(&self, state: &State, id: crate::ids::TenantId) -> bool {
         let has_ordered = |number: &crate::config::Number| number.is_ordered(state, id);
-        state.customer(id).signed_up.is_some() || state.all_of(id).any(has_ordered)
+        state.commerce.customer(id).signed_up.is_some() || state.all_of(id).any(has_ordered)
     }
 
     fn ends_registrations(&self, now: Option<&Tenant>) -> bool {

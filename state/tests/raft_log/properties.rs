@@ -91,7 +91,7 @@ proptest! {
             }
             prop_assert_eq!((account.balance.0, account.entries, costs), (balance, entries, calls));
             // Only a re-rating correction may overdraw an account.
-            let is_solvent = account.balance >= Money(0) && state.available_credit(*tenant) >= Money(0);
+            let is_solvent = account.balance >= Money(0) && state.billing.available_credit(&state.common, &state.commerce, *tenant) >= Money(0);
             prop_assert!(is_solvent || account.reratings > 0);
         }
     }

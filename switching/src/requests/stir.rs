@@ -20,7 +20,12 @@ impl RequestHandler {
         let result = verification.result;
         // An emergency service that calls back must get through.
         let is_rejected = verifying_profile(ctx.view, &line.trunk).is_some_and(|one| one.rejects(result))
-            && ctx.view.customer(new.user.tenant).callback_until.is_none_or(|until| until <= ctx.now.cluster);
+            && ctx
+                .view
+                .commerce
+                .customer(new.user.tenant)
+                .callback_until
+                .is_none_or(|until| until <= ctx.now.cluster);
         let action = if is_rejected { "rejected" } else { "continued" };
         self.count(
             Count::of("tandem_stir_verifications_total").by("result", result.name()).by("action", action),

@@ -69,7 +69,7 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         ));
         return Explanation { steps, outcome: Outcome::Refused(Cause::NodeLost, 503) };
     }
-    match ctx.view.standing(tenant) {
+    match ctx.view.commerce.standing(&ctx.view.common, tenant) {
         Standing::Active => {}
         Standing::Restricted => {
             steps.push(("account", "restricted: no outbound calls but emergency calls".to_owned()))
@@ -154,7 +154,14 @@ fn decide(
 /// The cause, if `apply` would refuse to reserve credit for the first interval.
 fn reservation_refusal(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, route: &Route) -> Option<Cause> {
     let charge = route.targets.iter().find_map(|target| target.trunk_line.as_ref()?.charge.as_ref())?;
-    let refused = ctx.view.credit_refusal(tenant, from, charge, ctx.now.cluster)?;
+    let refused = ctx.view.billing.credit_refusal(
+        &ctx.view.common,
+        &ctx.view.commerce,
+        tenant,
+        from,
+        charge,
+        ctx.now.cluster,
+    )?;
     Some(refusal::cause_of_refusal(&refused))
 }
 
@@ -276,7 +283,7 @@ fn explain_rating(
     let price = rating::current_price(ctx, config, &terms.rate_deck, number).ok().flatten();
     let class = rating::class(config, price.as_ref(), number);
     let allowed = match terms.allow.contains(&class) {
-        true if ctx.view.probation_bars(tenant, class, number) => {
+        true if ctx.view.commerce.probation_bars(&ctx.view.common, tenant, class, number) => {
             "not allowed during the account's probation"
         }
         true => "allowed",
@@ -312,11 +319,11 @@ fn explain_rating(
             format!(
                 "reseller {} is also charged, and has {} available",
                 config.reseller,
-                ctx.view.spendable(by, WHOLE_TENANT)
+                ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, by, WHOLE_TENANT)
             ),
         ));
     }
-    let left = ctx.view.spendable(tenant, from);
+    let left = ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, from);
     steps.push(match ctx.view.billing.spend_cap_left(&ctx.view.common, tenant) {
         Some(cap) if cap <= left => ("cap", format!("{left} available, limited by the provider's spend cap")),
         _ => ("credit", format!("{left} available, based on balance, credit and spend limits")),
@@ -330,7 +337,7 @@ fn explain_trunks(
     from: &str,
     number: &str,
 ) {
-    if let Some((owner, _)) = ctx.view.find_hosted_did(number) {
+    if let Some((owner, _)) = ctx.view.numbers.find_hosted_did(&ctx.view.common, number) {
         let name = ctx.view.tenant(owner).map_or("", |owner| owner.name.as_str());
         return steps.push(("carrier", format!("none: this is an on-net call to a DID of tenant {name}")));
     }

@@ -65,7 +65,7 @@ pub(crate) fn charge(
         return Err(Cause::ExtensionBlocked);
     }
     let (price, class) = allowed_price(ctx, config, terms, number)?;
-    if ctx.view.probation_bars(tenant, class, number) {
+    if ctx.view.commerce.probation_bars(&ctx.view.common, tenant, class, number) {
         return Err(Cause::ClassNotAllowed);
     }
     let wholesale = |by| {
@@ -74,7 +74,14 @@ pub(crate) fn charge(
         Ok(resold(ctx, by, price, class))
     };
     let resold = ctx.view.reseller(tenant).map(wholesale).transpose()?;
-    Ok(Some(first_reservation(ctx, tenant, ctx.view.spendable(tenant, caller), price, class, resold)))
+    Ok(Some(first_reservation(
+        ctx,
+        tenant,
+        ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, caller),
+        price,
+        class,
+        resold,
+    )))
 }
 
 /// The charge for an inbound call to the tenant's DID; `None` if neither the tenant nor its reseller pays.
@@ -92,10 +99,18 @@ pub(crate) fn inbound(
     }
     let resold = reseller.map(|by| resold(ctx, by, wholesale.unwrap_or_default(), NumberClass::Inbound));
     // Reserve at most half of the funds, because a forward to the PSTN needs its share.
-    let funds = Money(ctx.view.spendable(tenant, WHOLE_TENANT).0 / 2);
+    let funds =
+        Money(ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, WHOLE_TENANT).0 / 2);
     let charge = first_reservation(ctx, tenant, funds, own.unwrap_or_default(), NumberClass::Inbound, resold);
     // Refuse early, so that a flood of unfunded calls opens no media sessions.
-    let refused = ctx.view.credit_refusal(tenant, WHOLE_TENANT, &charge, ctx.now.cluster);
+    let refused = ctx.view.billing.credit_refusal(
+        &ctx.view.common,
+        &ctx.view.commerce,
+        tenant,
+        WHOLE_TENANT,
+        &charge,
+        ctx.now.cluster,
+    );
     refused.map_or(Ok(Some(charge)), |refused| Err(refusal::cause_of_refusal(&refused)))
 }
 
@@ -159,7 +174,10 @@ fn first_reservation(
 fn resold(ctx: &NodeContext<'_>, reseller: TenantId, price: Price, class: NumberClass) -> ResellerCharge {
     let tariff = price.rate.tariff();
     let paid_s = tariff
-        .affordable_seconds(ctx.view.spendable(reseller, WHOLE_TENANT), RESERVATION_S)
+        .affordable_seconds(
+            ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, reseller, WHOLE_TENANT),
+            RESERVATION_S,
+        )
         .unwrap_or(tariff.increments.first_s);
     ResellerCharge { reseller, charge: price.charged(class, paid_s), cost: None }
 }

@@ -78,7 +78,7 @@ pub(super) fn outbound(
         let profile = profiles.find(|profile| profile.signs(&trunk.name))?;
         let forwarded = caller_id::forwarded_caller(trunk, caller);
         let number = &forwarded.or(caller.own)?.number;
-        let attestation = match ctx.view.find_hosted_did(number) {
+        let attestation = match ctx.view.numbers.find_hosted_did(&ctx.view.common, number) {
             _ if forwarded.is_some() => Attestation::Gateway,
             Some((owner, _)) if owner == tenant => Attestation::Full,
             _ => Attestation::Partial,

@@ -141,7 +141,7 @@ fn route_outbound(
     let own =
         caller.asserted_number.map(asserted_caller).or_else(|| outbound_caller_id(ctx.view, tenant, own?));
     let caller = Caller { own: own.as_ref(), ..caller };
-    if ctx.view.standing(tenant) != Standing::Active {
+    if ctx.view.commerce.standing(&ctx.view.common, tenant) != Standing::Active {
         return Err(NoRoute { to, cause: Cause::AccountSuspended });
     }
     let needs_pin =
@@ -150,7 +150,7 @@ fn route_outbound(
         return Err(NoRoute { to, cause: Cause::ClassNotAllowed });
     }
     // A DID that is hosted here stays on-net: a carrier would only send the call back.
-    if ctx.view.find_hosted_did(&to.number).is_some() {
+    if ctx.view.numbers.find_hosted_did(&ctx.view.common, &to.number).is_some() {
         let target = on_net::target(ctx, &to, caller).into_iter();
         return Ok(Route {
             direction: CallDirection::Outbound,

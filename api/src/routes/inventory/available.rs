@@ -94,14 +94,18 @@ impl<'a> Buyer<'a> {
     ) -> Result<(Vec<AvailableNumberView>, Option<String>), Problem> {
         let (after, prefixes) = (page.after::<String>()?.unwrap_or_default(), self.priced_prefixes(prefix));
         let query = InventoryQuery { prefix, contains, state: Some(NumberState::Available), after: &after };
-        let free =
-            prefixes.iter().flat_map(|prefix| self.state.inventory(InventoryQuery { prefix, ..query }));
+        let free = prefixes.iter().flat_map(|prefix| {
+            self.state.numbers.inventory(&self.state.common, InventoryQuery { prefix, ..query })
+        });
         let mut numbers: Vec<String> = free.take(page.limit()? + 1).map(|entry| entry.number).collect();
         let matches =
             |number: &&String| **number > after && number.starts_with(prefix) && number.contains(contains);
-        let is_own =
-            |number: &&String| self.tenant.is_some_and(|tenant| self.state.is_in_stock_for(tenant, number));
-        let aging = self.state.numbers.aging.keys().map(|(_, number)| number).filter(matches);
+        let is_own = |number: &&String| {
+            self.tenant.is_some_and(|tenant| {
+                self.state.numbers.is_in_stock_for(&self.state.common, &self.state.commerce, tenant, number)
+            })
+        };
+        let aging = self.state.numbers.aging().keys().map(|(_, number)| number).filter(matches);
         numbers.extend(aging.filter(|number| self.is_aging(number)).filter(is_own).cloned());
         numbers.sort_unstable();
         numbers.dedup();
@@ -111,7 +115,7 @@ impl<'a> Buyer<'a> {
     }
 
     fn is_aging(&self, number: &str) -> bool {
-        self.state.numbers.held.get(number).is_some_and(|held| held.state == NumberState::Aging)
+        self.state.numbers.held().get(number).is_some_and(|held| held.state == NumberState::Aging)
     }
 
     /// The parts of `prefix` that have a product, in ascending order and without overlap. A search within them never

@@ -61,7 +61,7 @@ pub(super) async fn search(api: &Api, state: &State, searches: &[NumberSearch]) 
         let offers = result.map_err(|error| answers.errors.push(error)).unwrap_or_default();
         let is_wanted = |NumberOffer { number, .. }: &NumberOffer| {
             let matches = number.starts_with(&search.prefix) && number.contains(&search.contains);
-            matches && supplier.serves(number) && !state.is_in_inventory(number)
+            matches && supplier.serves(number) && !state.numbers.is_in_inventory(&state.common, number)
         };
         answers
             .offers

@@ -79,7 +79,7 @@ async fn describe(api: Shared, Path(secret): Path<String>) -> Result<JsonRespons
         name: link.name.clone(),
         calls: link.calls,
         expires_at: crate::time::rfc3339(link.expires),
-        brand: view.brand_for(link.owner).cloned(),
+        brand: tandem_state::tenants::brand_for(&view.common, &view.commerce, link.owner).cloned(),
         nodes: nodes.map(|node| node.api_url.clone()).collect(),
     };
     Ok(JsonResponse::ok(view.position, shown))

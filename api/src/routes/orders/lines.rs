@@ -40,7 +40,7 @@ async fn with_offer(api: &Api, buyer: &Buyer<'_>, mut line: OrderLine) -> Result
     let (state, number) = (buyer.state, line.number.as_str());
     let is_priced =
         check_e164("number", number).is_ok() && state.number_product(buyer.currency, number).is_some();
-    if is_priced && !state.is_in_inventory(number) {
+    if is_priced && !state.numbers.is_in_inventory(&state.common, number) {
         line.offer = suppliers::offer_of(api, state, number).await?;
     }
     Ok(line)
@@ -52,7 +52,7 @@ fn line_of(buyer: &Buyer<'_>, item: &OrderItemBody, stock: &mut Stock) -> Result
     let mut line =
         OrderLine { product: item.product.clone(), plan: item.plan.clone(), ..OrderLine::default() };
     if !item.number.is_empty() {
-        let is_known = buyer.state.is_in_inventory(&item.number);
+        let is_known = buyer.state.numbers.is_in_inventory(&buyer.state.common, &item.number);
         line.number = if is_known { item.number.clone() } else { typed::number(&item.number, buyer.rules) };
         line.to = Some(destination(item)?);
         line.emergency_address =

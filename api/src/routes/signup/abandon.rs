@@ -13,15 +13,16 @@ use crate::session::Session;
 pub(crate) async fn cancel_unpaid(api: &Api, session: &Session, name: &str) -> Result<(), Problem> {
     let view = &*session.view;
     let Some((tenant, _)) = view.tenant_by_name(name) else { return Ok(()) };
-    if view.customer(tenant).signed_up.is_none()
-        || view.payments_of(tenant).any(|one| one.state == PaymentState::Succeeded)
+    if view.commerce.customer(tenant).signed_up.is_none()
+        || view.commerce.payments_of(tenant).any(|one| one.state == PaymentState::Succeeded)
     {
         return Ok(());
     }
     let is_open =
         |one: &&Payment| one.state == PaymentState::Pending && one.request.method != PaymentMethod::SavedCard;
-    let payments: Vec<u64> = view.payments_of(tenant).filter(is_open).map(|one| one.id).collect();
+    let payments: Vec<u64> = view.commerce.payments_of(tenant).filter(is_open).map(|one| one.id).collect();
     let actions: Vec<TenantAction> = view
+        .commerce
         .orders_of(tenant)
         .filter(|order| order.state == OrderState::Pending && order.awaits_payment_until.is_some())
         .map(|order| TenantAction::CancelOrder { order: order.id, undo: false })

@@ -46,7 +46,9 @@ pub(super) async fn search(
 }
 
 pub(super) fn is_in_stock(view: &State, number: &str) -> bool {
-    view.inventory_entry(number).is_some_and(|entry| entry.state == NumberState::Available)
+    view.numbers
+        .inventory_entry(&view.common, number)
+        .is_some_and(|entry| entry.state == NumberState::Available)
 }
 
 fn about_number(problem: Problem) -> Problem {
@@ -68,7 +70,7 @@ pub(super) async fn source(
         return Ok(None);
     }
     check_e164("number", number)?;
-    if view.is_in_inventory(number) {
+    if view.numbers.is_in_inventory(&view.common, number) {
         return Err(taken(number));
     }
     let offer = offer_of(api, view, number).await.map_err(about_number)?.ok_or_else(|| taken(number))?;

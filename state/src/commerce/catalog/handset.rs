@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::billing::address::check_line;
 use crate::bounds::HANDSETS_MAX;
-use crate::commerce::Work;
+use crate::commerce::{Commerce, Work};
 use crate::config::{
     Common, Device, Kind, LiveField, Product, ProductKind, RedirectService, Reference, Resource,
     ValidationError,
@@ -108,16 +108,6 @@ impl Resource for Handset {
     }
 }
 
-impl State {
-    /// Has the redirect service updated after an ordered handset's device was added, removed or given a new secret.
-    pub(crate) fn redirect_handset(&mut self, mac: &str) {
-        let known = stored(&self.common, mac).filter(|one| one.order.is_some() || one.redirected.is_some());
-        if known.is_some_and(|one| self.redirect_service_of(one).is_some()) {
-            self.queue_work(Work::Redirect(mac.to_owned()));
-        }
-    }
-}
-
 impl Common {
     /// The handsets of a product that can be ordered.
     pub fn handsets_in_stock<'a>(&'a self, product: &str) -> impl Iterator<Item = &'a Handset> + use<'a> {
@@ -143,5 +133,15 @@ impl Common {
         let product = self.find::<Product>(TenantId::PROVIDER, &handset.product)?;
         self.all_of::<RedirectService>(TenantId::PROVIDER)
             .find(|service| service.kind.vendor() == product.vendor)
+    }
+}
+
+impl Commerce {
+    /// Has the redirect service updated after an ordered handset's device was added, removed or given a new secret.
+    pub(crate) fn redirect_handset(&mut self, common: &Common, mac: &str) {
+        let known = stored(common, mac).filter(|one| one.order.is_some() || one.redirected.is_some());
+        if known.is_some_and(|one| common.redirect_service_of(one).is_some()) {
+            self.queue_work(common, Work::Redirect(mac.to_owned()));
+        }
     }
 }

@@ -6,39 +6,55 @@ use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
 use crate::bounds::{ACTION_MAX, invalid, truncate};
-use crate::commerce::{CommerceEvent, Topic, Work};
+use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::{Addon, Common, ConfigChange, Number, Plan};
+use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
+use crate::tables::State;
 
 impl State {
-    fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
-        self.order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("order {id}")))
-    }
-
     /// Completes a pending order whose items are all delivered, or has its numbers bought.
     pub(super) fn advance_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) {
-        let Some(order) = self.order(tenant, id).filter(|one| one.holds_credit()).cloned() else { return };
+        let Some(order) = self.commerce.order(tenant, id).filter(|one| one.holds_credit()).cloned() else {
+            return;
+        };
         if order.awaits_supplier() {
-            return self.queue_work(Work::Order(tenant, id));
+            return self.commerce.queue_work(&self.common, Work::Order(tenant, id));
         }
         match self.atomically(step, |state, step| state.deliver_items(step, tenant, &order)) {
             Ok(()) => {
                 book_setup_fees(&self.common, &mut self.billing, step, tenant, &order, |_, fee| {
                     fee.negated()
                 });
-                self.close_order(step, tenant, order, OrderState::Completed);
+                self.commerce.close_order(&self.common, step, tenant, order, OrderState::Completed);
             }
-            Err(refusal) => self.abandon_order(step, tenant, order, Some(&refusal.to_string())),
+            Err(refusal) => self.commerce.abandon_order(
+                &mut self.common,
+                &mut self.numbers,
+                step,
+                tenant,
+                order,
+                Some(&refusal.to_string()),
+            ),
         }
     }
 
     /// Starts the orders that waited for a payment, as far as the credit allows.
     pub(crate) fn resume_orders(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let waiting: Vec<Order> =
-            self.orders_of(tenant).filter(|one| one.awaits_payment_until.is_some()).cloned().collect();
+        let waiting: Vec<Order> = self
+            .commerce
+            .orders_of(tenant)
+            .filter(|one| one.awaits_payment_until.is_some())
+            .cloned()
+            .collect();
         for order in waiting {
-            if self.check_may_order(tenant).and_then(|()| self.reserve_money(tenant, &order)).is_ok() {
+            if self
+                .commerce
+                .check_may_order(&self.common, &self.billing, tenant)
+                .and_then(|()| self.commerce.reserve_money(&self.common, &self.billing, tenant, &order))
+                .is_ok()
+            {
                 let id = order.id;
                 self.commerce
                     .orders
@@ -71,7 +87,9 @@ impl State {
                     ConfigChange::tenant(config)
                 }
                 ItemKind::Number => {
-                    self.hold_number(&line.number, NumberState::InService, tenant).until = None;
+                    self.numbers
+                        .hold_number(&self.common, &line.number, NumberState::InService, tenant)
+                        .until = None;
                     let to = line.to.clone().ok_or_else(|| invalid("to", "is missing"))?;
                     let (product, emergency_address) =
                         (Some(line.product.clone()), line.emergency_address.clone());
@@ -91,71 +109,6 @@ impl State {
         self.change_all(step, changes.iter()).map(drop)
     }
 
-    fn close_order(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        mut order: Order,
-        state: OrderState,
-    ) {
-        if order.holds_credit() {
-            order.fees(tenant).for_each(|(payer, fees)| self.add_hold(payer, fees.negated()));
-        }
-        (order.state, order.finished, order.awaits_payment_until) = (state, Some(step.now), None);
-        order.items.iter_mut().for_each(|item| item.line.devices.clear());
-        step.commerce_event(tenant, CommerceEvent::Order { id: order.id, state });
-        match state {
-            OrderState::Completed => self.queue_mail(tenant, Topic::OrderCompleted(order.id)),
-            OrderState::Failed => self.queue_mail(tenant, Topic::OrderFailed(order.id)),
-            OrderState::Pending | OrderState::Cancelled => {}
-        }
-        self.store_order(tenant, order);
-    }
-
-    fn store_order(&mut self, tenant: TenantId, order: Order) {
-        if !order.awaits_supplier() {
-            self.commerce.work.remove(&Work::Order(tenant, order.id));
-        }
-        self.commerce.orders.insert((tenant, order.id), Arc::new(order));
-    }
-
-    /// Fails a pending order, or cancels it if there is no `failure`. A number whose request is under way stays
-    /// reserved until the supplier's answer is known.
-    fn abandon_order(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        mut order: Order,
-        failure: Option<&str>,
-    ) {
-        for item in &mut order.items {
-            if item.delivery == Delivery::Queued {
-                item.delivery = Delivery::Failed;
-            }
-            self.give_back(tenant, order.id, item);
-        }
-        truncate(failure.unwrap_or_default(), 2 * ACTION_MAX).clone_into(&mut order.failure);
-        let state = if failure.is_some() { OrderState::Failed } else { OrderState::Cancelled };
-        self.close_order(step, tenant, order, state);
-    }
-
-    /// Returns an item of an order that has ended to the stock or to its supplier.
-    fn give_back(&mut self, tenant: TenantId, order: u64, item: &OrderItem) {
-        self.update_handset(&item.mac, |handset| handset.order = None);
-        let number = item.line.number.as_str();
-        let held = self.numbers.held.get(number);
-        let Some(held) = held.filter(|held| held.order == order && held.state == NumberState::Reserved)
-        else {
-            return;
-        };
-        match (item.delivery, held.until) {
-            (Delivery::Queued | Delivery::Sent, _) => {}
-            (Delivery::Failed, _) => drop(self.numbers.held.remove(number)),
-            (Delivery::Delivered, Some(until)) => self.age_number(number, tenant, until),
-            (Delivery::Delivered, None) => self.give_up_number(number),
-        }
-    }
-
     /// Cancels a pending order. With `undo`, it also takes back a completed order's items and refunds its fees.
     pub(crate) fn cancel_order(
         &mut self,
@@ -164,9 +117,11 @@ impl State {
         id: u64,
         undo: bool,
     ) -> Result<(), Refusal> {
-        let order = self.known_order(tenant, id)?;
+        let order = self.commerce.known_order(tenant, id)?;
         match order.state {
-            OrderState::Pending => self.abandon_order(step, tenant, order, None),
+            OrderState::Pending => {
+                self.commerce.abandon_order(&mut self.common, &mut self.numbers, step, tenant, order, None)
+            }
             OrderState::Completed if undo => self.undo_order(step, tenant, order)?,
             OrderState::Completed => {
                 let why = "the order is already completed; release its numbers or cancel its add-ons instead";
@@ -191,7 +146,7 @@ impl State {
         book_setup_fees(&self.common, &mut self.billing, step, tenant, &order, |payer, fee| {
             if owed.contains(&payer) { fee } else { Money(0) }
         });
-        self.close_order(step, tenant, order, OrderState::Cancelled);
+        self.commerce.close_order(&self.common, step, tenant, order, OrderState::Cancelled);
         for payer in owed {
             self.use_refund(step, payer);
         }
@@ -206,7 +161,7 @@ impl State {
     ) -> Result<(), Refusal> {
         let (name, mut changes) = (self.tenant_name(tenant), Vec::new());
         for OrderItem { line, mac, .. } in &order.items {
-            let is_held = self.numbers.held.get(&line.number).is_some_and(|held| held.order == order.id);
+            let is_held = self.numbers.held().get(&line.number).is_some_and(|held| held.order == order.id);
             if is_held && self.find::<Number>(tenant, &line.number).is_some() {
                 changes.push(ConfigChange::remove::<Number>(&name, &line.number));
             }
@@ -232,7 +187,7 @@ impl State {
         (tenant, id, index): (TenantId, u64, u32),
         report: &DeliveryReport,
     ) -> Result<(), Refusal> {
-        let mut order = self.known_order(tenant, id)?;
+        let mut order = self.commerce.known_order(tenant, id)?;
         let is_pending = order.holds_credit();
         let item = order.items.get_mut(index as usize).ok_or_else(|| invalid("item", "does not exist"))?;
         let is_open = item.delivery <= Delivery::Sent;
@@ -252,16 +207,104 @@ impl State {
             DeliveryReport::Failed(_) => item.delivery = Delivery::Failed,
         }
         let item = item.clone();
-        self.store_order(tenant, order.clone());
+        self.commerce.store_order(tenant, order.clone());
         match (order.state, report) {
             (OrderState::Pending, DeliveryReport::Failed(why)) => {
-                self.abandon_order(step, tenant, order, Some(&format!("{}: {why}", item.line.number)));
+                self.commerce.abandon_order(
+                    &mut self.common,
+                    &mut self.numbers,
+                    step,
+                    tenant,
+                    order,
+                    Some(&format!("{}: {why}", item.line.number)),
+                );
             }
             (OrderState::Pending, DeliveryReport::Delivered(_)) => self.advance_order(step, tenant, id),
             (OrderState::Pending, _) => {}
-            _ => self.give_back(tenant, id, &item),
+            _ => self.commerce.give_back(&mut self.common, &mut self.numbers, tenant, id, &item),
         }
         Ok(())
+    }
+}
+
+impl Commerce {
+    fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
+        self.order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("order {id}")))
+    }
+
+    fn close_order(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        mut order: Order,
+        state: OrderState,
+    ) {
+        if order.holds_credit() {
+            order.fees(tenant).for_each(|(payer, fees)| self.add_hold(payer, fees.negated()));
+        }
+        (order.state, order.finished, order.awaits_payment_until) = (state, Some(step.now), None);
+        order.items.iter_mut().for_each(|item| item.line.devices.clear());
+        step.commerce_event(tenant, CommerceEvent::Order { id: order.id, state });
+        match state {
+            OrderState::Completed => self.queue_mail(common, tenant, Topic::OrderCompleted(order.id)),
+            OrderState::Failed => self.queue_mail(common, tenant, Topic::OrderFailed(order.id)),
+            OrderState::Pending | OrderState::Cancelled => {}
+        }
+        self.store_order(tenant, order);
+    }
+
+    fn store_order(&mut self, tenant: TenantId, order: Order) {
+        if !order.awaits_supplier() {
+            self.work.remove(&Work::Order(tenant, order.id));
+        }
+        self.orders.insert((tenant, order.id), Arc::new(order));
+    }
+
+    /// Fails a pending order, or cancels it if there is no `failure`. A number whose request is under way stays
+    /// reserved until the supplier's answer is known.
+    fn abandon_order(
+        &mut self,
+        common: &mut Common,
+        numbers: &mut Numbers,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        mut order: Order,
+        failure: Option<&str>,
+    ) {
+        for item in &mut order.items {
+            if item.delivery == Delivery::Queued {
+                item.delivery = Delivery::Failed;
+            }
+            self.give_back(common, numbers, tenant, order.id, item);
+        }
+        truncate(failure.unwrap_or_default(), 2 * ACTION_MAX).clone_into(&mut order.failure);
+        let state = if failure.is_some() { OrderState::Failed } else { OrderState::Cancelled };
+        self.close_order(common, step, tenant, order, state);
+    }
+
+    /// Returns an item of an order that has ended to the stock or to its supplier.
+    fn give_back(
+        &mut self,
+        common: &mut Common,
+        numbers: &mut Numbers,
+        tenant: TenantId,
+        order: u64,
+        item: &OrderItem,
+    ) {
+        common.update_handset(&item.mac, |handset| handset.order = None);
+        let number = item.line.number.as_str();
+        let held = numbers.held().get(number);
+        let Some(held) = held.filter(|held| held.order == order && held.state == NumberState::Reserved)
+        else {
+            return;
+        };
+        match (item.delivery, held.until) {
+            (Delivery::Queued | Delivery::Sent, _) => {}
+            (Delivery::Failed, _) => drop(numbers.held.remove(number)),
+            (Delivery::Delivered, Some(until)) => numbers.age_number(common, number, tenant, until),
+            (Delivery::Delivered, None) => numbers.give_up_number(common, self, number),
+        }
     }
 }
 

@@ -4,11 +4,14 @@ use std::sync::Arc;
 
 use super::*;
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
 use crate::bounds::{ACTION_MAX, ORDER_ITEMS_MAX, PENDING_MAX, excerpt, invalid};
-use crate::commerce::{CommerceEvent, Standing, field_refusal, make_room};
+use crate::commerce::{Commerce, CommerceEvent, Standing, field_refusal, make_room};
 use crate::config::{Addon, Common, Handset, Number, NumberSupplier, Plan, Product, ProductKind, check_e164};
+use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
+use crate::tables::State;
 
 /// How long the first order of a new customer waits for the payment.
 const PAYMENT_WAIT_MS: u64 = 2 * 3_600_000;
@@ -23,16 +26,16 @@ impl State {
         lines: &[OrderLine],
         awaits_payment: bool,
     ) -> Result<u64, Refusal> {
-        self.check_may_order(tenant)?;
+        self.commerce.check_may_order(&self.common, &self.billing, tenant)?;
         if !(1..=ORDER_ITEMS_MAX).contains(&lines.len()) {
             return Err(invalid("items", format!("must be 1 to {ORDER_ITEMS_MAX}")));
         }
-        if self.orders_of(tenant).filter(|order| order.state == OrderState::Pending).count()
+        if self.commerce.orders_of(tenant).filter(|order| order.state == OrderState::Pending).count()
             >= PENDING_MAX as usize
         {
             return Err(Refusal::LimitReached { name: "pending orders".to_owned(), limit: PENDING_MAX });
         }
-        let id = self.next_commerce_id();
+        let id = self.commerce.next_commerce_id(&self.common);
         let mut order = Order {
             id,
             state: OrderState::Pending,
@@ -46,12 +49,13 @@ impl State {
             awaits_payment_until: awaits_payment.then(|| step.now.plus_ms(PAYMENT_WAIT_MS)),
         };
         for line in lines {
-            let item = self.reserve_item(tenant, &order, line)?;
+            let item =
+                self.commerce.reserve_item(&mut self.common, &mut self.numbers, tenant, &order, line)?;
             order.items.push(item);
         }
-        self.check_number_allowance(tenant, &order)?;
+        self.commerce.check_number_allowance(&self.common, tenant, &order)?;
         if !awaits_payment {
-            self.reserve_money(tenant, &order)?;
+            self.commerce.reserve_money(&self.common, &self.billing, tenant, &order)?;
         }
         // The delivery must be possible now, so that a wrong destination is refused before a number is bought.
         let mut trial = ApplyStep { effects: Vec::new(), ..*step };
@@ -66,15 +70,24 @@ impl State {
         self.advance_order(step, tenant, id);
         Ok(id)
     }
+}
 
+impl Commerce {
     /// Refuses a tenant without an account, or in bad standing.
-    pub(crate) fn check_may_order(&self, tenant: TenantId) -> Result<(), Refusal> {
-        self.billing.account_of(&self.common, tenant)?;
-        if self.standing(tenant) == Standing::Active { Ok(()) } else { Err(Refusal::Suspended) }
+    pub(crate) fn check_may_order(
+        &self,
+        common: &Common,
+        billing: &Billing,
+        tenant: TenantId,
+    ) -> Result<(), Refusal> {
+        billing.account_of(common, tenant)?;
+        if self.standing(common, tenant) == Standing::Active { Ok(()) } else { Err(Refusal::Suspended) }
     }
 
     fn reserve_item(
-        &mut self,
+        &self,
+        common: &mut Common,
+        numbers: &mut Numbers,
         tenant: TenantId,
         order: &Order,
         line: &OrderLine,
@@ -92,30 +105,30 @@ impl State {
             sent: None,
         };
         if !line.plan.is_empty() {
-            let plan = ordered_plan(&self.common, order, line)?;
+            let plan = ordered_plan(common, order, line)?;
             return Ok(OrderItem {
                 title: plan.label().into(),
-                monthly: self.plan_price(tenant, plan).0,
+                monthly: common.plan_price(tenant, plan).0,
                 ..item
             });
         }
-        let product = ordered_product(&self.common, tenant, &order.currency, line)?.clone();
-        let price = self.price(tenant, &product);
+        let product = ordered_product(common, tenant, &order.currency, line)?.clone();
+        let price = common.price(tenant, &product);
         (item.title, item.setup, item.monthly) = (product.label().to_owned(), price.setup, price.monthly);
         item.reseller_setup = order.reseller.map_or(Money(0), |_| product.wholesale().setup);
         item.kind = match product.kind {
-            ProductKind::Number => self.reserve_number(tenant, order.id, line, &mut item)?,
-            ProductKind::Hardware => {
-                reserve_handset(&mut self.common, (tenant, order.id), &product, line, &mut item)?
-            }
-            ProductKind::Addon => self.check_addon(tenant, order, &product)?,
+            ProductKind::Number => self.reserve_number(common, numbers, tenant, order.id, line, &mut item)?,
+            ProductKind::Hardware => reserve_handset(common, (tenant, order.id), &product, line, &mut item)?,
+            ProductKind::Addon => self.check_addon(common, tenant, order, &product)?,
         };
         item.line.product = product.name;
         Ok(item)
     }
 
     fn reserve_number(
-        &mut self,
+        &self,
+        common: &Common,
+        numbers: &mut Numbers,
         tenant: TenantId,
         order: u64,
         line: &OrderLine,
@@ -130,14 +143,16 @@ impl State {
             ));
         }
         let has_api = |offer: &&SupplierOffer| {
-            self.find::<NumberSupplier>(TenantId::PROVIDER, &offer.supplier)
+            common
+                .find::<NumberSupplier>(TenantId::PROVIDER, &offer.supplier)
                 .is_some_and(NumberSupplier::has_api)
         };
-        let offer = line.offer.as_ref().filter(|_| !self.is_in_inventory(number)).filter(has_api).cloned();
-        if offer.is_none() && !self.is_in_stock_for(tenant, number) {
+        let offer =
+            line.offer.as_ref().filter(|_| !numbers.is_in_inventory(common, number)).filter(has_api).cloned();
+        if offer.is_none() && !numbers.is_in_stock_for(common, self, tenant, number) {
             return Err(Refusal::Conflict(format!("{number} is not available; choose another number")));
         }
-        let held = self.hold_number(number, NumberState::Reserved, tenant);
+        let held = numbers.hold_number(common, number, NumberState::Reserved, tenant);
         held.order = order;
         if let Some(SupplierOffer { supplier, monthly_cost, currency }) = offer.clone() {
             (held.supplier, held.monthly_cost, held.currency) = (supplier, monthly_cost, currency);
@@ -147,22 +162,33 @@ impl State {
         Ok(ItemKind::Number)
     }
 
-    fn check_addon(&self, tenant: TenantId, order: &Order, product: &Product) -> Result<ItemKind, Refusal> {
+    fn check_addon(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        order: &Order,
+        product: &Product,
+    ) -> Result<ItemKind, Refusal> {
         let pending =
             self.orders_of(tenant).filter(|other| other.state == OrderState::Pending).chain([order]);
         let is_ordered = pending.flat_map(|one| &one.items).any(|item| item.line.product == product.name);
-        if is_ordered || self.find::<Addon>(tenant, &product.name).is_some() {
+        if is_ordered || common.find::<Addon>(tenant, &product.name).is_some() {
             return Err(Refusal::Conflict(format!("the account already has {}", product.label())));
         }
         Ok(ItemKind::Addon)
     }
 
-    fn check_number_allowance(&self, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
+    fn check_number_allowance(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        order: &Order,
+    ) -> Result<(), Refusal> {
         let Some(probation) = self.customer(tenant).probation else { return Ok(()) };
         let numbers = |one: &Order| one.items.iter().filter(|item| item.kind == ItemKind::Number).count();
         let pending: usize =
             self.orders_of(tenant).filter(|one| one.state == OrderState::Pending).map(numbers).sum();
-        let held = self.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+')).count();
+        let held = common.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+')).count();
         if numbers(order) > 0 && held + pending + numbers(order) > probation.numbers as usize {
             return Err(Refusal::LimitReached {
                 name: "numbers of a new account".to_owned(),
@@ -173,11 +199,17 @@ impl State {
     }
 
     /// Reserves the set-up fees. A product that has only a monthly fee needs some credit.
-    pub(super) fn reserve_money(&mut self, tenant: TenantId, order: &Order) -> Result<(), Refusal> {
+    pub(super) fn reserve_money(
+        &mut self,
+        common: &Common,
+        billing: &Billing,
+        tenant: TenantId,
+        order: &Order,
+    ) -> Result<(), Refusal> {
         let is_recurring =
             order.items.iter().any(|item| item.kind != ItemKind::Plan && item.monthly > Money(0));
         for (payer, fees) in order.fees(tenant).filter(|(_, fees)| is_recurring || *fees > Money(0)) {
-            self.check_funds(tenant, payer, fees.max(Money(1)))?;
+            self.check_funds(common, billing, tenant, payer, fees.max(Money(1)))?;
         }
         order.fees(tenant).for_each(|(payer, fees)| self.add_hold(payer, fees));
         Ok(())
@@ -186,12 +218,14 @@ impl State {
     /// Refuses unless `payer`, the tenant or its reseller, has `amount` of available credit.
     pub(crate) fn check_funds(
         &self,
+        common: &Common,
+        billing: &Billing,
         tenant: TenantId,
         payer: TenantId,
         amount: Money,
     ) -> Result<(), Refusal> {
-        let currency = &self.known_tenant(payer)?.currency;
-        let missing = amount.minus(self.available_credit(payer)).rounded_up(currency);
+        let currency = &common.known_tenant(payer)?.currency;
+        let missing = amount.minus(billing.available_credit(common, self, payer)).rounded_up(currency);
         let why = match missing > Money(0) {
             false => return Ok(()),
             true if payer == tenant => {
@@ -203,9 +237,9 @@ impl State {
     }
 
     pub(super) fn add_hold(&mut self, payer: TenantId, amount: Money) {
-        let sum = self.commerce.holds.remove(&payer).unwrap_or_default().plus(amount);
+        let sum = self.holds.remove(&payer).unwrap_or_default().plus(amount);
         if !sum.is_zero() {
-            self.commerce.holds.insert(payer, sum);
+            self.holds.insert(payer, sum);
         }
     }
 }

@@ -2,36 +2,60 @@
 
 use super::*;
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
 use crate::bounds::{DAY_MS, PAYMENTS_PER_DAY_MAX};
+use crate::commerce::Commerce;
+use crate::config::Common;
+use crate::tables::State;
 
 /// The attempts to collect one invoice.
 const COLLECTIONS_MAX: u32 = 4;
 
 impl State {
+    pub(crate) fn start_due_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let Some(request) = self.commerce.due_payment(&self.common, &self.billing, tenant, step.now) else {
+            return;
+        };
+        if let Some(unpaid) = self.billing.receivables.get_mut(&(tenant, request.invoice.clone())) {
+            unpaid.attempts = unpaid.attempts.saturating_add(1);
+        }
+        if self.create_payment(step, tenant, request, true).is_err() {
+            let until = step.now.plus_ms(DAY_MS);
+            self.commerce.update_customer(step, tenant, |customer| customer.paused_until = Some(until));
+        }
+    }
+}
+
+impl Commerce {
     /// The saved card from which a new invoice is collected, if any.
-    pub fn collecting_card(&self, tenant: TenantId) -> Option<&Card> {
+    pub fn collecting_card<'a>(&'a self, common: &'a Common, tenant: TenantId) -> Option<&'a Card> {
         let customer = self.customer(tenant);
-        let is_paused = customer.paused_until.is_some_and(|until| self.time < until);
-        let has_gateway = self.gateway_for(tenant).is_some_and(|gateway| gateway.name == customer.gateway);
+        let is_paused = customer.paused_until.is_some_and(|until| common.time < until);
+        let has_gateway = common.gateway_for(tenant).is_some_and(|gateway| gateway.name == customer.gateway);
         customer.cards.first().filter(|_| has_gateway && !is_paused && !customer.pays_manually)
     }
 
     /// The automatic payment that should start now, if any. Only one runs at a time.
-    pub(crate) fn due_payment(&self, tenant: TenantId, now: ClusterTime) -> Option<NewPayment> {
+    pub(crate) fn due_payment(
+        &self,
+        common: &Common,
+        billing: &Billing,
+        tenant: TenantId,
+        now: ClusterTime,
+    ) -> Option<NewPayment> {
         let customer = self.customer(tenant);
         if customer.cards.is_empty() || customer.paused_until.is_some_and(|until| now < until) {
             return None;
         }
-        let balance = self.billing.accounts().get(&tenant)?.balance;
+        let balance = billing.accounts().get(&tenant)?.balance;
         let top_up = customer.auto_top_up.filter(|settings| balance < settings.below);
-        let mut unpaid =
-            self.billing.receivables_of(tenant).filter(|(_, one)| one.attempts < COLLECTIONS_MAX);
+        let mut unpaid = billing.receivables_of(tenant).filter(|(_, one)| one.attempts < COLLECTIONS_MAX);
         let unpaid = unpaid.next().filter(|_| !customer.pays_manually);
         if top_up.is_none() && unpaid.is_none() {
             return None;
         }
-        let gateway = self.gateway_for(tenant).filter(|gateway| gateway.name == customer.gateway)?;
-        let config = self.tenant(tenant).filter(|config| config.account.is_some())?;
+        let gateway = common.gateway_for(tenant).filter(|gateway| gateway.name == customer.gateway)?;
+        let config = common.tenant(tenant).filter(|config| config.account.is_some())?;
         let today = || self.payments_of(tenant).rev().take_while(|one| now.since_ms(one.created) < DAY_MS);
         let pending = || self.payments_of(tenant).filter(|one| one.state == PaymentState::Pending);
         if pending().any(|one| one.request.method == PaymentMethod::SavedCard)
@@ -56,16 +80,5 @@ impl State {
                 top_up.map(|settings| (request(settings.amount, ""), settings.daily_limit))?;
             (charged.plus(next.amount) <= limit).then_some(next)
         })
-    }
-
-    pub(crate) fn start_due_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let Some(request) = self.due_payment(tenant, step.now) else { return };
-        if let Some(unpaid) = self.billing.receivables.get_mut(&(tenant, request.invoice.clone())) {
-            unpaid.attempts = unpaid.attempts.saturating_add(1);
-        }
-        if self.create_payment(step, tenant, request, true).is_err() {
-            let until = step.now.plus_ms(DAY_MS);
-            self.update_customer(step, tenant, |customer| customer.paused_until = Some(until));
-        }
     }
 }

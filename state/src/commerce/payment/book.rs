@@ -7,8 +7,10 @@ use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::EntryKind;
 use crate::bounds::{ACTION_MAX, DAY_MS, URL_MAX, check_len, truncate};
-use crate::commerce::{CommerceEvent, Topic, Work};
+use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
+use crate::config::Common;
 use crate::outcome::Refusal;
+use crate::tables::State;
 
 const CARDS_MAX: usize = 5;
 /// The pause after a failed automatic payment.
@@ -95,7 +97,7 @@ impl State {
         (tenant, id): (TenantId, u64),
         report: &GatewayReport,
     ) -> Result<(), Refusal> {
-        let former = self.known_payment(tenant, id)?;
+        let former = self.commerce.known_payment(tenant, id)?;
         let mut payment = former.clone();
         payment.merge(report)?;
         for reference in [&payment.session, &payment.intent].into_iter().filter(|one| !one.is_empty()) {
@@ -104,8 +106,8 @@ impl State {
                 return Err(Refusal::Conflict(format!("{reference} belongs to another payment")));
             }
         }
-        if self.customer(tenant).gateway == payment.gateway {
-            self.remember_card(step, tenant, &mut payment, report)?;
+        if self.commerce.customer(tenant).gateway == payment.gateway {
+            self.commerce.remember_card(&self.common, step, tenant, &mut payment, report)?;
         }
         let has_failed = payment.state == PaymentState::Failed && former.state == PaymentState::Pending;
         let is_disputed = payment.disputed() > former.disputed();
@@ -113,56 +115,24 @@ impl State {
             // After a chargeback or a demand for authentication, only the customer can switch charging on again.
             let wait_ms = if is_disputed || report.needs_customer { u64::MAX } else { RETRY_MS };
             let until = step.now.plus_ms(wait_ms);
-            self.update_customer(step, tenant, |customer| {
+            self.commerce.update_customer(step, tenant, |customer| {
                 customer.paused_until = customer.paused_until.max(Some(until))
             });
         }
         if has_failed && payment.is_automatic {
-            self.queue_mail(tenant, Topic::PaymentFailed(id));
+            self.commerce.queue_mail(&self.common, tenant, Topic::PaymentFailed(id));
         }
         if report.recheck || (payment.awaits_gateway() && !former.awaits_gateway()) {
-            self.queue_work(Work::Payment(tenant, id));
+            self.commerce.queue_work(&self.common, Work::Payment(tenant, id));
         }
         self.store_payment(step, tenant, payment);
-        Ok(())
-    }
-
-    fn remember_card(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        payment: &mut Payment,
-        report: &GatewayReport,
-    ) -> Result<(), Refusal> {
-        check_len("customer", &report.customer, ACTION_MAX)?;
-        if self.customer(tenant).gateway_customer.is_empty() {
-            self.update_customer(step, tenant, |customer| {
-                customer.gateway_customer.clone_from(&report.customer)
-            });
-        }
-        let is_wanted = payment.request.saves_card || payment.request.method == PaymentMethod::CardSetup;
-        let is_due = is_wanted && payment.state == PaymentState::Succeeded && payment.saved_card.is_empty();
-        let Some(card) = report.card.as_ref().filter(|_| is_due) else { return Ok(()) };
-        [&card.id, &card.brand, &card.last4]
-            .into_iter()
-            .try_for_each(|text| check_len("card", text, ACTION_MAX))?;
-        payment.saved_card.clone_from(&card.id);
-        let same = |old: &Card| Card { id: card.id.clone(), ..old.clone() } == *card;
-        let (mut replaced, mut kept): (Vec<Card>, Vec<Card>) =
-            self.customer(tenant).cards.iter().cloned().partition(same);
-        kept.insert(0, card.clone());
-        replaced.extend(kept.split_off(kept.len().min(CARDS_MAX)));
-        for old in replaced.into_iter().filter(|old| old.id != card.id) {
-            self.queue_work(Work::DetachCard(payment.gateway.clone(), old.id));
-        }
-        self.update_customer(step, tenant, |customer| (customer.cards, customer.paused_until) = (kept, None));
         Ok(())
     }
 
     /// Stores a payment, and books the change in its effect on the balance.
     pub(super) fn store_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, mut payment: Payment) {
         let (id, stage, amount) = (payment.id, payment.state, payment.request.amount);
-        let former = self.payment(tenant, id).map(|former| (former.state, former.credit()));
+        let former = self.commerce.payment(tenant, id).map(|former| (former.state, former.credit()));
         let is_changed = former.is_none_or(|(former, _)| former != stage);
         if stage != PaymentState::Pending {
             (payment.checkout_url, payment.is_cancelling) = (String::new(), false);
@@ -180,7 +150,7 @@ impl State {
                 _ => format!("card payment {id}"),
             };
             self.billing.book(&self.common, step, tenant, EntryKind::TopUp, amount, reason.trim_end());
-            self.queue_mail(tenant, Topic::PaymentReceived(id));
+            self.commerce.queue_mail(&self.common, tenant, Topic::PaymentReceived(id));
             self.use_credit(step, tenant, &payment.request.invoice, amount);
             credited = amount;
         }
@@ -221,7 +191,42 @@ impl State {
         invoice: &str,
         amount: Money,
     ) {
-        self.settle_invoices(step, tenant, invoice, amount);
+        self.billing.settle_invoices(&self.common, &mut self.commerce, step, tenant, invoice, amount);
         self.resume_orders(step, tenant);
+    }
+}
+
+impl Commerce {
+    fn remember_card(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        payment: &mut Payment,
+        report: &GatewayReport,
+    ) -> Result<(), Refusal> {
+        check_len("customer", &report.customer, ACTION_MAX)?;
+        if self.customer(tenant).gateway_customer.is_empty() {
+            self.update_customer(step, tenant, |customer| {
+                customer.gateway_customer.clone_from(&report.customer)
+            });
+        }
+        let is_wanted = payment.request.saves_card || payment.request.method == PaymentMethod::CardSetup;
+        let is_due = is_wanted && payment.state == PaymentState::Succeeded && payment.saved_card.is_empty();
+        let Some(card) = report.card.as_ref().filter(|_| is_due) else { return Ok(()) };
+        [&card.id, &card.brand, &card.last4]
+            .into_iter()
+            .try_for_each(|text| check_len("card", text, ACTION_MAX))?;
+        payment.saved_card.clone_from(&card.id);
+        let same = |old: &Card| Card { id: card.id.clone(), ..old.clone() } == *card;
+        let (mut replaced, mut kept): (Vec<Card>, Vec<Card>) =
+            self.customer(tenant).cards.iter().cloned().partition(same);
+        kept.insert(0, card.clone());
+        replaced.extend(kept.split_off(kept.len().min(CARDS_MAX)));
+        for old in replaced.into_iter().filter(|old| old.id != card.id) {
+            self.queue_work(common, Work::DetachCard(payment.gateway.clone(), old.id));
+        }
+        self.update_customer(step, tenant, |customer| (customer.cards, customer.paused_until) = (kept, None));
+        Ok(())
     }
 }

@@ -2,12 +2,14 @@
 
 use super::*;
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
 use crate::bounds::{
     ACTION_MAX, DAY_MS, PAYMENTS_PER_DAY_MAX, URL_MAX, check_len, check_non_blank_len, excerpt, invalid,
 };
-use crate::commerce::{Work, make_room};
+use crate::commerce::{Commerce, Work, make_room};
 use crate::config::{Common, Invoice};
 use crate::outcome::Refusal;
+use crate::tables::State;
 
 /// The largest payment, in millionths: above any real one in any currency, and far below an overflow.
 const AMOUNT_MAX: Money = Money(1_000_000_000_000_000);
@@ -24,10 +26,6 @@ fn check_amount(field: &str, amount: Money, currency: &str) -> Result<(), Refusa
 }
 
 impl State {
-    pub(super) fn known_payment(&self, tenant: TenantId, id: u64) -> Result<Payment, Refusal> {
-        self.payment(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("payment {id}")))
-    }
-
     /// Records a payment and returns its ID. A bank transfer is booked at once.
     pub(crate) fn start_payment(
         &mut self,
@@ -46,12 +44,15 @@ impl State {
         is_automatic: bool,
     ) -> Result<u64, Refusal> {
         let currency = self.known_tenant(tenant)?.currency.clone();
-        self.check_payment(tenant, &request, &currency)?;
+        self.commerce.check_payment(&self.common, &self.billing, tenant, &request, &currency)?;
         let is_transfer = request.method == PaymentMethod::BankTransfer;
-        let gateway =
-            if is_transfer { String::new() } else { self.prepare_card_payment(step, tenant, &mut request)? };
-        self.remove_old_payments(tenant);
-        let id = self.next_commerce_id();
+        let gateway = if is_transfer {
+            String::new()
+        } else {
+            self.commerce.prepare_card_payment(&self.common, step, tenant, &mut request)?
+        };
+        self.commerce.remove_old_payments(tenant);
+        let id = self.commerce.next_commerce_id(&self.common);
         let [session, checkout_url, intent, failure, saved_card] = Default::default();
         let payment = Payment {
             id,
@@ -76,13 +77,81 @@ impl State {
             self.store_payment(step, tenant, Payment { state: PaymentState::Succeeded, ..payment });
         } else {
             self.store_payment(step, tenant, payment);
-            self.queue_work(Work::Payment(tenant, id));
+            self.commerce.queue_work(&self.common, Work::Payment(tenant, id));
         }
         Ok(id)
     }
 
-    fn check_payment(&self, tenant: TenantId, request: &NewPayment, currency: &str) -> Result<(), Refusal> {
-        self.billing.account_of(&self.common, tenant)?;
+    /// Has the gateway close a payment page that is still open.
+    pub(crate) fn cancel_payment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        id: u64,
+    ) -> Result<(), Refusal> {
+        let payment = self.commerce.known_payment(tenant, id)?;
+        match payment.state {
+            PaymentState::Pending if payment.request.method != PaymentMethod::SavedCard => {
+                self.store_payment(step, tenant, Payment { is_cancelling: true, ..payment });
+                self.commerce.queue_work(&self.common, Work::Payment(tenant, id));
+                Ok(())
+            }
+            PaymentState::Failed | PaymentState::Cancelled => Ok(()),
+            _ => Err(Refusal::Conflict("the payment has been sent, and can only be refunded".to_owned())),
+        }
+    }
+
+    /// Requests a refund and returns its ID. That of a bank transfer is booked at once.
+    pub(crate) fn refund_payment(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        (tenant, id): (TenantId, u64),
+        amount: Money,
+        reason: &str,
+    ) -> Result<u64, Refusal> {
+        let mut payment = self.commerce.known_payment(tenant, id)?;
+        check_amount("amount", amount, &payment.currency)?;
+        check_non_blank_len("reason", reason, ACTION_MAX)?;
+        if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
+            return Err(invalid(
+                "amount",
+                format!("is more than the {} that can be refunded", payment.refundable()),
+            ));
+        }
+        let refund = self.commerce.next_commerce_id(&self.common);
+        let (reference, stage) = match payment.request.method {
+            PaymentMethod::BankTransfer => (refund.to_string(), PaymentState::Succeeded),
+            _ => (String::new(), PaymentState::Pending),
+        };
+        payment.refunds.push(Refund {
+            id: refund,
+            reference,
+            amount,
+            state: stage,
+            reason: reason.to_owned(),
+        });
+        if payment.awaits_gateway() {
+            self.commerce.queue_work(&self.common, Work::Payment(tenant, id));
+        }
+        self.store_payment(step, tenant, payment);
+        Ok(refund)
+    }
+}
+
+impl Commerce {
+    pub(super) fn known_payment(&self, tenant: TenantId, id: u64) -> Result<Payment, Refusal> {
+        self.payment(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("payment {id}")))
+    }
+
+    fn check_payment(
+        &self,
+        common: &Common,
+        billing: &Billing,
+        tenant: TenantId,
+        request: &NewPayment,
+        currency: &str,
+    ) -> Result<(), Refusal> {
+        billing.account_of(common, tenant)?;
         check_len("return_url", &request.return_url, URL_MAX)?;
         check_len("reference", &request.reference, ACTION_MAX / 2)?;
         match request.method {
@@ -90,16 +159,16 @@ impl State {
             PaymentMethod::CardSetup => return Err(invalid("amount", "does not apply to saving a card")),
             _ => check_amount("amount", request.amount, currency)?,
         }
-        let invoice = self.find::<Invoice>(TenantId::PROVIDER, &request.invoice);
+        let invoice = common.find::<Invoice>(TenantId::PROVIDER, &request.invoice);
         if !request.invoice.is_empty() && invoice.is_none_or(|invoice| invoice.tenant != tenant) {
             return Err(invalid(
                 "invoice",
                 format!("{} is not an invoice of this account", excerpt(&request.invoice)),
             ));
         }
-        let reference = comparable_reference(&self.common, &request.reference);
+        let reference = comparable_reference(common, &request.reference);
         let is_entered = |one: &Payment| {
-            !one.credit().is_zero() && comparable_reference(&self.common, &one.request.reference) == reference
+            !one.credit().is_zero() && comparable_reference(common, &one.request.reference) == reference
         };
         if !reference.is_empty() && self.payments_of(tenant).any(is_entered) {
             return Err(Refusal::Exists(format!("a payment with the reference {}", request.reference)));
@@ -110,13 +179,14 @@ impl State {
     /// Chooses the gateway and the card. Returns the gateway's name.
     fn prepare_card_payment(
         &mut self,
+        common: &Common,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         request: &mut NewPayment,
     ) -> Result<String, Refusal> {
         let none =
             || Refusal::Conflict("card payments are not set up for this account; ask your provider".into());
-        let gateway = self.gateway_for(tenant).ok_or_else(none)?.clone();
+        let gateway = common.gateway_for(tenant).ok_or_else(none)?.clone();
         if request.method != PaymentMethod::CardSetup && request.amount < gateway.minimum {
             return Err(invalid("amount", format!("must be at least {}", gateway.minimum)));
         }
@@ -153,82 +223,28 @@ impl State {
     }
 
     fn remove_old_payments(&mut self, tenant: TenantId) {
-        let work = &self.commerce.work;
+        let work = &self.work;
         let is_done = |old: &Payment| !work.contains_key(&Work::Payment(tenant, old.id));
-        if let Some(old) = make_room(&mut self.commerce.payments, tenant, is_done) {
+        if let Some(old) = make_room(&mut self.payments, tenant, is_done) {
             self.forget_references(&old);
         }
     }
 
     pub(crate) fn forget_references(&mut self, payment: &Payment) {
-        self.commerce.payment_references.remove(&payment.session);
-        self.commerce.payment_references.remove(&payment.intent);
-    }
-
-    /// Has the gateway close a payment page that is still open.
-    pub(crate) fn cancel_payment(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        id: u64,
-    ) -> Result<(), Refusal> {
-        let payment = self.known_payment(tenant, id)?;
-        match payment.state {
-            PaymentState::Pending if payment.request.method != PaymentMethod::SavedCard => {
-                self.store_payment(step, tenant, Payment { is_cancelling: true, ..payment });
-                self.queue_work(Work::Payment(tenant, id));
-                Ok(())
-            }
-            PaymentState::Failed | PaymentState::Cancelled => Ok(()),
-            _ => Err(Refusal::Conflict("the payment has been sent, and can only be refunded".to_owned())),
-        }
-    }
-
-    /// Requests a refund and returns its ID. That of a bank transfer is booked at once.
-    pub(crate) fn refund_payment(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        (tenant, id): (TenantId, u64),
-        amount: Money,
-        reason: &str,
-    ) -> Result<u64, Refusal> {
-        let mut payment = self.known_payment(tenant, id)?;
-        check_amount("amount", amount, &payment.currency)?;
-        check_non_blank_len("reason", reason, ACTION_MAX)?;
-        if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
-            return Err(invalid(
-                "amount",
-                format!("is more than the {} that can be refunded", payment.refundable()),
-            ));
-        }
-        let refund = self.next_commerce_id();
-        let (reference, stage) = match payment.request.method {
-            PaymentMethod::BankTransfer => (refund.to_string(), PaymentState::Succeeded),
-            _ => (String::new(), PaymentState::Pending),
-        };
-        payment.refunds.push(Refund {
-            id: refund,
-            reference,
-            amount,
-            state: stage,
-            reason: reason.to_owned(),
-        });
-        if payment.awaits_gateway() {
-            self.queue_work(Work::Payment(tenant, id));
-        }
-        self.store_payment(step, tenant, payment);
-        Ok(refund)
+        self.payment_references.remove(&payment.session);
+        self.payment_references.remove(&payment.intent);
     }
 
     pub(crate) fn set_payment_settings(
         &mut self,
+        common: &Common,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         (auto_top_up, pays_manually, default_card): (Option<AutoTopUp>, bool, &str),
     ) -> Result<(), Refusal> {
         if let Some(AutoTopUp { amount, daily_limit, .. }) = auto_top_up {
-            check_amount("auto_top_up.amount", amount, &self.known_tenant(tenant)?.currency)?;
-            let minimum = self.gateway_for(tenant).map_or(Money(0), |gateway| gateway.minimum);
+            check_amount("auto_top_up.amount", amount, &common.known_tenant(tenant)?.currency)?;
+            let minimum = common.gateway_for(tenant).map_or(Money(0), |gateway| gateway.minimum);
             if amount < minimum {
                 return Err(invalid("auto_top_up.amount", format!("must be at least {minimum}")));
             }
@@ -250,6 +266,7 @@ impl State {
 
     pub(crate) fn remove_card(
         &mut self,
+        common: &Common,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         id: &str,
@@ -258,7 +275,7 @@ impl State {
         if !customer.cards.iter().any(|card| card.id == id) {
             return Err(Refusal::NoSuch(format!("card {}", excerpt(id))));
         }
-        self.queue_work(Work::DetachCard(customer.gateway.clone(), id.to_owned()));
+        self.queue_work(common, Work::DetachCard(customer.gateway.clone(), id.to_owned()));
         self.update_customer(step, tenant, |customer| customer.cards.retain(|card| card.id != id));
         Ok(())
     }

@@ -9,8 +9,9 @@ use crate::billing::address::check_line;
 use crate::bounds::{
     ACTION_MAX, PENDING_MAX, PORT_NUMBERS_MAX, check_len, check_non_blank_len, excerpt, invalid,
 };
-use crate::commerce::{Topic, Work, field_refusal, make_room};
+use crate::commerce::{Commerce, Topic, Work, field_refusal, make_room};
 use crate::config::{Common, Number, NumberSupplier, Resource, check_e164, check_email};
+use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
 
@@ -39,20 +40,26 @@ impl PortHolder {
     }
 }
 
-impl State {
+impl Commerce {
     pub(super) fn known_port(&self, tenant: TenantId, id: u64) -> Result<PortOrder, Refusal> {
         self.port_order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("port order {id}")))
     }
 
-    pub(super) fn store_port(&mut self, tenant: TenantId, mut port: PortOrder) {
+    pub(super) fn store_port(&mut self, common: &Common, tenant: TenantId, mut port: PortOrder) {
         if self.port_order(tenant, port.id) != Some(&port) {
-            port.changed = self.time;
-            self.commerce.ports.insert((tenant, port.id), Arc::new(port));
+            port.changed = common.time;
+            self.ports.insert((tenant, port.id), Arc::new(port));
         }
     }
 
     /// Creates a draft and returns its ID.
-    pub(crate) fn create_port(&mut self, tenant: TenantId, form: &PortForm) -> Result<u64, Refusal> {
+    pub(crate) fn create_port(
+        &mut self,
+        common: &Common,
+        numbers: &Numbers,
+        tenant: TenantId,
+        form: &PortForm,
+    ) -> Result<u64, Refusal> {
         let has_reference =
             |port: &&PortOrder| port.numbers.iter().any(|one| one.supplier_ref == form.supplier_ref);
         if let Some(known) =
@@ -64,24 +71,38 @@ impl State {
         if form.direction == PortDirection::In && open >= PENDING_MAX as usize {
             return Err(Refusal::LimitReached { name: "open port orders".to_owned(), limit: PENDING_MAX });
         }
-        make_room(&mut self.commerce.ports, tenant, |old| old.state() >= PortState::Completed);
-        let id = self.next_commerce_id();
-        let port = PortOrder { id, direction: form.direction, created: self.time, ..PortOrder::default() };
-        self.fill_in(tenant, port, form).map(|()| id)
+        make_room(&mut self.ports, tenant, |old| old.state() >= PortState::Completed);
+        let id = self.next_commerce_id(common);
+        let port = PortOrder { id, direction: form.direction, created: common.time, ..PortOrder::default() };
+        self.fill_in(common, numbers, tenant, port, form).map(|()| id)
     }
 
     /// Replaces the form. After the submission, its numbers and supplier cannot change.
-    pub(crate) fn edit_port(&mut self, tenant: TenantId, id: u64, form: &PortForm) -> Result<(), Refusal> {
+    pub(crate) fn edit_port(
+        &mut self,
+        common: &Common,
+        numbers: &Numbers,
+        tenant: TenantId,
+        id: u64,
+        form: &PortForm,
+    ) -> Result<(), Refusal> {
         let port = self.known_port(tenant, id)?;
         if port.state() > PortState::ActionRequired {
             return Err(Refusal::Conflict(
                 "a port order can be changed only as a draft or when action is required".into(),
             ));
         }
-        self.fill_in(tenant, port, form)
+        self.fill_in(common, numbers, tenant, port, form)
     }
 
-    fn fill_in(&mut self, tenant: TenantId, mut port: PortOrder, form: &PortForm) -> Result<(), Refusal> {
+    fn fill_in(
+        &mut self,
+        common: &Common,
+        numbers_tables: &Numbers,
+        tenant: TenantId,
+        mut port: PortOrder,
+        form: &PortForm,
+    ) -> Result<(), Refusal> {
         form.holder.check()?;
         check_len("supplier_ref", &form.supplier_ref, ACTION_MAX)?;
         let numbers: BTreeSet<&String> = form.numbers.iter().map(|(number, _)| number).collect();
@@ -89,8 +110,10 @@ impl State {
             return Err(invalid("numbers", format!("must be 1 to {PORT_NUMBERS_MAX} different numbers")));
         }
         if port.revision == 0 {
-            numbers.iter().try_for_each(|number| self.check_portable(tenant, port.direction, number))?;
-            port.supplier = port_supplier(&self.common, port.direction, form)?;
+            numbers.iter().try_for_each(|number| {
+                check_portable(common, numbers_tables, tenant, port.direction, number)
+            })?;
+            port.supplier = port_supplier(common, port.direction, form)?;
             let draft = |(number, _): &(String, _)| PortNumber {
                 number: number.clone(),
                 to: None,
@@ -109,38 +132,17 @@ impl State {
         for one in port.numbers.iter_mut().filter(|_| port.direction == PortDirection::In) {
             one.to =
                 form.numbers.iter().find(|(number, _)| *number == one.number).and_then(|(_, to)| to.clone());
-            self.check_destination(tenant, one)?;
+            common.check_destination(tenant, one)?;
         }
         let pin = if form.holder.pin.is_none() { &port.holder.pin } else { &form.holder.pin }.clone();
         (port.holder, port.requested) = (PortHolder { pin, ..form.holder.clone() }, form.requested);
-        self.store_port(tenant, port);
+        self.store_port(common, tenant, port);
         Ok(())
-    }
-
-    pub(super) fn check_portable(
-        &self,
-        tenant: TenantId,
-        direction: PortDirection,
-        number: &str,
-    ) -> Result<(), Refusal> {
-        let not_e164 =
-            |_| invalid("numbers", format!("has {:?}, which is not in E.164 form", excerpt(number)));
-        check_e164("numbers", number).map_err(not_e164)?;
-        let entry = self.inventory_entry(number).map(|entry| (entry.state, entry.tenant));
-        match (direction, entry) {
-            (PortDirection::In, None | Some((NumberState::PortedOut, _))) => Ok(()),
-            (PortDirection::In, _) => {
-                Err(Refusal::Conflict(format!("{number} is already with this provider, or is being ported")))
-            }
-            (PortDirection::Out, entry) if entry == Some((NumberState::InService, Some(tenant))) => Ok(()),
-            (PortDirection::Out, _) => {
-                Err(Refusal::Conflict(format!("{number} is not in service at this tenant")))
-            }
-        }
     }
 
     pub(crate) fn add_port_document(
         &mut self,
+        common: &Common,
         tenant: TenantId,
         id: u64,
         document: &PortDocument,
@@ -160,12 +162,13 @@ impl State {
             return Err(Refusal::LimitReached { name: "documents".to_owned(), limit: DOCUMENTS_MAX });
         }
         port.documents.push(document.clone());
-        self.store_port(tenant, port);
+        self.store_port(common, tenant, port);
         Ok(())
     }
 
     pub(crate) fn comment_on_port(
         &mut self,
+        common: &Common,
         step: &ApplyStep<'_>,
         (tenant, id): (TenantId, u64),
         comment: &PortComment,
@@ -183,12 +186,12 @@ impl State {
         }
         port.comments.push(PortComment { at: step.now, ..comment.clone() });
         if comment.party != PortParty::Customer {
-            self.queue_mail(tenant, Topic::PortComment(id, index));
+            self.queue_mail(common, tenant, Topic::PortComment(id, index));
         }
-        if comment.party != PortParty::Supplier && self.commerce.work.contains_key(&Work::Port(tenant, id)) {
-            self.queue_work(Work::Port(tenant, id));
+        if comment.party != PortParty::Supplier && self.work.contains_key(&Work::Port(tenant, id)) {
+            self.queue_work(common, Work::Port(tenant, id));
         }
-        self.store_port(tenant, port);
+        self.store_port(common, tenant, port);
         Ok(())
     }
 }
@@ -200,6 +203,28 @@ impl Common {
             return Ok(());
         }
         Err(invalid("to", format!("of {} is missing, or does not exist", one.number)))
+    }
+}
+
+pub(super) fn check_portable(
+    common: &Common,
+    numbers: &Numbers,
+    tenant: TenantId,
+    direction: PortDirection,
+    number: &str,
+) -> Result<(), Refusal> {
+    let not_e164 = |_| invalid("numbers", format!("has {:?}, which is not in E.164 form", excerpt(number)));
+    check_e164("numbers", number).map_err(not_e164)?;
+    let entry = numbers.inventory_entry(common, number).map(|entry| (entry.state, entry.tenant));
+    match (direction, entry) {
+        (PortDirection::In, None | Some((NumberState::PortedOut, _))) => Ok(()),
+        (PortDirection::In, _) => {
+            Err(Refusal::Conflict(format!("{number} is already with this provider, or is being ported")))
+        }
+        (PortDirection::Out, entry) if entry == Some((NumberState::InService, Some(tenant))) => Ok(()),
+        (PortDirection::Out, _) => {
+            Err(Refusal::Conflict(format!("{number} is not in service at this tenant")))
+        }
     }
 }
 

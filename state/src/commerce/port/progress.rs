@@ -2,14 +2,17 @@
 
 use std::collections::BTreeSet;
 
+use super::edit::check_portable;
 use super::*;
 use crate::apply::ApplyStep;
+use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, excerpt, invalid, truncate};
-use crate::commerce::{CommerceEvent, Topic, Work};
+use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::{Common, ConfigChange, Extension, Number, NumberSupplier};
 use crate::numbers::inventory::{HeldNumber, NumberState};
 use crate::outcome::Refusal;
+use crate::tables::State;
 
 impl State {
     /// Submits a draft, or submits a corrected order again. The numbers are reserved from now on.
@@ -19,7 +22,7 @@ impl State {
         tenant: TenantId,
         id: u64,
     ) -> Result<(), Refusal> {
-        let mut port = self.known_port(tenant, id)?;
+        let mut port = self.commerce.known_port(tenant, id)?;
         if port.state() > PortState::ActionRequired {
             return if port.is_in_progress() {
                 Ok(())
@@ -28,65 +31,27 @@ impl State {
             };
         }
         if port.direction == PortDirection::In {
-            self.check_port_in(tenant, &port)?;
+            self.commerce.check_port_in(&self.common, &self.billing, tenant, &port)?;
         }
         let due: Vec<&PortNumber> =
             port.numbers.iter().filter(|one| one.state <= PortState::ActionRequired).collect();
         for PortNumber { number, .. } in due.iter().filter(|one| one.state == PortState::Draft) {
-            self.check_portable(tenant, port.direction, number)?;
+            check_portable(&self.common, &self.numbers, tenant, port.direction, number)?;
             match port.direction {
                 PortDirection::In => {
-                    let held = self.hold_number(number, NumberState::PortingIn, tenant);
+                    let held = self.numbers.hold_number(&self.common, number, NumberState::PortingIn, tenant);
                     (held.order, held.supplier) = (id, port.supplier.clone());
                 }
                 PortDirection::Out => {
-                    self.hold_number(number, NumberState::PortingOut, tenant);
+                    self.numbers.hold_number(&self.common, number, NumberState::PortingOut, tenant);
                 }
             }
         }
         let updates: Vec<PortUpdate> =
             due.into_iter().map(|one| update_to(one, PortState::Submitted)).collect();
         port.revision = port.revision.saturating_add(1);
-        self.tell_supplier(tenant, &port, Topic::PortRequest(id));
+        self.commerce.tell_supplier(&self.common, tenant, &port, Topic::PortRequest(id));
         self.apply_port_updates(step, tenant, port, &updates)
-    }
-
-    fn check_port_in(&self, tenant: TenantId, port: &PortOrder) -> Result<(), Refusal> {
-        self.check_may_order(tenant)?;
-        let required = [
-            ("holder.address", port.holder.address.is_some(), "is missing"),
-            ("holder.contact", !port.holder.contact.trim().is_empty(), "is missing"),
-            ("documents", port.document(PortDocumentKind::Loa).is_some(), "need the signed LOA"),
-            (
-                "documents",
-                port.document(PortDocumentKind::Bill).is_some(),
-                "need a recent bill of the losing carrier",
-            ),
-        ];
-        if let Some((field, _, why)) = required.into_iter().find(|(_, is_given, _)| !is_given) {
-            return Err(invalid(field, why));
-        }
-        let open = || port.numbers.iter().filter(|one| one.state <= PortState::ActionRequired);
-        open().try_for_each(|one| self.check_destination(tenant, one))?;
-        let currency = &self.known_tenant(tenant)?.currency;
-        let products = || open().filter_map(|one| self.number_product(currency, &one.number));
-        let own: Money = products().map(|product| self.price(tenant, product).porting).sum();
-        let resold =
-            self.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
-        let mut fees = std::iter::once((tenant, own)).chain(resold).filter(|(_, fees)| *fees > Money(0));
-        fees.try_for_each(|(payer, fees)| self.check_funds(tenant, payer, fees))
-    }
-
-    /// Queues the job for a supplier with an API, or else the e-mail. Returns whether the supplier has an API.
-    fn tell_supplier(&mut self, tenant: TenantId, port: &PortOrder, topic: Topic) -> bool {
-        let supplier = self.find::<NumberSupplier>(TenantId::PROVIDER, &port.supplier);
-        let has_api = supplier.map(NumberSupplier::has_api);
-        match has_api {
-            Some(true) => self.queue_work(Work::Port(tenant, port.id)),
-            Some(false) if port.direction == PortDirection::In => self.queue_mail(tenant, topic),
-            Some(false) | None => {}
-        }
-        has_api == Some(true)
     }
 
     /// Cancels the numbers that have not moved. A supplier with an API must confirm it first.
@@ -96,12 +61,14 @@ impl State {
         tenant: TenantId,
         id: u64,
     ) -> Result<(), Refusal> {
-        let port = self.known_port(tenant, id)?;
+        let port = self.commerce.known_port(tenant, id)?;
         if port.state() == PortState::Completed {
             return Err(Refusal::Conflict("the numbers have already been ported".to_owned()));
         }
-        if port.is_in_progress() && self.tell_supplier(tenant, &port, Topic::PortCancellation(id)) {
-            self.store_port(tenant, PortOrder { is_cancelling: true, ..port });
+        if port.is_in_progress()
+            && self.commerce.tell_supplier(&self.common, tenant, &port, Topic::PortCancellation(id))
+        {
+            self.commerce.store_port(&self.common, tenant, PortOrder { is_cancelling: true, ..port });
             return Ok(());
         }
         let updates: Vec<PortUpdate> =
@@ -116,7 +83,7 @@ impl State {
         (tenant, id, revision): (TenantId, u64, Option<u32>),
         updates: &[PortUpdate],
     ) -> Result<(), Refusal> {
-        let mut port = self.known_port(tenant, id)?;
+        let mut port = self.commerce.known_port(tenant, id)?;
         if port.revision == 0 {
             return Err(Refusal::Conflict("the port order has not been submitted".to_owned()));
         }
@@ -161,14 +128,14 @@ impl State {
         for stage in news {
             step.commerce_event(tenant, CommerceEvent::Port { id: port.id, state: stage });
             if port.revision > 0 {
-                self.queue_mail(tenant, Topic::PortChanged(port.id, stage));
+                self.commerce.queue_mail(&self.common, tenant, Topic::PortChanged(port.id, stage));
             }
         }
         if port.state() >= PortState::Completed {
             (port.is_cancelling, port.holder.pin) = Default::default();
             self.commerce.work.remove(&Work::Port(tenant, port.id));
         }
-        self.store_port(tenant, port);
+        self.commerce.store_port(&self.common, tenant, port);
         Ok(())
     }
 
@@ -188,7 +155,7 @@ impl State {
         match one.state {
             PortState::Scheduled => {}
             PortState::Completed => {
-                self.hold_number(number, NumberState::InService, tenant);
+                self.numbers.hold_number(&self.common, number, NumberState::InService, tenant);
                 let product = self.number_product(&config.currency, number).cloned();
                 if let Some(product) = product.filter(|_| self.pays_in(tenant, &config.currency)) {
                     let resold = self.reseller(tenant).map(|by| (by, product.wholesale().porting.negated()));
@@ -220,7 +187,7 @@ impl State {
         match one.state {
             PortState::Completed => return self.remove_ported_number(step, tenant, &one.number),
             PortState::Rejected | PortState::Cancelled => {
-                self.hold_number(&one.number, NumberState::InService, tenant);
+                self.numbers.hold_number(&self.common, &one.number, NumberState::InService, tenant);
             }
             PortState::Draft | PortState::ActionRequired | PortState::Submitted | PortState::Scheduled => {}
         }
@@ -244,6 +211,52 @@ impl State {
             self.numbers.held.remove(number);
         }
         Ok(())
+    }
+}
+
+impl Commerce {
+    fn check_port_in(
+        &self,
+        common: &Common,
+        billing: &Billing,
+        tenant: TenantId,
+        port: &PortOrder,
+    ) -> Result<(), Refusal> {
+        self.check_may_order(common, billing, tenant)?;
+        let required = [
+            ("holder.address", port.holder.address.is_some(), "is missing"),
+            ("holder.contact", !port.holder.contact.trim().is_empty(), "is missing"),
+            ("documents", port.document(PortDocumentKind::Loa).is_some(), "need the signed LOA"),
+            (
+                "documents",
+                port.document(PortDocumentKind::Bill).is_some(),
+                "need a recent bill of the losing carrier",
+            ),
+        ];
+        if let Some((field, _, why)) = required.into_iter().find(|(_, is_given, _)| !is_given) {
+            return Err(invalid(field, why));
+        }
+        let open = || port.numbers.iter().filter(|one| one.state <= PortState::ActionRequired);
+        open().try_for_each(|one| common.check_destination(tenant, one))?;
+        let currency = &common.known_tenant(tenant)?.currency;
+        let products = || open().filter_map(|one| common.number_product(currency, &one.number));
+        let own: Money = products().map(|product| common.price(tenant, product).porting).sum();
+        let resold =
+            common.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
+        let mut fees = std::iter::once((tenant, own)).chain(resold).filter(|(_, fees)| *fees > Money(0));
+        fees.try_for_each(|(payer, fees)| self.check_funds(common, billing, tenant, payer, fees))
+    }
+
+    /// Queues the job for a supplier with an API, or else the e-mail. Returns whether the supplier has an API.
+    fn tell_supplier(&mut self, common: &Common, tenant: TenantId, port: &PortOrder, topic: Topic) -> bool {
+        let supplier = common.find::<NumberSupplier>(TenantId::PROVIDER, &port.supplier);
+        let has_api = supplier.map(NumberSupplier::has_api);
+        match has_api {
+            Some(true) => self.queue_work(common, Work::Port(tenant, port.id)),
+            Some(false) if port.direction == PortDirection::In => self.queue_mail(common, tenant, topic),
+            Some(false) | None => {}
+        }
+        has_api == Some(true)
     }
 }
 

@@ -89,7 +89,7 @@ fn before_version_5_every_mail_is_queued_and_none_is_counted() {
     let mut shop = Shop::on_probation();
     shop.state.apply_version = 4;
     assert_eq!(shop.leave_message(STRANGER), None);
-    assert_eq!(shop.state.customer(ACME).daily_use, None);
+    assert_eq!(shop.state.commerce.customer(ACME).daily_use, None);
 }
 
 #[test]
@@ -116,11 +116,11 @@ fn a_reseller_cannot_lift_the_providers_freeze_and_a_termination_freezes_too() {
     let set = |frozen, by_operator| TenantAction::SetFrozen { frozen, reason: String::new(), by_operator };
     let events = shop.events_of(Action::Tenant(RESOLD, set(true, true)).into());
     assert_eq!(events.iter().map(EventKind::name).collect::<Vec<_>>(), ["account.frozen"]);
-    assert!(shop.act(RESOLD, set(false, false)).is_err() && shop.state.customer(RESOLD).is_frozen());
-    assert_eq!(shop.state.standing(RESOLD), Standing::Active, "calls go on");
+    assert!(shop.act(RESOLD, set(false, false)).is_err() && shop.state.commerce.customer(RESOLD).is_frozen());
+    assert_eq!(shop.state.commerce.standing(&shop.state.common, RESOLD), Standing::Active, "calls go on");
     shop.act(RESOLD, set(false, true)).unwrap();
-    assert!(!shop.state.customer(RESOLD).is_frozen());
+    assert!(!shop.state.commerce.customer(RESOLD).is_frozen());
     let (standing, reason) = (Standing::Terminated, String::new());
     shop.act(RESOLD, TenantAction::SetStanding { standing, reason, by_operator: true }).unwrap();
-    assert!(shop.state.customer(RESOLD).is_frozen());
+    assert!(shop.state.commerce.customer(RESOLD).is_frozen());
 }

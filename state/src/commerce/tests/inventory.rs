@@ -23,7 +23,8 @@ fn a_suppliers_number_goes_back_after_ageing() {
     let id = shop.order(ACME, &[number(SUPPLIED)]).unwrap();
     shop.act(ACME, delivery(id, 0, DeliveryReport::Delivered("7".into()))).unwrap();
     shop.release(ACME, SUPPLIED).unwrap();
-    let idle = shop.state.inventory_totals()[&("api".to_owned(), "USD".to_owned())].clone();
+    let idle = shop.state.numbers.inventory_totals(&shop.state.common)[&("api".to_owned(), "USD".to_owned())]
+        .clone();
     assert_eq!(Vec::from_iter(idle), [(NumberState::Aging, (1, money("0.30")))]);
     shop.wait(2 * DAY_MS);
     assert!(shop.order(ACME, &[number(SUPPLIED)]).is_err());
@@ -65,7 +66,7 @@ proptest! {
         all.retain(|number| shop.number_state(number).is_some_and(|own| state.is_none_or(|wanted| wanted == own)));
         all.retain(|number| number.starts_with(&prefix) && number.contains(&contains) && *number > after);
         all.sort();
-        let found = shop.state.inventory(InventoryQuery { prefix: &prefix, contains: &contains, state, after: &after });
+        let found = shop.state.numbers.inventory(&shop.state.common, InventoryQuery { prefix: &prefix, contains: &contains, state, after: &after });
         prop_assert_eq!(found.map(|entry| entry.number).collect::<Vec<_>>(), all);
     }
 }

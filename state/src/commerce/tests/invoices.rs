@@ -1,6 +1,7 @@
 use super::*;
 use crate::CallDirection;
 use crate::config::Extension;
+use crate::tenants::brand::seller_brand;
 
 fn fees(shop: &Shop, tenant: TenantId) -> Vec<String> {
     let month = shop.state.billing.accounts()[&tenant].closed_months.last().unwrap();
@@ -91,15 +92,26 @@ fn dunning_escalates_and_payment_lifts_it_at_once() {
         .unwrap();
     for standing in [Standing::Restricted, Standing::Suspended] {
         shop.wait(DAY_MS);
-        assert_eq!(shop.state.standing(ACME), standing);
+        assert_eq!(shop.state.commerce.standing(&shop.state.common, ACME), standing);
     }
-    let is_refused = |to| shop.state.is_call_suspended(ACME, CallDirection::Outbound, to);
+    let is_refused = |to| {
+        shop.state.commerce.is_call_suspended(
+            &shop.state.common,
+            &shop.state.emergency,
+            ACME,
+            CallDirection::Outbound,
+            to,
+        )
+    };
     assert_eq!((is_refused("102"), is_refused("999")), (true, false));
     assert_eq!(shop.order(ACME, &[number(OWN)]), Err(Refusal::Suspended));
     shop.act(ACME, pay(PaymentMethod::BankTransfer, "4.99")).unwrap();
-    assert_eq!(shop.state.standing(ACME), Standing::Suspended);
+    assert_eq!(shop.state.commerce.standing(&shop.state.common, ACME), Standing::Suspended);
     shop.act(ACME, pay(PaymentMethod::BankTransfer, "0.01")).unwrap();
-    assert_eq!((shop.state.standing(ACME), open_amounts(&shop).len()), (Standing::Active, 0));
+    assert_eq!(
+        (shop.state.commerce.standing(&shop.state.common, ACME), open_amounts(&shop).len()),
+        (Standing::Active, 0)
+    );
 }
 
 #[test]
@@ -110,12 +122,12 @@ fn payment_does_not_lift_a_suspension_by_staff_and_termination_ends_all_fees() {
     shop.act(ACME, set(Standing::Suspended, true)).unwrap();
     shop.act(ACME, pay(PaymentMethod::BankTransfer, "5")).unwrap();
     assert!(shop.act(ACME, set(Standing::Active, false)).is_err());
-    assert_eq!(shop.state.standing(ACME), Standing::Suspended);
+    assert_eq!(shop.state.commerce.standing(&shop.state.common, ACME), Standing::Suspended);
     shop.act(ACME, set(Standing::Terminated, true)).unwrap();
     shop.end_month();
     assert_eq!(shop.state.billing.accounts()[&ACME].closed_months[0].cost(), Money(0));
     shop.act(PARTNER, set(Standing::Suspended, true)).unwrap();
-    assert_eq!(shop.state.standing(RESOLD), Standing::Restricted);
+    assert_eq!(shop.state.commerce.standing(&shop.state.common, RESOLD), Standing::Restricted);
 }
 
 #[test]
@@ -139,14 +151,17 @@ fn an_invoice_is_collected_from_the_saved_card_and_a_chargeback_reopens_it() {
     let (mut shop, invoice) = in_debt();
     super::payments::save_card(&mut shop);
     shop.wait(1);
-    let payment = shop.state.payments_of(ACME).next_back().unwrap().clone();
+    let payment = shop.state.commerce.payments_of(ACME).next_back().unwrap().clone();
     assert_eq!((payment.request.amount, &payment.request.invoice), (money("5"), &invoice));
     shop.act(ACME, report(payment.id, paid())).unwrap();
     assert_eq!(open_amounts(&shop).len(), 0);
     let disputes = vec![Dispute { reference: "dp_1".into(), amount: money("5"), is_reinstated: false }];
     shop.act(ACME, report(payment.id, GatewayReport { disputes, ..GatewayReport::default() })).unwrap();
     shop.wait(DAY_MS);
-    assert_eq!((open_amounts(&shop), shop.state.payments_of(ACME).count()), (vec!["5.00".to_owned()], 2));
+    assert_eq!(
+        (open_amounts(&shop), shop.state.commerce.payments_of(ACME).count()),
+        (vec!["5.00".to_owned()], 2)
+    );
 }
 
 /// An account has ordered a number for 2.00, and leaves 5.00 of its invoice of 15.00 unpaid.
@@ -188,12 +203,15 @@ fn every_credit_settles_unpaid_invoices() {
         NewEntry { kind: EntryKind::Refund, amount: money("1"), cdr: String::new(), reason: "noise".into() };
     shop.run(Command::PostEntry { tenant: ACME, entry }).unwrap();
     assert_eq!(
-        (open_amounts(&shop), shop.state.standing(ACME)),
+        (open_amounts(&shop), shop.state.commerce.standing(&shop.state.common, ACME)),
         (vec!["2.00".to_owned()], Standing::Restricted)
     );
     let corrections = vec![Correction { payer: ACME, cdr: "1-1".into(), amount: money("2") }];
     shop.run(Command::Rerate { tenant: ACME, after: 0, corrections, reason: "new rates".into() }).unwrap();
-    assert_eq!((open_amounts(&shop).len(), shop.state.standing(ACME)), (0, Standing::Active));
+    assert_eq!(
+        (open_amounts(&shop).len(), shop.state.commerce.standing(&shop.state.common, ACME)),
+        (0, Standing::Active)
+    );
 }
 
 #[test]
@@ -219,23 +237,25 @@ fn undoing_an_order_refunds_nothing_if_its_invoice_is_credited_in_full() {
 #[test]
 fn only_a_card_that_will_be_charged_collects_invoices() {
     let (mut shop, _) = in_debt();
-    assert!(shop.state.collecting_card(ACME).is_none());
+    assert!(shop.state.commerce.collecting_card(&shop.state.common, ACME).is_none());
     super::payments::save_card(&mut shop);
-    assert_eq!(shop.state.collecting_card(ACME).unwrap().last4, "4242");
+    assert_eq!(shop.state.commerce.collecting_card(&shop.state.common, ACME).unwrap().last4, "4242");
     let manual = TenantAction::SetPaymentSettings {
         auto_top_up: None,
         pays_manually: true,
         default_card: String::new(),
     };
     shop.act(ACME, manual).unwrap();
-    assert!(shop.state.collecting_card(ACME).is_none());
+    assert!(shop.state.commerce.collecting_card(&shop.state.common, ACME).is_none());
 }
 
 #[test]
 fn a_resellers_brand_is_not_that_of_its_own_seller() {
     let mut shop = Shop::open();
     shop.apply(json!({"tenants": [{"name": "partner", "brand": {"name": "Partner Voice"}}]})).unwrap();
-    let name = |tenant| shop.state.seller_brand(tenant).map(|brand| brand.name.as_str());
+    let name = |tenant| {
+        seller_brand(&shop.state.common, &shop.state.commerce, tenant).map(|brand| brand.name.as_str())
+    };
     assert_eq!([name(PARTNER), name(RESOLD)], [None, Some("Partner Voice")]);
 }
 

@@ -2,7 +2,7 @@ use super::*;
 use crate::config::{Device, Resource};
 
 fn state_of(shop: &Shop, id: u64) -> OrderState {
-    shop.state.order(ACME, id).unwrap().state
+    shop.state.commerce.order(ACME, id).unwrap().state
 }
 
 fn handset() -> OrderLine {
@@ -46,7 +46,13 @@ fn a_refused_order_changes_nothing() {
 fn a_supplied_number_reserves_money_and_is_charged_once_on_delivery() {
     let mut shop = Shop::open();
     let id = shop.order(ACME, &[number(SUPPLIED)]).unwrap();
-    assert_eq!((shop.balance(ACME), shop.state.available_credit(ACME)), ("10.00".into(), money("8")));
+    assert_eq!(
+        (
+            shop.balance(ACME),
+            shop.state.billing.available_credit(&shop.state.common, &shop.state.commerce, ACME)
+        ),
+        ("10.00".into(), money("8"))
+    );
     assert!(shop.state.find_did(SUPPLIED).is_none());
     shop.assert_snapshot_keeps_everything();
     shop.act(ACME, delivery(id, 0, DeliveryReport::Sending)).unwrap();
@@ -57,7 +63,13 @@ fn a_supplied_number_reserves_money_and_is_charged_once_on_delivery() {
     ] {
         shop.act(ACME, delivery(id, 0, report)).unwrap();
     }
-    assert_eq!((state_of(&shop, id), shop.state.available_credit(ACME)), (OrderState::Completed, money("8")));
+    assert_eq!(
+        (
+            state_of(&shop, id),
+            shop.state.billing.available_credit(&shop.state.common, &shop.state.commerce, ACME)
+        ),
+        (OrderState::Completed, money("8"))
+    );
     assert_eq!((shop.balance(ACME), shop.state.commerce.work.len()), ("8.00".into(), 0));
 }
 
@@ -67,7 +79,13 @@ fn one_failed_item_gives_everything_back() {
     let id = shop.order(ACME, &[number(OWN), number(SUPPLIED), number(second), handset()]).unwrap();
     shop.act(ACME, delivery(id, 1, DeliveryReport::Delivered("7".into()))).unwrap();
     shop.act(ACME, delivery(id, 2, DeliveryReport::Failed("sold".into()))).unwrap();
-    assert_eq!((state_of(&shop, id), shop.state.available_credit(ACME)), (OrderState::Failed, money("10")));
+    assert_eq!(
+        (
+            state_of(&shop, id),
+            shop.state.billing.available_credit(&shop.state.common, &shop.state.commerce, ACME)
+        ),
+        (OrderState::Failed, money("10"))
+    );
     assert_eq!((shop.number_state(OWN), shop.number_state(second)), (Some(NumberState::Available), None));
     assert_eq!(shop.state.handsets_in_stock("t54w").count(), 1);
     assert!(shop.order(PARTNER, &[number(SUPPLIED)]).is_err(), "nobody gets a number that is being released");
@@ -85,7 +103,13 @@ fn a_number_that_arrives_after_the_cancellation_is_released() {
     assert_eq!(shop.state.commerce.work.keys().collect::<Vec<_>>(), [&Work::Order(ACME, id)]);
     shop.act(ACME, delivery(id, 0, DeliveryReport::Delivered("7".into()))).unwrap();
     assert_eq!(shop.state.commerce.work.keys().collect::<Vec<_>>(), [&Work::Release(SUPPLIED.into())]);
-    assert_eq!((shop.state.available_credit(ACME), shop.state.find_did(SUPPLIED)), (money("10"), None));
+    assert_eq!(
+        (
+            shop.state.billing.available_credit(&shop.state.common, &shop.state.commerce, ACME),
+            shop.state.find_did(SUPPLIED)
+        ),
+        (money("10"), None)
+    );
 }
 
 #[test]
@@ -141,11 +165,19 @@ fn a_new_customers_order_waits_for_the_payment_and_then_expires() {
         };
         let (payment, new) = (shop.run(Action::SignUp(Box::new(signup)).into()).unwrap(), TenantId(4));
         assert_eq!(shop.number_state(OWN), Some(NumberState::Reserved));
-        let bars = |shop: &Shop, number| shop.state.probation_bars(new, crate::NumberClass::Mobile, number);
+        let bars = |shop: &Shop, number| {
+            shop.state.commerce.probation_bars(&shop.state.common, new, crate::NumberClass::Mobile, number)
+        };
         assert_eq!((bars(&shop, "+447400123456"), bars(&shop, "+4917012345678")), (false, true));
         if pays {
             shop.act(new, report(payment, paid())).unwrap();
-            assert_eq!((shop.balance(new), shop.state.spendable(new, "101")), ("11.00".into(), money("5")));
+            assert_eq!(
+                (
+                    shop.balance(new),
+                    shop.state.billing.spendable(&shop.state.common, &shop.state.commerce, new, "101")
+                ),
+                ("11.00".into(), money("5"))
+            );
         }
         shop.wait(DAY_MS);
         assert_eq!(

@@ -93,8 +93,13 @@ fn automatic_top_ups_keep_to_the_daily_limit_and_stop_when_the_bank_wants_the_cu
     let answer = |shop: &mut Shop, wait_ms, answer: GatewayReport| {
         shop.wait(wait_ms);
         shop.wait(1);
-        let pending: Vec<u64> =
-            shop.state.payments_of(ACME).filter(|one| one.awaits_gateway()).map(|one| one.id).collect();
+        let pending: Vec<u64> = shop
+            .state
+            .commerce
+            .payments_of(ACME)
+            .filter(|one| one.awaits_gateway())
+            .map(|one| one.id)
+            .collect();
         pending.iter().for_each(|id| assert!(shop.act(ACME, report(*id, answer.clone())).is_ok()));
         pending.len()
     };

@@ -35,7 +35,10 @@ fn each_number_is_routed_at_its_foc_and_billed_from_its_cut_over() {
     assert!(submit(&mut shop, PARTNER, form(PortDirection::In, &[FIRST])).is_err());
     assert!(shop.state.find_did(FIRST).is_none() && shop.state.files().any(|file| file == FileHash([9; 32])));
     shop.act(ACME, news(id, FIRST, PortState::Scheduled)).unwrap();
-    assert!(shop.state.find_did(FIRST).is_some() && shop.state.find_hosted_did(FIRST).is_none());
+    assert!(
+        shop.state.find_did(FIRST).is_some()
+            && shop.state.numbers.find_hosted_did(&shop.state.common, FIRST).is_none()
+    );
     assert!(shop.release(ACME, FIRST).is_err());
     assert_eq!((shop.balance(ACME), shop.state.billing.meters_of(ACME).count()), ("10.00".into(), 0));
     shop.assert_snapshot_keeps_everything();
@@ -43,7 +46,7 @@ fn each_number_is_routed_at_its_foc_and_billed_from_its_cut_over() {
         shop.act(ACME, news(id, FIRST, state)).unwrap();
     }
     assert_eq!((shop.balance(ACME), shop.state.billing.meters_of(ACME).count()), ("7.00".into(), 1));
-    assert_eq!(shop.state.port_order(ACME, id).unwrap().state(), PortState::Submitted);
+    assert_eq!(shop.state.commerce.port_order(ACME, id).unwrap().state(), PortState::Submitted);
     shop.act(ACME, news(id, SECOND, PortState::Scheduled)).unwrap();
     shop.act(ACME, news(id, SECOND, PortState::Rejected)).unwrap();
     assert_eq!([shop.number_state(FIRST), shop.number_state(SECOND)], [Some(NumberState::InService), None]);
@@ -55,7 +58,7 @@ fn a_ported_out_number_is_neither_billed_nor_sold_again() {
     let mut shop = Shop::open();
     shop.order(ACME, &[number(OWN)]).unwrap();
     let id = submit(&mut shop, ACME, form(PortDirection::Out, &[OWN])).unwrap();
-    assert!(shop.state.find_hosted_did(OWN).is_some());
+    assert!(shop.state.numbers.find_hosted_did(&shop.state.common, OWN).is_some());
     shop.act(ACME, news(id, OWN, PortState::Completed)).unwrap();
     shop.end_month();
     assert_eq!(

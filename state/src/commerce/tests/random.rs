@@ -7,8 +7,8 @@ const NUMBERS: [&str; 4] = [OWN, "+442079460101", SUPPLIED, "+441614960001"];
 /// One step, which may be refused. It concerns the tenant's latest record.
 fn step(shop: &mut Shop, (kind, tenant, pick): (u8, u32, usize)) -> Result<u64, Refusal> {
     let (tenant, did) = (TenantId(tenant), NUMBERS[pick]);
-    let order = shop.state.orders_of(tenant).next_back().map_or(0, |one| one.id);
-    let port = shop.state.port_orders(tenant).next_back().map_or(0, |one| one.id);
+    let order = shop.state.commerce.orders_of(tenant).next_back().map_or(0, |one| one.id);
+    let port = shop.state.commerce.port_orders(tenant).next_back().map_or(0, |one| one.id);
     let item = u32::from(pick == 0);
     let states = [PortState::Scheduled, PortState::Completed, PortState::Rejected, PortState::ActionRequired];
     let action = match kind {
@@ -22,7 +22,8 @@ fn step(shop: &mut Shop, (kind, tenant, pick): (u8, u32, usize)) -> Result<u64, 
         9 => return ports::submit(shop, tenant, ports::form(PortDirection::In, &[did])),
         10 => return ports::submit(shop, tenant, ports::form(PortDirection::Out, &[did])),
         11..=13 => {
-            let number = shop.state.port_order(tenant, port).map_or(did, |one| &one.numbers[0].number);
+            let number =
+                shop.state.commerce.port_order(tenant, port).map_or(did, |one| &one.numbers[0].number);
             ports::news(port, number, states[pick])
         }
         14 => TenantAction::CancelPort(port),

@@ -5,10 +5,10 @@ use std::ops::Bound;
 
 use super::{HeldNumber, NumberState};
 use crate::billing::money::Money;
-use crate::config::{Kind, NumberRange};
+use crate::config::{Common, Kind, NumberRange};
 use crate::ids::TenantId;
+use crate::numbers::Numbers;
 use crate::numbers::range::digits;
-use crate::tables::State;
 
 /// A number of the inventory.
 #[derive(Debug, Clone)]
@@ -94,11 +94,11 @@ fn next_with_digits(from: u64, length: u32, part: &str, at: u32) -> Option<u64> 
     (next < 10_u64.pow(length)).then_some(next)
 }
 
-impl State {
+impl Numbers {
     /// A number's entry, or `None` if it is not in the inventory.
-    pub fn inventory_entry(&self, number: &str) -> Option<InventoryEntry<'_>> {
-        let (held, range) = (self.numbers.held.get(number), self.range_of(number));
-        let owner = self.index().claims.get(&(Kind::Number, number.to_owned())).map(|(tenant, _)| *tenant);
+    pub fn inventory_entry<'a>(&'a self, common: &'a Common, number: &str) -> Option<InventoryEntry<'a>> {
+        let (held, range) = (self.held.get(number), common.range_of(number));
+        let owner = common.index().claims.get(&(Kind::Number, number.to_owned())).map(|(tenant, _)| *tenant);
         let state = held.map(|held| held.state).or(owner.map(|_| NumberState::InService));
         let state = state.or(range.map(|_| NumberState::Available))?;
         let tenant = owner.or(held.map(|held| held.tenant));
@@ -106,23 +106,28 @@ impl State {
     }
 
     /// The matching numbers in ascending order of their text.
-    pub fn inventory<'a>(&'a self, query: InventoryQuery<'a>) -> impl Iterator<Item = InventoryEntry<'a>> {
+    pub fn inventory<'a>(
+        &'a self,
+        common: &'a Common,
+        query: InventoryQuery<'a>,
+    ) -> impl Iterator<Item = InventoryEntry<'a>> {
         let is_wanted = move |state| query.state.is_none_or(|wanted| wanted == state);
-        let (held, dids) = self.taken_rows(query.prefix.max(query.after));
+        let (held, dids) = self.taken_rows(common, query.prefix.max(query.after));
         // Each table is filtered before the merge, which then has few rows to compare.
         let held = query.select(held.take_while(move |_| query.state != Some(NumberState::Available)));
         let dids = query.select(dids.take_while(move |_| is_wanted(NumberState::InService)));
         let taken = merged(held, dids, |one, other| one.0.cmp(other.0));
         let taken = taken.filter(move |(_, state)| is_wanted(*state));
-        let ranges = self.number_ranges().filter(move |_| is_wanted(NumberState::Available));
-        let free = self.free_numbers(ranges.collect(), query);
+        let ranges = common.number_ranges().filter(move |_| is_wanted(NumberState::Available));
+        let free = self.free_numbers(common, ranges.collect(), query);
         let numbers = merged(taken.map(|(number, _)| number.to_owned()), free, |one, other| one.cmp(other));
-        numbers.filter_map(|number| self.inventory_entry(&number))
+        numbers.filter_map(|number| self.inventory_entry(common, &number))
     }
 
     /// Ranges of one length do not overlap, so each length is one ascending sequence.
     fn free_numbers<'a>(
         &'a self,
+        common: &'a Common,
         ranges: Vec<&'a NumberRange>,
         query: InventoryQuery<'a>,
     ) -> Box<dyn Iterator<Item = String> + 'a> {
@@ -131,13 +136,14 @@ impl State {
             by_length.entry(range.first.len()).or_default().push(range);
         }
         by_length.into_values().fold(Box::new(std::iter::empty()), |all, ranges| {
-            let more = ranges.into_iter().flat_map(move |range| self.free_in(range, query));
+            let more = ranges.into_iter().flat_map(move |range| self.free_in(common, range, query));
             Box::new(merged(all, more, |one, other| one.cmp(other)))
         })
     }
 
     fn free_in<'a>(
         &'a self,
+        common: &'a Common,
         range: &'a NumberRange,
         query: InventoryQuery<'a>,
     ) -> impl Iterator<Item = String> {
@@ -148,7 +154,7 @@ impl State {
         let mut taken = None;
         let free = candidates.filter(move |candidate| {
             let taken = taken.get_or_insert_with(|| {
-                let taken = self.taken_numbers(&format!("+{candidate}"));
+                let taken = self.taken_numbers(common, &format!("+{candidate}"));
                 let taken = taken.take_while(|(number, _)| *number <= range.last.as_str());
                 taken
                     .filter(|(number, _)| number.len() == range.first.len())
@@ -162,25 +168,30 @@ impl State {
     }
 
     /// The numbers from `from` on that are not available, in ascending order.
-    fn taken_numbers<'a>(&'a self, from: &str) -> impl Iterator<Item = Taken<'a>> + use<'a> {
-        let (held, dids) = self.taken_rows(from);
+    fn taken_numbers<'a>(
+        &'a self,
+        common: &'a Common,
+        from: &str,
+    ) -> impl Iterator<Item = Taken<'a>> + use<'a> {
+        let (held, dids) = self.taken_rows(common, from);
         merged(held, dids, |one, other| one.0.cmp(other.0))
     }
 
     /// The numbers from `from` on that have a row, and those that are DIDs.
     fn taken_rows<'a>(
         &'a self,
+        common: &'a Common,
         from: &str,
     ) -> (impl Iterator<Item = Taken<'a>> + use<'a>, impl Iterator<Item = Taken<'a>> + use<'a>) {
-        let held = self.numbers.held.range((Bound::Included(from.to_owned()), Bound::Unbounded));
-        let dids = self.index().claims.range((Kind::Number, from.to_owned())..);
+        let held = self.held.range((Bound::Included(from.to_owned()), Bound::Unbounded));
+        let dids = common.index().claims.range((Kind::Number, from.to_owned())..);
         let dids = dids.map(|(claim, _)| claim).take_while(|(kind, _)| *kind == Kind::Number);
         let dids = dids.map(|(_, number)| (number.as_str(), NumberState::InService));
         (held.map(|(number, held)| (number.as_str(), held.state)), dids)
     }
 
     /// Counts the whole inventory.
-    pub fn inventory_totals(&self) -> InventoryTotals {
+    pub fn inventory_totals(&self, common: &Common) -> InventoryTotals {
         let mut totals = InventoryTotals::new();
         let mut add = |supplier: &str, (each, currency): (Money, &str), state, count: u64| {
             let sum = totals.entry((supplier.into(), currency.into())).or_default().entry(state).or_default();
@@ -188,11 +199,13 @@ impl State {
             *sum = (sum.0.saturating_add(count), sum.1.plus(cost));
         };
         let mut taken: BTreeMap<&str, u64> = BTreeMap::new();
-        for entry in self.taken_numbers("").filter_map(|(number, _)| self.inventory_entry(number)) {
+        for entry in
+            self.taken_numbers(common, "").filter_map(|(number, _)| self.inventory_entry(common, number))
+        {
             add(entry.supplier(), entry.cost(), entry.state, 1);
             entry.range.into_iter().for_each(|range| *taken.entry(&range.name).or_default() += 1);
         }
-        for range in self.number_ranges() {
+        for range in common.number_ranges() {
             let free = range.size().saturating_sub(taken.get(range.name.as_str()).copied().unwrap_or(0));
             add(&range.supplier, (range.monthly_cost, &range.currency), NumberState::Available, free);
         }
