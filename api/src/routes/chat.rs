@@ -57,8 +57,8 @@ fn chat_member<'a>(session: &'a Session, tenant: &str) -> Result<(TenantId, &'a 
 async fn show(session: Session, Path(tenant): Path<String>) -> Result<JsonResponse<ChatView>, Problem> {
     let (tenant, own) = chat_identity(&session, &tenant)?;
     let (view, number) = (&session.view, own.unwrap_or_default());
-    let keys = view.conversations_of(tenant, number);
-    let readable = keys.filter_map(|key| view.readable_conversation(tenant, number, key));
+    let keys = view.chat.conversations_of(tenant, number);
+    let readable = keys.filter_map(|key| view.chat.readable_conversation(&view.common, tenant, number, key));
     Ok(session.respond(ChatView {
         extension: own.map(str::to_owned),
         unread: readable.map(|(conversation, membership)| membership.unread(conversation)).sum(),
@@ -113,7 +113,7 @@ async fn conversations(api: Shared, list: Listing, Path(tenant): Path<String>) -
         let mut items: Vec<_> =
             found.iter().map(|(_, key)| ConversationView::of(view, tenant, own, key)).collect();
         let last_of = |key: &ConversationKey| {
-            let (conversation, _) = view.readable_conversation(tenant, own, key)?;
+            let (conversation, _) = view.chat.readable_conversation(&view.common, tenant, own, key)?;
             Some(MessageId { thread: conversation.thread, number: conversation.messages })
         };
         let ids: Vec<Option<MessageId>> = found.iter().map(|(_, key)| last_of(key)).collect();
@@ -130,11 +130,13 @@ async fn conversations(api: Shared, list: Listing, Path(tenant): Path<String>) -
 }
 
 fn by_activity(view: &State, tenant: TenantId, own: &str) -> Vec<ConversationKey> {
-    let last_at = |key: &ConversationKey| Some(view.readable_conversation(tenant, own, key)?.0.last_at);
+    let last_at = |key: &ConversationKey| {
+        Some(view.chat.readable_conversation(&view.common, tenant, own, key)?.0.last_at)
+    };
     let extension = Reference { kind: Kind::Extension, key: own.to_owned() };
     let groups = view.referring_to(tenant, &extension).filter(|by| by.kind == Kind::ChatGroup);
     let mut keys: BTreeSet<_> = groups.map(|group| ConversationKey::Group(group.key.clone())).collect();
-    keys.extend(view.conversations_of(tenant, own).filter(|key| last_at(key).is_some()).cloned());
+    keys.extend(view.chat.conversations_of(tenant, own).filter(|key| last_at(key).is_some()).cloned());
     let mut keys = Vec::from_iter(keys);
     keys.sort_by_cached_key(|key| Reverse(last_at(key)));
     keys

@@ -209,7 +209,7 @@ impl EventForwarder {
             let TokenIdentity { owner, extension, .. } = &self.identity;
             let is_visible = match &event.kind {
                 kind if matches!(self.scope, Scope::OwnChat) => {
-                    view.is_own_chat_event(*owner, extension, kind)
+                    view.chat.is_own_chat_event(&view.common, *owner, extension, kind)
                 }
                 EventKind::Queue(news) => self.identity.can_see_queue(&news.queue),
                 EventKind::Sms(_) => self.identity.role >= UserRole::TenantAdmin,

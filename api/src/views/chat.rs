@@ -117,7 +117,7 @@ impl ConversationView {
                 (ConversationKind::Sms, remote, name, Some(did.clone()))
             }
         };
-        let readable = state.readable_conversation(tenant, own, key);
+        let readable = state.chat.readable_conversation(&state.common, tenant, own, key);
         ConversationView {
             id: key.to_string(),
             kind,

@@ -124,7 +124,7 @@ impl State {
             _ => {}
         }
         self.follow_crm(owner, kind, key);
-        self.follow_chat(owner, kind, key);
+        self.chat.follow_chat(&self.common, owner, kind, key);
     }
 
     /// Removes the rows of a tenant that is being removed.
@@ -137,6 +137,6 @@ impl State {
         self.remove_crm_rows(tenant);
         self.remove_sms_of(tenant);
         self.remove_line_tests(&|link| link.owner == tenant);
-        self.remove_chat(tenant);
+        self.chat.remove_chat(tenant);
     }
 }

@@ -8,7 +8,7 @@ use crate::config::{
     ScheduledTarget, StoredAudio, User, VoicemailMessage,
 };
 use crate::ids::{FileHash, TenantId};
-use crate::messaging::chat::{Conversation, ConversationKey};
+use crate::messaging::chat::{Chat, Conversation, ConversationKey};
 use crate::outcome::Refusal;
 use crate::speech::{AudioKey, AudioKind};
 use crate::tables::State;
@@ -102,13 +102,6 @@ impl State {
             })
     }
 
-    pub(super) fn conversations_with<'a>(
-        &'a self,
-        person: &Person,
-    ) -> impl Iterator<Item = (&'a ConversationKey, &'a Conversation)> {
-        self.tenant_conversations(person.tenant).filter(move |(key, _)| person.is_side_of(key))
-    }
-
     /// Removes all of the person's rows, or none. Returns the files that they referred to.
     pub(super) fn remove_holdings(
         &mut self,
@@ -125,8 +118,8 @@ impl State {
         // The erasure has one audit record, which names nothing that it removed.
         step.effects.retain(|effect| !matches!(effect, Publication::Audit(_)));
         self.drop_sms_of(step, person.tenant, &|number| person.is_in(number));
-        for (key, _) in before.conversations_with(person) {
-            self.close_conversation(person.tenant, key);
+        for (key, _) in conversations_with(&before.chat, person) {
+            self.chat.close_conversation(person.tenant, key);
         }
         Ok(before.files_of(person.tenant, &holdings))
     }
@@ -170,4 +163,11 @@ impl Common {
         let all = self.all_of::<Contact>(person.tenant);
         all.filter(move |contact| contact.numbers.iter().any(|one| person.is_in(&one.number)))
     }
+}
+
+pub(super) fn conversations_with<'a>(
+    chat: &'a Chat,
+    person: &Person,
+) -> impl Iterator<Item = (&'a ConversationKey, &'a Conversation)> {
+    chat.tenant_conversations(person.tenant).filter(move |(key, _)| person.is_side_of(key))
 }

@@ -2,6 +2,7 @@
 
 use tandem_encoding::Record;
 
+use super::holdings::conversations_with;
 use crate::bounds::invalid;
 use crate::config::{DialRules, is_number};
 use crate::crm::ContactNumber;
@@ -90,7 +91,7 @@ impl State {
         person.emails = self.users_of(&person).map(|user| user.email.clone()).collect();
         person.contacts = self.contacts_of(&person).map(|contact| contact.id.clone()).collect();
         person.threads =
-            self.conversations_with(&person).map(|(_, conversation)| conversation.thread).collect();
+            conversations_with(&self.chat, &person).map(|(_, conversation)| conversation.thread).collect();
         Ok(person)
     }
 }

@@ -160,8 +160,13 @@ impl State {
         let (conversation, text) = (&ConversationKey::sms(did, remote), truncate(text, TEXT_BYTES_MAX));
         let details = SmsDetails { parts, state: DeliveryState::Received, ..SmsDetails::default() };
         let sms = Some(details.clone());
-        let id =
-            self.post_chat(step, NewMessage { tenant, conversation, from: "", text, sms, original: None })?;
+        let id = self.chat.post_chat(
+            &mut self.common,
+            &self.archive,
+            &self.registrations,
+            step,
+            NewMessage { tenant, conversation, from: "", text, sms, original: None },
+        )?;
         let event =
             SmsEvent { id, did: did.to_owned(), remote: remote.to_owned(), text: text.to_owned(), details };
         step.event(Some(tenant), EventKind::Sms(Box::new(event)));

@@ -6,7 +6,7 @@ use super::price::refund_sms;
 use super::{FIRST_ID, OutboundSms, ROWS_MAX, Stage, Submission};
 use crate::apply::ApplyStep;
 use crate::bounds::truncate;
-use crate::messaging::chat::{ConversationKey, DeliveryState, MessageId, SmsDetails};
+use crate::messaging::chat::{Chat, ConversationKey, DeliveryState, MessageId, SmsDetails};
 use crate::outcome::Refusal;
 use crate::tables::State;
 
@@ -86,7 +86,7 @@ impl State {
             }
             Progress::Deferred => {
                 if sms.stage == Stage::Unknown {
-                    self.publish_sms(step, id, &sms, sms.details(DeliveryState::Queued, ""));
+                    publish_sms(&self.chat, step, id, &sms, sms.details(DeliveryState::Queued, ""));
                 }
                 self.sms.put(id, OutboundSms { stage: Stage::Queued, ..sms });
             }
@@ -113,7 +113,7 @@ impl State {
         let is_sent = is_last || sms.accepted.len() >= sms.parts as usize;
         if is_sent {
             (sms.stage, sms.text) = (Stage::Sent, String::new());
-            self.publish_sms(step, id, &sms, sms.details(DeliveryState::Sent, ""));
+            publish_sms(&self.chat, step, id, &sms, sms.details(DeliveryState::Sent, ""));
         }
         let tables = &mut self.sms;
         let early = tables.early_receipts.remove(&(sms.gateway.clone(), reference.to_owned()));
@@ -171,7 +171,7 @@ impl State {
                 same.for_each(|one| one.is_delivered = true);
                 if sms.stage == Stage::Sent && sms.accepted.iter().all(|one| one.is_delivered) {
                     self.sms.take(id);
-                    self.publish_sms(step, id, &sms, sms.details(DeliveryState::Delivered, ""));
+                    publish_sms(&self.chat, step, id, &sms, sms.details(DeliveryState::Delivered, ""));
                 } else {
                     self.sms.put(id, sms);
                 }
@@ -183,23 +183,23 @@ impl State {
         self.sms.take(id);
         let bookings = refund_sms(&self.common, &mut self.billing, step, id, sms);
         let details = sms.details(DeliveryState::Failed, truncate(why, ERROR_BYTES_MAX));
-        self.publish_sms(step, id, sms, SmsDetails { bookings, ..details });
+        publish_sms(&self.chat, step, id, sms, SmsDetails { bookings, ..details });
     }
 
     pub(super) fn lose_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: OutboundSms, why: &str) {
-        self.publish_sms(step, id, &sms, sms.details(DeliveryState::Unknown, truncate(why, ERROR_BYTES_MAX)));
+        publish_sms(
+            &self.chat,
+            step,
+            id,
+            &sms,
+            sms.details(DeliveryState::Unknown, truncate(why, ERROR_BYTES_MAX)),
+        );
         self.sms.put(id, OutboundSms { stage: Stage::Unknown, ..sms });
     }
+}
 
-    /// Archives and announces a new state. The tenant's event does not show its reseller's price.
-    fn publish_sms(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: MessageId,
-        sms: &OutboundSms,
-        details: SmsDetails,
-    ) {
-        sms.announce(step, id, SmsDetails { bookings: Vec::new(), ..details.clone() });
-        self.update_sms(step, sms.tenant, &ConversationKey::sms(&sms.did, &sms.remote), id, details);
-    }
+/// Archives and announces a new state. The tenant's event does not show its reseller's price.
+fn publish_sms(chat: &Chat, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms, details: SmsDetails) {
+    sms.announce(step, id, SmsDetails { bookings: Vec::new(), ..details.clone() });
+    chat.update_sms(step, sms.tenant, &ConversationKey::sms(&sms.did, &sms.remote), id, details);
 }

@@ -116,7 +116,7 @@ impl State {
             sms: Some(SmsDetails { bookings: sms.charges.clone(), ..sms.details(delivery, "") }),
             original: None,
         };
-        let id = self.post_chat(step, message)?;
+        let id = self.chat.post_chat(&mut self.common, &self.archive, &self.registrations, step, message)?;
         charge_sms(&self.common, &mut self.billing, step, id, sms);
         sms.announce(step, id, sms.details(delivery, ""));
         Ok(id)

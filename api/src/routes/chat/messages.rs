@@ -36,7 +36,9 @@ fn find(session: &Session, tenant: &str, id: &str) -> Result<(TenantId, String, 
             "no such conversation; an ID is direct:EXTENSION:EXTENSION, group:NAME or sms:DID:NUMBER",
         )
     })?;
-    if view.is_chat_member(tenant, own, &key) || view.readable_conversation(tenant, own, &key).is_some() {
+    if view.is_chat_member(tenant, own, &key)
+        || view.chat.readable_conversation(&view.common, tenant, own, &key).is_some()
+    {
         return Ok((tenant, own.to_owned(), key));
     }
     Err(Problem::not_found(format!(
@@ -47,7 +49,7 @@ fn find(session: &Session, tenant: &str, id: &str) -> Result<(TenantId, String, 
 /// Converts the outside number of a new conversation by the tenant's dial rules.
 fn with_e164(view: &State, tenant: TenantId, key: ConversationKey) -> ConversationKey {
     let rules = view.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
-    match (&key, view.conversation(tenant, &key)) {
+    match (&key, view.chat.conversation(tenant, &key)) {
         (ConversationKey::Sms { did, remote }, None) => {
             ConversationKey::sms(did, e164(rules, remote).as_deref().unwrap_or(remote))
         }
@@ -65,7 +67,9 @@ async fn history(api: Shared, list: Listing, Path((tenant, id)): Path<(String, S
     list.read(move |session, page| {
         let (tenant, own, key) = find(session, &tenant, &id)?;
         let (before, limit): (u64, usize) = (page.after()?.unwrap_or(u64::MAX), page.limit()?);
-        let Some((conversation, membership)) = session.view.readable_conversation(tenant, &own, &key) else {
+        let Some((conversation, membership)) =
+            session.view.chat.readable_conversation(&session.view.common, tenant, &own, &key)
+        else {
             return Ok(List { items: Vec::new(), next_cursor: None });
         };
         let numbers = membership.joined_after + 1..=conversation.messages.min(before.saturating_sub(1));

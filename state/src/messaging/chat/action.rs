@@ -10,9 +10,10 @@ use crate::IntegrationAction;
 use crate::apply::ApplyStep;
 use crate::bounds::{check_len, check_non_blank_len, excerpt};
 use crate::command::Command;
-use crate::config::InstantMessage;
+use crate::config::{Common, InstantMessage};
 use crate::event::EventKind;
 use crate::ids::TenantId;
+use crate::messaging::chat::Chat;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
@@ -115,19 +116,11 @@ impl ApplyStep<'_> {
 }
 
 impl State {
-    /// Whether an event concerns an extension's chat. Other members' read positions do not.
-    pub fn is_own_chat_event(&self, tenant: TenantId, extension: &str, event: &EventKind) -> bool {
-        let EventKind::Chat(event) = event else { return false };
-        let readable = self.readable_conversation(tenant, extension, &event.conversation);
-        readable.is_some_and(|(_, membership)| event.number > membership.joined_after)
-            && (event.kind != ChatEventKind::Read || event.extension == extension)
-    }
-
     pub(crate) fn chat_action(&mut self, step: &mut ApplyStep<'_>, action: &ChatAction) -> Outcome {
         match action {
             ChatAction::Send(send) => return self.send_chat(step, send),
             ChatAction::Read { tenant, extension, conversation, number } => {
-                self.mark_read(step, *tenant, extension, conversation, *number);
+                self.chat.mark_read(step, *tenant, extension, conversation, *number);
             }
             ChatAction::Delivered(tenant, id) => drop(self.take_resource::<InstantMessage>(*tenant, id)),
             ChatAction::Relay(tenant, text) => {
@@ -139,7 +132,7 @@ impl State {
 
     fn send_chat(&mut self, step: &mut ApplyStep<'_>, send: &SendChat) -> Outcome {
         let SendChat { tenant, from, conversation, text, original } = send;
-        self.check_chat_sender(step, *tenant, from, conversation, text)?;
+        self.chat.check_chat_sender(&self.common, step, *tenant, from, conversation, text)?;
         if let Some(PhoneBody { content_type, body }) = original {
             check_len("content_type", content_type, 128)?;
             check_len("body", body, TEXT_BYTES_MAX)?;
@@ -148,30 +141,49 @@ impl State {
             self.send_sms(step, *tenant, from, did, remote, text)?
         } else {
             let original = original.as_ref();
-            self.post_chat(
+            self.chat.post_chat(
+                &mut self.common,
+                &self.archive,
+                &self.registrations,
                 step,
                 NewMessage { tenant: *tenant, conversation, from, text, sms: None, original },
             )?
         };
         Ok(Reply::Placed(id.number))
     }
+}
+
+impl Chat {
+    /// Whether an event concerns an extension's chat. Other members' read positions do not.
+    pub fn is_own_chat_event(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        extension: &str,
+        event: &EventKind,
+    ) -> bool {
+        let EventKind::Chat(event) = event else { return false };
+        let readable = self.readable_conversation(common, tenant, extension, &event.conversation);
+        readable.is_some_and(|(_, membership)| event.number > membership.joined_after)
+            && (event.kind != ChatEventKind::Read || event.extension == extension)
+    }
 
     /// Checks that an extension may send this text to a conversation now, and counts it against its rate limit.
     pub(crate) fn check_chat_sender(
         &mut self,
+        common: &Common,
         step: &ApplyStep<'_>,
         tenant: TenantId,
         extension: &str,
         conversation: &ConversationKey,
         text: &str,
     ) -> Result<(), Refusal> {
-        if !self.is_chat_member(tenant, extension, conversation) {
+        if !common.is_chat_member(tenant, extension, conversation) {
             return Err(Refusal::NoSuch(format!("conversation {}", excerpt(&conversation.to_string()))));
         }
         check_non_blank_len("text", text, TEXT_BYTES_MAX)?;
         let row = (tenant, extension.to_owned());
-        let window =
-            self.chat.senders.get(&row).filter(|window| step.now.since_ms(window.since) < RATE_WINDOW_MS);
+        let window = self.senders.get(&row).filter(|window| step.now.since_ms(window.since) < RATE_WINDOW_MS);
         let window = window.copied().unwrap_or(RateWindow { since: step.now, messages: 0 });
         if window.messages >= MESSAGES_PER_MINUTE_MAX {
             return Err(Refusal::LimitReached {
@@ -179,7 +191,7 @@ impl State {
                 limit: MESSAGES_PER_MINUTE_MAX,
             });
         }
-        self.chat.senders.insert(row, RateWindow { messages: window.messages + 1, ..window });
+        self.senders.insert(row, RateWindow { messages: window.messages + 1, ..window });
         Ok(())
     }
 
@@ -193,7 +205,7 @@ impl State {
     ) {
         let number = number.min(self.conversation(tenant, key).map_or(0, |known| known.messages));
         let row = (tenant, extension.to_owned(), key.clone());
-        if let Some(membership) = self.chat.memberships.get_mut(&row).filter(|known| known.read < number) {
+        if let Some(membership) = self.memberships.get_mut(&row).filter(|known| known.read < number) {
             membership.read = number;
             let (_, extension, conversation) = row;
             step.chat_event(tenant, ChatEvent { kind: ChatEventKind::Read, conversation, number, extension });

@@ -3,33 +3,34 @@
 use super::{ChatGroup, Conversation, ConversationKey, Membership};
 use crate::config::{Common, Kind, Reference};
 use crate::ids::TenantId;
-use crate::tables::State;
+use crate::messaging::chat::Chat;
 
-impl State {
+impl Chat {
     pub fn conversation(&self, tenant: TenantId, key: &ConversationKey) -> Option<&Conversation> {
-        self.chat.conversations.get(&(tenant, key.clone()))
+        self.conversations.get(&(tenant, key.clone()))
     }
 
     /// A conversation in which an extension can read messages. A direct one outlasts the other extension.
-    pub fn readable_conversation(
-        &self,
+    pub fn readable_conversation<'a>(
+        &'a self,
+        common: &'a Common,
         tenant: TenantId,
         extension: &str,
         key: &ConversationKey,
-    ) -> Option<(&Conversation, Membership)> {
-        let membership = self.chat.memberships.get(&(tenant, extension.to_owned(), key.clone()))?;
+    ) -> Option<(&'a Conversation, Membership)> {
+        let membership = self.memberships.get(&(tenant, extension.to_owned(), key.clone()))?;
         let is_member =
-            matches!(key, ConversationKey::Direct(..)) || self.is_chat_member(tenant, extension, key);
+            matches!(key, ConversationKey::Direct(..)) || common.is_chat_member(tenant, extension, key);
         self.conversation(tenant, key).filter(|_| is_member).map(|conversation| (conversation, *membership))
     }
 
-    /// The conversations in which an extension has received messages. See also [`State::readable_conversation`].
+    /// The conversations in which an extension has received messages. See also [`crate::messaging::chat::Chat::readable_conversation`].
     pub fn conversations_of<'a>(
         &'a self,
         tenant: TenantId,
         extension: &'a str,
     ) -> impl Iterator<Item = &'a ConversationKey> {
-        let rows = self.chat.memberships.range((tenant, extension.to_owned(), ConversationKey::FIRST)..);
+        let rows = self.memberships.range((tenant, extension.to_owned(), ConversationKey::FIRST)..);
         rows.take_while(move |((of, member, _), _)| *of == tenant && member == extension)
             .map(|((.., key), _)| key)
     }
@@ -38,14 +39,14 @@ impl State {
         &self,
         tenant: TenantId,
     ) -> impl Iterator<Item = (&ConversationKey, &Conversation)> {
-        let rows = self.chat.conversations.range((tenant, ConversationKey::FIRST)..);
+        let rows = self.conversations.range((tenant, ConversationKey::FIRST)..);
         rows.take_while(move |((of, _), _)| *of == tenant).map(|((_, key), conversation)| (key, conversation))
     }
 
     /// Removes the rows of an extension, a group or a DID that no longer exists.
-    pub(crate) fn follow_chat(&mut self, tenant: TenantId, kind: Kind, key: &str) {
+    pub(crate) fn follow_chat(&mut self, common: &Common, tenant: TenantId, kind: Kind, key: &str) {
         let is_party = matches!(kind, Kind::Extension | Kind::ChatGroup | Kind::Number);
-        if !is_party || self.has(tenant, &Reference { kind, key: key.to_owned() }) {
+        if !is_party || common.has(tenant, &Reference { kind, key: key.to_owned() }) {
             return;
         }
         match kind {
@@ -60,21 +61,21 @@ impl State {
 
     pub(crate) fn remove_chat(&mut self, tenant: TenantId) {
         self.close_conversations(tenant, |_| true);
-        let rows = self.chat.senders.range((tenant, String::new())..).map(|(row, _)| row.clone());
+        let rows = self.senders.range((tenant, String::new())..).map(|(row, _)| row.clone());
         for row in rows.take_while(|(of, _)| *of == tenant).collect::<Vec<_>>() {
-            self.chat.senders.remove(&row);
+            self.senders.remove(&row);
         }
     }
 
     fn leave_conversations(&mut self, tenant: TenantId, extension: &str) {
-        self.chat.senders.remove(&(tenant, extension.to_owned()));
+        self.senders.remove(&(tenant, extension.to_owned()));
         for key in self.conversations_of(tenant, extension).cloned().collect::<Vec<_>>() {
-            self.chat.memberships.remove(&(tenant, extension.to_owned(), key.clone()));
+            self.memberships.remove(&(tenant, extension.to_owned(), key.clone()));
             let row = (tenant, key);
-            let Some(conversation) = self.chat.conversations.get_mut(&row) else { continue };
+            let Some(conversation) = self.conversations.get_mut(&row) else { continue };
             conversation.members.retain(|member| member != extension);
             if conversation.members.is_empty() {
-                self.chat.conversations.remove(&row);
+                self.conversations.remove(&row);
             }
         }
     }
@@ -87,9 +88,9 @@ impl State {
     }
 
     pub(crate) fn close_conversation(&mut self, tenant: TenantId, key: &ConversationKey) {
-        let closed = self.chat.conversations.remove(&(tenant, key.clone()));
+        let closed = self.conversations.remove(&(tenant, key.clone()));
         for member in closed.into_iter().flat_map(|conversation| conversation.members) {
-            self.chat.memberships.remove(&(tenant, member, key.clone()));
+            self.memberships.remove(&(tenant, member, key.clone()));
         }
     }
 }

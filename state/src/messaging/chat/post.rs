@@ -9,19 +9,23 @@ use crate::apply::{ApplyStep, Publication};
 use crate::archive::{Archive, Stream};
 use crate::config::Common;
 use crate::ids::TenantId;
+use crate::messaging::chat::Chat;
 use crate::outcome::Refusal;
-use crate::tables::State;
+use crate::registrations::Registrations;
 
-impl State {
+impl Chat {
     /// Archives a message, counts it as unread for the other members, and queues it for their phones. The caller checks
     /// the sender and the text.
     pub(crate) fn post_chat(
         &mut self,
+        common: &mut Common,
+        archive: &Archive,
+        registrations: &Registrations,
         step: &mut ApplyStep<'_>,
         new: NewMessage<'_>,
     ) -> Result<MessageId, Refusal> {
         let (tenant, key) = (new.tenant, new.conversation);
-        let seq = next_chat_seq(&self.archive, step);
+        let seq = next_chat_seq(archive, step);
         let mut conversation = match self.conversation(tenant, key) {
             Some(known) => known.clone(),
             None => {
@@ -29,15 +33,15 @@ impl State {
                 Conversation { thread: seq, messages: 0, last_at: step.now, members: Vec::new() }
             }
         };
-        self.sync_members(tenant, key, &mut conversation);
+        self.sync_members(common, tenant, key, &mut conversation);
         (conversation.messages, conversation.last_at) = (conversation.messages + 1, step.now);
         let id = MessageId { thread: conversation.thread, number: conversation.messages };
-        if let Some(own) = self.chat.memberships.get_mut(&(tenant, new.from.to_owned(), key.clone())) {
+        if let Some(own) = self.memberships.get_mut(&(tenant, new.from.to_owned(), key.clone())) {
             own.read = id.number;
         }
-        queue_for_phones(&mut self.common, &self.registrations, &new, &conversation.members, seq, step.now);
-        self.chat.conversations.insert((tenant, key.clone()), conversation);
-        publish_message(&self.common, step, id, new);
+        queue_for_phones(common, registrations, &new, &conversation.members, seq, step.now);
+        self.conversations.insert((tenant, key.clone()), conversation);
+        publish_message(common, step, id, new);
         Ok(id)
     }
 
@@ -63,7 +67,7 @@ impl State {
     /// At the limit, the SMS conversation that has been quiet the longest makes way. Outsiders can open any number of
     /// those, and must not lock the tenant out.
     fn make_room_for_conversation(&mut self, tenant: TenantId) -> Result<(), Refusal> {
-        if self.chat.conversations.len() < CONVERSATIONS_MAX
+        if self.conversations.len() < CONVERSATIONS_MAX
             || self.tenant_conversations(tenant).count() < CONVERSATIONS_MAX
         {
             return Ok(());
@@ -79,17 +83,23 @@ impl State {
     }
 
     /// Gives new members a membership that starts after the existing messages, and ends those of former members.
-    fn sync_members(&mut self, tenant: TenantId, key: &ConversationKey, conversation: &mut Conversation) {
-        let members = self.chat_members(tenant, key);
+    fn sync_members(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        key: &ConversationKey,
+        conversation: &mut Conversation,
+    ) {
+        let members = common.chat_members(tenant, key);
         if members == conversation.members {
             return;
         }
         for former in conversation.members.iter().filter(|former| !members.contains(former)) {
-            self.chat.memberships.remove(&(tenant, former.clone(), key.clone()));
+            self.memberships.remove(&(tenant, former.clone(), key.clone()));
         }
         let joined = Membership { joined_after: conversation.messages, read: conversation.messages };
         for new in members.iter().filter(|member| !conversation.members.contains(member)) {
-            self.chat.memberships.insert((tenant, new.clone(), key.clone()), joined);
+            self.memberships.insert((tenant, new.clone(), key.clone()), joined);
         }
         conversation.members = members;
     }

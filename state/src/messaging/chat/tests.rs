@@ -61,7 +61,8 @@ impl Office {
 
     /// The first message that the extension can read, and its unread count.
     fn access(&self, extension: &str, key: &ConversationKey) -> Option<(u64, u64)> {
-        let (conversation, membership) = self.state.readable_conversation(ACME, extension, key)?;
+        let (conversation, membership) =
+            self.state.chat.readable_conversation(&self.state.common, ACME, extension, key)?;
         Some((membership.joined_after + 1, membership.unread(conversation)))
     }
 
@@ -143,10 +144,10 @@ fn a_successor_does_not_read_the_history_of_a_removed_extension() {
 fn a_group_that_is_created_again_has_a_history_of_its_own() {
     let mut office = Office::new();
     office.send("101", sales()).unwrap();
-    let former = office.state.conversation(ACME, &sales()).unwrap().thread;
+    let former = office.state.chat.conversation(ACME, &sales()).unwrap().thread;
     office.change(vec![ConfigChange::remove::<ChatGroup>("acme", "sales"), put_sales(&["101"])]);
     assert_eq!(office.send("101", sales()), Ok(Reply::Placed(1)));
-    assert_ne!(office.state.conversation(ACME, &sales()).unwrap().thread, former);
+    assert_ne!(office.state.chat.conversation(ACME, &sales()).unwrap().thread, former);
 }
 
 #[test]

@@ -79,7 +79,7 @@ fn sms_with(state: &State, tenant: TenantId, from: &str, to: &str) -> Option<Con
     let number = e164(state.tenant(tenant)?.dial_rules.as_ref(), to);
     let dids = state.sms_numbers_of(tenant, from);
     let keys = dids.iter().map(|did| ConversationKey::sms(did, number.as_deref().unwrap_or(to)));
-    let known = keys.filter_map(|key| Some((state.conversation(tenant, &key)?.last_at, key))).max();
+    let known = keys.filter_map(|key| Some((state.chat.conversation(tenant, &key)?.last_at, key))).max();
     known.map(|(_, key)| key).or_else(|| Some(ConversationKey::sms(dids.first()?, &number?)))
 }
 
