@@ -72,7 +72,7 @@ impl Sms {
     async fn expire(&self) -> Result<(), String> {
         tokio::time::sleep(EXPIRY_INTERVAL).await;
         let view = self.0.cluster().view();
-        if tokio::task::spawn_blocking(move || view.has_expired_sms())
+        if tokio::task::spawn_blocking(move || view.sms.has_expired_sms(&view.common))
             .await
             .map_err(|error| error.to_string())?
         {

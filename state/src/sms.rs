@@ -27,7 +27,7 @@ use tandem_encoding::Record;
 use crate::billing::money::Money;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::{DeliveryState, MessageId, SmsDetails};
-use crate::tables::{State, subject_tables};
+use crate::tables::subject_tables;
 
 pub use action::{NewSms, SmsAction, SmsEvent};
 pub use gateway::{ReceiptIds, SmsGateway, SmsGatewayKind};
@@ -217,11 +217,10 @@ impl Sms {
     }
 }
 
-impl State {
+impl Sms {
     pub(crate) fn remove_sms_of(&mut self, tenant: TenantId) {
-        let tables = &mut self.sms;
-        let own = tables.outbound.iter().filter(|(_, sms)| sms.tenant == tenant);
-        own.map(|(id, _)| *id).collect::<Vec<_>>().into_iter().for_each(|id| tables.take(id));
-        tables.daily_parts.remove(&tenant);
+        let own = self.outbound.iter().filter(|(_, sms)| sms.tenant == tenant);
+        own.map(|(id, _)| *id).collect::<Vec<_>>().into_iter().for_each(|id| self.take(id));
+        self.daily_parts.remove(&tenant);
     }
 }

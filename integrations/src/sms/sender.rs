@@ -62,7 +62,7 @@ impl Sender {
             }
         }
         // An earlier claim may have sent some parts since the message was chosen.
-        let Some(sms) = self.carrier.egress.cluster().view().sms.outbound.get(&id).cloned() else {
+        let Some(sms) = self.carrier.egress.cluster().view().sms.outbound().get(&id).cloned() else {
             return;
         };
         for part in sms.accepted.len().. {

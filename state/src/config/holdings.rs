@@ -135,7 +135,7 @@ impl State {
         self.prune_links(tenant);
         self.prune_links(TenantId::PROVIDER);
         self.remove_crm_rows(tenant);
-        self.remove_sms_of(tenant);
+        self.sms.remove_sms_of(tenant);
         self.remove_line_tests(&|link| link.owner == tenant);
         self.chat.remove_chat(tenant);
     }

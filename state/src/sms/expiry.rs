@@ -8,6 +8,7 @@ use crate::bounds::DAY_MS;
 use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::MessageId;
+use crate::sms::Sms;
 use crate::tables::State;
 
 const QUEUED_MS: u64 = 4 * 3_600_000;
@@ -19,33 +20,11 @@ const EARLY_RECEIPT_MS: u64 = 600_000;
 const BATCH_MAX: usize = 1_000;
 
 impl State {
-    /// Whether [`SmsAction::Expire`](super::SmsAction::Expire) would change something. Scans the SMS tables.
-    pub fn has_expired_sms(&self) -> bool {
-        let (tables, now) = (&self.sms, self.time);
-        self.expired_messages().next().is_some()
-            || self.expired_fragments().next().is_some()
-            || tables.seen.values().any(|(at, _)| now.since_ms(*at) >= SEEN_MS)
-            || tables.early_receipts.values().any(|(at, _)| now.since_ms(*at) >= EARLY_RECEIPT_MS)
-    }
-
-    fn expired_messages(&self) -> impl Iterator<Item = MessageId> {
-        let expired = self.sms.outbound.iter().filter(|(_, sms)| {
-            let wait_ms = if sms.stage == Stage::Queued { QUEUED_MS } else { RECEIPT_MS };
-            self.time.since_ms(sms.created) >= wait_ms || !has_sms_gateway(&self.common, &sms.gateway)
-        });
-        expired.map(|(id, _)| *id)
-    }
-
-    fn expired_fragments(&self) -> impl Iterator<Item = &FragmentKey> {
-        let all = self.sms.fragments.iter();
-        all.filter(|(_, fragments)| self.time.since_ms(fragments.since) >= FRAGMENT_MS).map(|(key, _)| key)
-    }
-
     pub(super) fn expire_sms(&mut self, step: &mut ApplyStep<'_>) {
-        for id in self.expired_messages().take(BATCH_MAX).collect::<Vec<_>>() {
+        for id in self.sms.expired_messages(&self.common).take(BATCH_MAX).collect::<Vec<_>>() {
             self.expire_message(step, id);
         }
-        for key in self.expired_fragments().take(BATCH_MAX).cloned().collect::<Vec<_>>() {
+        for key in self.sms.expired_fragments(&self.common).take(BATCH_MAX).cloned().collect::<Vec<_>>() {
             // The parts are dropped if the tenant has no room for another conversation.
             let _ = self.flush_fragments(step, &key);
         }
@@ -55,16 +34,40 @@ impl State {
 
     /// A message without a receipt keeps its last state.
     fn expire_message(&mut self, step: &mut ApplyStep<'_>, id: MessageId) {
-        let Some(sms) = self.outbound_sms(id) else { return };
+        let Some(sms) = self.sms.outbound_sms(id) else { return };
         match sms.stage {
             Stage::Queued if has_sms_gateway(&self.common, &sms.gateway) => {
                 self.fail_sms(step, id, &sms, "the gateway did not accept the message within 4 hours");
             }
             Stage::Queued => self.fail_sms(step, id, &sms, "the gateway was removed"),
-            Stage::Sending => self.lose_sms(step, id, sms, "the gateway's response was lost"),
+            Stage::Sending => self.sms.lose_sms(&self.chat, step, id, sms, "the gateway's response was lost"),
             Stage::Sent | Stage::Unknown => {}
         }
         self.sms.take(id);
+    }
+}
+
+impl Sms {
+    /// Whether [`SmsAction::Expire`](super::SmsAction::Expire) would change something. Scans the SMS tables.
+    pub fn has_expired_sms(&self, common: &Common) -> bool {
+        let (tables, now) = (self, common.time);
+        self.expired_messages(common).next().is_some()
+            || self.expired_fragments(common).next().is_some()
+            || tables.seen.values().any(|(at, _)| now.since_ms(*at) >= SEEN_MS)
+            || tables.early_receipts.values().any(|(at, _)| now.since_ms(*at) >= EARLY_RECEIPT_MS)
+    }
+
+    fn expired_messages(&self, common: &Common) -> impl Iterator<Item = MessageId> {
+        let expired = self.outbound.iter().filter(|(_, sms)| {
+            let wait_ms = if sms.stage == Stage::Queued { QUEUED_MS } else { RECEIPT_MS };
+            common.time.since_ms(sms.created) >= wait_ms || !has_sms_gateway(common, &sms.gateway)
+        });
+        expired.map(|(id, _)| *id)
+    }
+
+    fn expired_fragments<'a>(&'a self, common: &'a Common) -> impl Iterator<Item = &'a FragmentKey> {
+        let all = self.fragments.iter();
+        all.filter(|(_, fragments)| common.time.since_ms(fragments.since) >= FRAGMENT_MS).map(|(key, _)| key)
     }
 }
 

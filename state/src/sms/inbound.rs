@@ -14,6 +14,7 @@ use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::{ConversationKey, DeliveryState, NewMessage, SmsDetails};
 use crate::outcome::Refusal;
+use crate::sms::Sms;
 use crate::tables::State;
 
 /// A longer inbound text is cut off.
@@ -69,7 +70,7 @@ impl State {
         check_len("fingerprint", &sms.fingerprint, 128)?;
         let tenant = sms_recipient(&self.common, &self.commerce, &sms.did)
             .ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
-        if self.is_repeated(sms, step.now) {
+        if self.sms.is_repeated(sms, step.now) {
             return Ok(());
         }
         // 3GPP TS 23.040 has the receiver ignore a header with impossible numbers.
@@ -81,19 +82,6 @@ impl State {
                 self.post_inbound_sms(step, tenant, (&sms.did, &sms.remote), &text, parts)
             }
         }
-    }
-
-    /// Notes an arrival, and tells whether it repeats an earlier one. Within one SMPP session, equal PDUs are separate
-    /// messages: a person can write "yes" twice. In the next session, the SMSC repeats one whose response was lost.
-    fn is_repeated(&mut self, sms: &InboundSms, now: ClusterTime) -> bool {
-        let (seen, key) = (&mut self.sms.seen, (sms.gateway.clone(), sms.fingerprint.clone()));
-        let earlier = seen.get(&key).copied();
-        if earlier.is_some() || seen.len() < ROWS_MAX {
-            seen.insert(key, (now, sms.session));
-        }
-        earlier.is_some_and(|(at, session)| {
-            sms.session == 0 || (session != sms.session && now.since_ms(at) < REDELIVERY_MS)
-        })
     }
 
     fn add_fragment(
@@ -112,23 +100,11 @@ impl State {
         if known.and_then(|known| known.parts.get(&number)).is_some_and(|text| *text != sms.text) {
             self.flush_fragments(step, &key)?;
         }
-        self.check_room_for(&key)?;
+        self.sms.check_room_for(&key)?;
         let new = || Fragments { tenant, since: step.now, parts: BTreeMap::new() };
         let fragments = self.sms.fragments.entry(key.clone()).or_insert_with(new);
         fragments.parts.insert(number, sms.text.clone());
         if fragments.parts.len() == usize::from(total) { self.flush_fragments(step, &key) } else { Ok(()) }
-    }
-
-    fn check_room_for(&self, key: &FragmentKey) -> Result<(), Refusal> {
-        let table = &self.sms.fragments;
-        let first = FragmentKey { did: key.did.clone(), remote: String::new(), reference: 0, total: 0 };
-        let of_did = table.range(first..).take_while(|(other, _)| other.did == key.did).count();
-        if table.contains_key(key)
-            || (of_did < INCOMPLETE_PER_DID_MAX && table.len() < INCOMPLETE_MAX as usize)
-        {
-            return Ok(());
-        }
-        Err(Refusal::LimitReached { name: "incomplete SMS".to_owned(), limit: INCOMPLETE_MAX })
     }
 
     /// Delivers the parts that have arrived, unless the DID has changed hands.
@@ -171,6 +147,33 @@ impl State {
             SmsEvent { id, did: did.to_owned(), remote: remote.to_owned(), text: text.to_owned(), details };
         step.event(Some(tenant), EventKind::Sms(Box::new(event)));
         Ok(())
+    }
+}
+
+impl Sms {
+    /// Notes an arrival, and tells whether it repeats an earlier one. Within one SMPP session, equal PDUs are separate
+    /// messages: a person can write "yes" twice. In the next session, the SMSC repeats one whose response was lost.
+    fn is_repeated(&mut self, sms: &InboundSms, now: ClusterTime) -> bool {
+        let (seen, key) = (&mut self.seen, (sms.gateway.clone(), sms.fingerprint.clone()));
+        let earlier = seen.get(&key).copied();
+        if earlier.is_some() || seen.len() < ROWS_MAX {
+            seen.insert(key, (now, sms.session));
+        }
+        earlier.is_some_and(|(at, session)| {
+            sms.session == 0 || (session != sms.session && now.since_ms(at) < REDELIVERY_MS)
+        })
+    }
+
+    fn check_room_for(&self, key: &FragmentKey) -> Result<(), Refusal> {
+        let table = &self.fragments;
+        let first = FragmentKey { did: key.did.clone(), remote: String::new(), reference: 0, total: 0 };
+        let of_did = table.range(first..).take_while(|(other, _)| other.did == key.did).count();
+        if table.contains_key(key)
+            || (of_did < INCOMPLETE_PER_DID_MAX && table.len() < INCOMPLETE_MAX as usize)
+        {
+            return Ok(());
+        }
+        Err(Refusal::LimitReached { name: "incomplete SMS".to_owned(), limit: INCOMPLETE_MAX })
     }
 }
 

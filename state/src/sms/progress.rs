@@ -8,6 +8,7 @@ use crate::apply::ApplyStep;
 use crate::bounds::truncate;
 use crate::messaging::chat::{Chat, ConversationKey, DeliveryState, MessageId, SmsDetails};
 use crate::outcome::Refusal;
+use crate::sms::Sms;
 use crate::tables::State;
 
 const REFERENCE_BYTES_MAX: usize = 128;
@@ -77,7 +78,7 @@ impl State {
             // A former leader can still learn the outcome after its successor has given the message up.
             _ => sms.claim == claim && matches!(sms.stage, Stage::Sending | Stage::Unknown),
         };
-        let sms = self.outbound_sms(id).filter(is_allowed);
+        let sms = self.sms.outbound_sms(id).filter(is_allowed);
         let sms = sms.ok_or_else(|| Refusal::Conflict("the SMS is not in the expected state".to_owned()))?;
         match progress {
             Progress::Claimed => self.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms }),
@@ -91,13 +92,9 @@ impl State {
                 self.sms.put(id, OutboundSms { stage: Stage::Queued, ..sms });
             }
             Progress::Refused(why) => self.fail_sms(step, id, &sms, why),
-            Progress::Lost(why) => self.lose_sms(step, id, sms, why),
+            Progress::Lost(why) => self.sms.lose_sms(&self.chat, step, id, sms, why),
         }
         Ok(())
-    }
-
-    pub(super) fn outbound_sms(&self, id: MessageId) -> Option<OutboundSms> {
-        self.sms.outbound.get(&id).map(|sms| OutboundSms::clone(sms))
     }
 
     fn accept_submission(
@@ -130,7 +127,7 @@ impl State {
     pub(super) fn take_receipt(&mut self, step: &mut ApplyStep<'_>, receipt: &Receipt) {
         let (gateway, reference) = (&receipt.gateway, truncate(&receipt.reference, REFERENCE_BYTES_MAX));
         if let Some((id, remote)) = &receipt.message
-            && let Some(sms) = self.outbound_sms(*id)
+            && let Some(sms) = self.sms.outbound_sms(*id)
             && matches!(sms.stage, Stage::Sending | Stage::Unknown)
             && (&sms.gateway, &sms.remote) == (gateway, remote)
         {
@@ -162,7 +159,7 @@ impl State {
         reference: &str,
         result: &ReceiptResult,
     ) {
-        let Some(mut sms) = self.outbound_sms(id) else { return };
+        let Some(mut sms) = self.sms.outbound_sms(id) else { return };
         match result {
             ReceiptResult::Pending => {}
             ReceiptResult::Failed(why) => self.fail_sms(step, id, &sms, why),
@@ -185,16 +182,29 @@ impl State {
         let details = sms.details(DeliveryState::Failed, truncate(why, ERROR_BYTES_MAX));
         publish_sms(&self.chat, step, id, sms, SmsDetails { bookings, ..details });
     }
+}
 
-    pub(super) fn lose_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: OutboundSms, why: &str) {
+impl Sms {
+    pub(super) fn outbound_sms(&self, id: MessageId) -> Option<OutboundSms> {
+        self.outbound.get(&id).map(|sms| OutboundSms::clone(sms))
+    }
+
+    pub(super) fn lose_sms(
+        &mut self,
+        chat: &Chat,
+        step: &mut ApplyStep<'_>,
+        id: MessageId,
+        sms: OutboundSms,
+        why: &str,
+    ) {
         publish_sms(
-            &self.chat,
+            chat,
             step,
             id,
             &sms,
             sms.details(DeliveryState::Unknown, truncate(why, ERROR_BYTES_MAX)),
         );
-        self.sms.put(id, OutboundSms { stage: Stage::Unknown, ..sms });
+        self.put(id, OutboundSms { stage: Stage::Unknown, ..sms });
     }
 }
 

@@ -18,6 +18,7 @@ use crate::messaging::chat::{ConversationKey, DeliveryState, MessageId, NewMessa
 use crate::numbers::Numbers;
 use crate::numbers::class::NumberClass;
 use crate::outcome::Refusal;
+use crate::sms::Sms;
 use crate::tables::State;
 
 impl State {
@@ -50,26 +51,12 @@ impl State {
         if recipient != Some(tenant) {
             check_sms_destination(&self.common, &self.billing, &self.commerce, &sms)?;
             sms.charges = sms_charges(&self.common, &self.billing, &self.commerce, &sms)?;
-            self.count_sms_parts(&sms)?;
+            self.sms.count_sms_parts(&self.common, &self.commerce, &sms)?;
         }
         match recipient {
             Some(_) => self.deliver_sms_here(step, &sms),
             None => self.queue_sms(step, sms),
         }
-    }
-
-    /// Counts a message towards the tenant's daily limit.
-    fn count_sms_parts(&mut self, sms: &OutboundSms) -> Result<(), Refusal> {
-        let probation = self.commerce.customer(sms.tenant).probation.map(|_| PROBATION_PARTS_PER_DAY);
-        let limit = self.known_tenant(sms.tenant)?.limits.sms_per_day.into_iter().chain(probation).min();
-        let today = sms.created.0 / DAY_MS;
-        let known = self.sms.daily_parts.get(&sms.tenant).filter(|(day, _)| *day == today);
-        let parts = known.map_or(0, |(_, parts)| *parts).saturating_add(sms.parts);
-        if let Some(limit) = limit.filter(|limit| parts > *limit) {
-            return Err(Refusal::LimitReached { name: "SMS parts per day".to_owned(), limit });
-        }
-        self.sms.daily_parts.insert(sms.tenant, (today, parts));
-        Ok(())
     }
 
     fn deliver_sms_here(
@@ -135,6 +122,27 @@ impl Common {
         let is_listed =
             |did: &&Number| did.sms.iter().flat_map(|sms| &sms.extensions).any(|one| one == extension);
         self.all_of::<Number>(tenant).filter(is_listed).map(|did| did.number.clone()).collect()
+    }
+}
+
+impl Sms {
+    /// Counts a message towards the tenant's daily limit.
+    fn count_sms_parts(
+        &mut self,
+        common: &Common,
+        commerce: &Commerce,
+        sms: &OutboundSms,
+    ) -> Result<(), Refusal> {
+        let probation = commerce.customer(sms.tenant).probation.map(|_| PROBATION_PARTS_PER_DAY);
+        let limit = common.known_tenant(sms.tenant)?.limits.sms_per_day.into_iter().chain(probation).min();
+        let today = sms.created.0 / DAY_MS;
+        let known = self.daily_parts.get(&sms.tenant).filter(|(day, _)| *day == today);
+        let parts = known.map_or(0, |(_, parts)| *parts).saturating_add(sms.parts);
+        if let Some(limit) = limit.filter(|limit| parts > *limit) {
+            return Err(Refusal::LimitReached { name: "SMS parts per day".to_owned(), limit });
+        }
+        self.daily_parts.insert(sms.tenant, (today, parts));
+        Ok(())
     }
 }
 

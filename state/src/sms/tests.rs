@@ -12,7 +12,7 @@ use crate::event::EventKind;
 use crate::fixture::*;
 use crate::messaging::chat::ChatRecord;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::NEWEST_APPLY_VERSION;
+use crate::tables::{NEWEST_APPLY_VERSION, State};
 
 const ACME: TenantId = TenantId(1);
 const DID: &str = "+442079460100";
@@ -124,11 +124,11 @@ impl World {
     }
 
     fn expire_after(&mut self, minutes: u64) {
-        assert!(!self.state.has_expired_sms());
+        assert!(!self.state.sms.has_expired_sms(&self.state.common));
         self.state.time = self.state.time.plus_ms(minutes * 60_000);
-        assert!(self.state.has_expired_sms());
+        assert!(self.state.sms.has_expired_sms(&self.state.common));
         self.run(SmsAction::Expire).unwrap();
-        assert!(!self.state.has_expired_sms());
+        assert!(!self.state.sms.has_expired_sms(&self.state.common));
     }
 
     fn names(&self) -> Vec<&str> {
