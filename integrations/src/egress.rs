@@ -80,7 +80,7 @@ impl Egress {
             .increment(1);
         let (cluster, text) = (self.0.cluster.clone(), CounterpartError::stored(error.unwrap_or_default()));
         let view = cluster.view();
-        let is_news = match view.counterparts.errors.get(&counterpart) {
+        let is_news = match view.counterparts.errors().get(&counterpart) {
             None => !text.is_empty(),
             Some(_) if text.is_empty() => true,
             Some(known) => known.text != text && view.time.since_ms(known.at) >= REPORT_INTERVAL_MS,

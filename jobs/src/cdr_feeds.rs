@@ -208,7 +208,7 @@ impl Job<RemoteError> for Feeds {
     async fn run(&self, key: &FeedKey, failures: u32) -> Result<(), RemoteError> {
         let Some(feed) = key.find(&self.cluster.view()).cloned() else { return Ok(()) };
         let result = self.deliver(key, &feed, failures).await;
-        if result.is_err() || self.cluster.view().counterparts.errors.contains_key(&counterpart(key)) {
+        if result.is_err() || self.cluster.view().counterparts.errors().contains_key(&counterpart(key)) {
             self.note(key, result.as_ref().err().map(|error| error.text.as_str()));
         }
         result

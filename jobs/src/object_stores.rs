@@ -186,7 +186,7 @@ fn counterpart(store: &str) -> Counterpart {
 }
 
 fn has_old_error(state: &State, store: &str) -> bool {
-    let error = state.counterparts.errors.get(&counterpart(store));
+    let error = state.counterparts.errors().get(&counterpart(store));
     error.is_some_and(|error| state.time.since_ms(error.since) >= TEST_AFTER_MS)
 }
 

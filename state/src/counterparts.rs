@@ -4,7 +4,7 @@ use serde_json::Value;
 use tandem_encoding::Record;
 
 use crate::bounds::truncate;
-use crate::config::{Kind, LiveField, Reference, ResourceTable};
+use crate::config::{Common, Kind, LiveField, Reference, ResourceTable};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::{State, subject_tables};
 use imbl::OrdMap;
@@ -82,44 +82,52 @@ fn last_error<T: ResourceTable>(state: &State, tenant: TenantId, key: &str) -> V
     error.map_or(Value::Null, |error| error.text.as_str().into())
 }
 
-impl State {
+impl Counterparts {
     /// The failing counterparts of a tenant or of the provider.
     pub fn counterpart_errors(
         &self,
         tenant: TenantId,
     ) -> impl Iterator<Item = (&Counterpart, &CounterpartError)> {
         let first = Counterpart { tenant, kind: Kind::FIRST, key: String::new() };
-        self.counterparts.errors.range(first..).take_while(move |(of, _)| of.tenant == tenant)
+        self.errors.range(first..).take_while(move |(of, _)| of.tenant == tenant)
     }
 
-    pub(crate) fn note_error(&mut self, counterpart: &Counterpart, error: &str, now: ClusterTime) {
+    pub(crate) fn note_error(
+        &mut self,
+        common: &Common,
+        counterpart: &Counterpart,
+        error: &str,
+        now: ClusterTime,
+    ) {
         let Counterpart { tenant, kind, key } = counterpart;
-        let has_owner = *tenant == TenantId::PROVIDER || self.tenant(*tenant).is_some();
-        if error.is_empty() || !has_owner || !self.has(*tenant, &Reference { kind: *kind, key: key.clone() })
+        let has_owner = *tenant == TenantId::PROVIDER || common.tenant(*tenant).is_some();
+        if error.is_empty()
+            || !has_owner
+            || !common.has(*tenant, &Reference { kind: *kind, key: key.clone() })
         {
-            self.counterparts.errors.remove(counterpart);
+            self.errors.remove(counterpart);
             return;
         }
-        let since = self.counterparts.errors.get(counterpart).map_or(now, |known| known.since);
+        let since = self.errors.get(counterpart).map_or(now, |known| known.since);
         let text = CounterpartError::stored(error).to_owned();
-        self.counterparts.errors.insert(counterpart.clone(), CounterpartError { since, at: now, text });
+        self.errors.insert(counterpart.clone(), CounterpartError { since, at: now, text });
     }
 
     pub(crate) fn forget_errors(&mut self, owner: TenantId, kind: Kind, key: &str) {
-        if self.counterparts.errors.is_empty() {
+        if self.errors.is_empty() {
             return;
         }
         let mut rows = vec![Counterpart { tenant: owner, kind, key: key.to_owned() }];
         if owner == TenantId::PROVIDER {
             let is_served =
                 |of: &&Counterpart| of.kind == kind && of.key == key && kind.owner(of.tenant) == owner;
-            rows.extend(self.counterparts.errors.keys().filter(is_served).cloned());
+            rows.extend(self.errors.keys().filter(is_served).cloned());
         }
-        rows.iter().for_each(|row| drop(self.counterparts.errors.remove(row)));
+        rows.iter().for_each(|row| drop(self.errors.remove(row)));
     }
 
     pub(crate) fn forget_tenant_errors(&mut self, tenant: TenantId) {
         let rows: Vec<Counterpart> = self.counterpart_errors(tenant).map(|(of, _)| of.clone()).collect();
-        rows.iter().for_each(|row| drop(self.counterparts.errors.remove(row)));
+        rows.iter().for_each(|row| drop(self.errors.remove(row)));
     }
 }

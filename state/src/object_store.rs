@@ -115,7 +115,7 @@ impl State {
         let store = self
             .moved_file(hash)
             .map(|moved| Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &moved.store));
-        store.is_some_and(|store| self.counterparts.errors.contains_key(&store))
+        store.is_some_and(|store| self.counterparts.errors().contains_key(&store))
     }
 
     /// The files that each full node must have, and that a backup contains.

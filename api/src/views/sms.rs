@@ -82,6 +82,7 @@ impl SmsView {
 
 fn gateway_error(state: &State, id: MessageId) -> Option<String> {
     let gateway = &state.sms.outbound().get(&id)?.gateway;
-    let error = state.counterparts.errors.get(&Counterpart::of::<SmsGateway>(TenantId::PROVIDER, gateway))?;
+    let error =
+        state.counterparts.errors().get(&Counterpart::of::<SmsGateway>(TenantId::PROVIDER, gateway))?;
     Some(error.text.clone())
 }

@@ -99,7 +99,7 @@ impl TenantSpeechView {
         let speech = tenant.speech.as_deref().cloned().unwrap_or_default();
         let services = state.all_of::<SpeechService>(TenantId::PROVIDER);
         let services = services.filter(|one| is_operator || !one.restricted || one.name == speech.service);
-        let error = state.counterparts.errors.get(&Counterpart::of::<SpeechService>(id, &speech.service));
+        let error = state.counterparts.errors().get(&Counterpart::of::<SpeechService>(id, &speech.service));
         TenantSpeechView {
             language: tenant.language.unwrap_or_default().code(),
             services: services.map(SpeechOfferView::of).collect(),

@@ -326,7 +326,7 @@ fn calendars(view: &State) -> Option<Finding> {
 
 /// Lists the other systems whose last exchange failed, if there are any. The provider's own come first.
 fn integrations(view: &State) -> Option<Finding> {
-    let errors = &view.counterparts.errors;
+    let errors = view.counterparts.errors();
     let named = errors.iter().take(NAMED_MAX).map(|(of, error)| {
         let tenant = view.tenant(of.tenant).map(|tenant| format!("{}/", tenant.name)).unwrap_or_default();
         format!("{} {tenant}{} ({})", of.kind.noun(), of.key, error.text)

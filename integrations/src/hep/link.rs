@@ -92,7 +92,7 @@ pub fn count_dropped(collector: &HepCollector, reason: &'static str, packets: u6
 fn report(egress: &Egress, node: &str, collector: &str, result: io::Result<()>) {
     let counterpart = Counterpart::of::<HepCollector>(TenantId::PROVIDER, collector);
     let (view, own) = (egress.cluster().view(), format!("node {node}: "));
-    let foreign = view.counterparts.errors.get(&counterpart).filter(|error| !error.text.starts_with(&own));
+    let foreign = view.counterparts.errors().get(&counterpart).filter(|error| !error.text.starts_with(&own));
     if foreign.is_none_or(|error| result.is_ok() && view.time.since_ms(error.at) >= FOREIGN_ERROR_MS) {
         egress.report(counterpart, result.err().map(|error| format!("{own}{error}")).as_deref());
     }

@@ -54,7 +54,7 @@ impl Source for Egress {
 
     fn has_error(&self, profile: &str) -> bool {
         let counterpart = Counterpart::of::<StirShaken>(TenantId::PROVIDER, profile);
-        self.cluster().view().counterparts.errors.contains_key(&counterpart)
+        self.cluster().view().counterparts.errors().contains_key(&counterpart)
     }
 }
 

@@ -44,7 +44,7 @@ fn tasks(state: &State) -> impl Iterator<Item = Alert> {
 }
 
 pub(super) fn integrations(state: &State) -> impl Iterator<Item = Alert> {
-    state.counterparts.errors.iter().map(|(of, error)| {
+    state.counterparts.errors().iter().map(|(of, error)| {
         let message = format!("The {} {} fails: {}", of.kind.noun(), of.key, error.text);
         let is_carrier = of.kind == Kind::Trunk
             && state.find::<Trunk>(TenantId::PROVIDER, &of.key).is_some_and(|trunk| trunk.teams.is_none());

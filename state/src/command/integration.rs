@@ -80,7 +80,7 @@ impl State {
                 Ok(Reply::Done)
             }
             IntegrationAction::NoteError(counterpart, error) => {
-                self.note_error(counterpart, error, step.now);
+                self.counterparts.note_error(&self.common, counterpart, error, step.now);
                 Ok(Reply::Done)
             }
         }

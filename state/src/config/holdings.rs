@@ -113,7 +113,7 @@ pub(super) fn release_holdings(
 impl State {
     /// Updates the tables after a resource was created, changed or removed.
     pub(crate) fn follow_integration(&mut self, owner: TenantId, kind: Kind, key: &str) {
-        self.forget_errors(owner, kind, key);
+        self.counterparts.forget_errors(owner, kind, key);
         self.follow_speech(owner, kind, key);
         self.push.follow_push_service(&self.common, kind, key);
         match kind {
@@ -129,7 +129,7 @@ impl State {
 
     /// Removes the rows of a tenant that is being removed.
     pub(crate) fn remove_integrations(&mut self, tenant: TenantId) {
-        self.forget_tenant_errors(tenant);
+        self.counterparts.forget_tenant_errors(tenant);
         self.remove_transcripts(tenant);
         self.remove_webhook_rows(tenant);
         self.prune_links(tenant);

@@ -109,7 +109,9 @@ impl State {
         let counterpart = Counterpart::of::<Callflow>(tenant, &position.0);
         match self.open_stream(id, settings, position) {
             Ok(key) => self.start_or_refuse(step, key),
-            Err(refusal) => self.note_error(&counterpart, &refusal.to_string(), step.now),
+            Err(refusal) => {
+                self.counterparts.note_error(&self.common, &counterpart, &refusal.to_string(), step.now)
+            }
         }
     }
 
@@ -167,7 +169,12 @@ impl State {
         let error = credit_error(refusal);
         let tenant = self.calls.active().get(&key.call).map(|call| call.tenant);
         if let Some((tenant, stream)) = tenant.zip(self.streams.active.get(&key).cloned()) {
-            self.note_error(&Counterpart::of::<Callflow>(tenant, &stream.flow), error, step.now);
+            self.counterparts.note_error(
+                &self.common,
+                &Counterpart::of::<Callflow>(tenant, &stream.flow),
+                error,
+                step.now,
+            );
         }
         self.end_stream(step, key, StreamCause::Refused, error);
     }

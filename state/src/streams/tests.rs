@@ -102,7 +102,7 @@ fn a_stream_ends_with_the_credit_and_the_call_goes_on() {
     assert_eq!(causes(&state), [None]);
     submit(&mut state, START_MS + 73_000, Command::Tick).unwrap();
     assert_eq!(causes(&state), [Some(StreamCause::Refused)]);
-    assert_eq!(state.counterpart_errors(ACME).count(), 1);
+    assert_eq!(state.counterparts.counterpart_errors(ACME).count(), 1);
     assert!(matches!(fork(&mut state), Err(Refusal::PaymentRequired(_))));
     assert_eq!(causes(&state), [Some(StreamCause::Refused)], "a refused fork leaves no stream");
     assert_eq!(hang_up(&mut state, START_MS + 90_000), ["0.73"]);
