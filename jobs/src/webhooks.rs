@@ -48,7 +48,7 @@ impl Job<RemoteError> for Webhooks {
     /// The due backlogs, the longest overdue first.
     fn keys(&self) -> Vec<Key> {
         let (view, is_active) = (self.egress.cluster().view(), leads(self.egress.cluster()));
-        let backlogs = &view.webhooks.backlogs;
+        let backlogs = view.webhooks.backlogs();
         let pending: f64 = backlogs.values().map(|backlog| f64::from(backlog.count)).sum();
         metrics::gauge!("tandem_webhook_pending_events").set(pending);
         let mut due: Vec<_> =
@@ -78,7 +78,7 @@ impl Job<RemoteError> for Webhooks {
         let cluster = self.egress.cluster();
         let rounds = stream::unfold((cluster.clone(), cluster.feed()), |(cluster, mut feed)| async move {
             feed.next().await.ok()?;
-            while !cluster.is_leader() || cluster.view().webhooks.backlogs.is_empty() {
+            while !cluster.is_leader() || cluster.view().webhooks.backlogs().is_empty() {
                 feed.next().await.ok()?;
             }
             tokio::time::sleep(GATHER).await;

@@ -144,7 +144,9 @@ impl Resource for Webhook {
     const STATS: &'static [StatField] = &[StatField {
         name: "pending_events",
         description: "Pending events. The number of events that wait for delivery, without replays. Example: `0`.",
-        count: |state, owner, name| state.backlogs_of(owner, name).map(|(_, backlog)| backlog.count).sum(),
+        count: |state, owner, name| {
+            state.webhooks.backlogs_of(owner, name).map(|(_, backlog)| backlog.count).sum()
+        },
     }];
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];
     const LISTS_LIVE_FIELDS: bool = true;

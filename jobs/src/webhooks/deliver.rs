@@ -30,7 +30,7 @@ const LONG_ENTRIES: u64 = 1_000;
 /// The range to serve now, with its number. New events go before replays.
 pub(super) fn due_backlog<'a>(view: &'a State, owner: TenantId, name: &str) -> Option<(u64, &'a Backlog)> {
     let is_active = view.find::<Webhook>(owner, name).is_some_and(|webhook| !webhook.paused);
-    view.backlogs_of(owner, name).find(|(_, backlog)| is_active && backlog.retry_at <= view.time)
+    view.webhooks.backlogs_of(owner, name).find(|(_, backlog)| is_active && backlog.retry_at <= view.time)
 }
 
 /// Fails if the archive or the cluster fails. A failure of the receiver is a result, and is committed.

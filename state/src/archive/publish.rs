@@ -29,7 +29,7 @@ impl State {
                     let id = EventId { position: self.position, index };
                     let event = Event { id, at: self.time, tenant, kind };
                     applied.events.push(event.clone());
-                    self.queue_for_webhooks(&event);
+                    self.webhooks.queue_for_webhooks(&self.common, &event);
                     (Stream::Events, ArchivePayload::Event(Box::new(event)))
                 }
             };

@@ -60,7 +60,7 @@ impl State {
 
     fn integrate(&mut self, step: &mut ApplyStep<'_>, action: &IntegrationAction) -> Outcome {
         match action {
-            IntegrationAction::Webhook(action) => self.webhook_action(step, action),
+            IntegrationAction::Webhook(action) => self.webhooks.webhook_action(&self.common, step, action),
             IntegrationAction::Identity(action) => self.identity_action(step, action),
             IntegrationAction::Stream(action) => self.stream_action(step, action),
             IntegrationAction::Crm(action) => self.crm_action(action),

@@ -117,7 +117,7 @@ impl State {
         self.follow_speech(owner, kind, key);
         self.push.follow_push_service(&self.common, kind, key);
         match kind {
-            Kind::Webhook => self.follow_webhook(owner, key),
+            Kind::Webhook => self.webhooks.follow_webhook(&self.common, owner, key),
             Kind::ObjectStore => self.follow_object_store(key),
             Kind::IdentityProvider => self.prune_links(owner),
             Kind::User => self.follow_user(owner, key),
@@ -131,7 +131,7 @@ impl State {
     pub(crate) fn remove_integrations(&mut self, tenant: TenantId) {
         self.counterparts.forget_tenant_errors(tenant);
         self.remove_transcripts(tenant);
-        self.remove_webhook_rows(tenant);
+        self.webhooks.remove_webhook_rows(&self.common, tenant);
         self.prune_links(tenant);
         self.prune_links(TenantId::PROVIDER);
         self.remove_crm_rows(tenant);

@@ -80,7 +80,7 @@ impl State {
         let keep_ms = stream_retention_ms(&self.common, stream).unwrap_or(u64::MAX);
         let unfed = first_unfed_cdr(&self.common, &self.billing);
         let unlogged = self.crms.cursors.values().map(|cursor| cursor.next).min();
-        let delivered = self.webhooks.backlogs.values().map(|backlog| backlog.after).min();
+        let delivered = self.webhooks.backlogs().values().map(|backlog| backlog.after).min();
         move |record: &ArchiveRecord| {
             let age_ms = record.retained_since().map_or(0, |since| self.time.since_ms(since));
             let is_overdue = age_ms > keep_ms.saturating_add(GRACE_MS);

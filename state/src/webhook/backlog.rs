@@ -8,11 +8,11 @@ use tandem_encoding::Record;
 use super::{Delivery, DeliveryState, Webhook};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::invalid;
-use crate::config::display_name;
+use crate::config::{Common, display_name};
 use crate::event::{Event, EventId};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
+use crate::webhook::Webhooks;
 
 const REPLAYS_MAX: u32 = 20;
 
@@ -119,7 +119,7 @@ pub struct Progress {
     pub wait_ms: u64,
 }
 
-impl State {
+impl Webhooks {
     /// A webhook's ranges with their numbers: the new events, and then the replays.
     pub fn backlogs_of(
         &self,
@@ -127,38 +127,44 @@ impl State {
         name: &str,
     ) -> impl Iterator<Item = (u64, &Backlog)> + use<'_> {
         let rows = (owner, name.to_owned(), 0)..=(owner, name.to_owned(), u64::MAX);
-        self.webhooks.backlogs.range(rows).map(|((.., range), backlog)| (*range, backlog))
+        self.backlogs.range(rows).map(|((.., range), backlog)| (*range, backlog))
     }
 
     /// Adds an event to the backlog of each webhook that subscribes to it.
-    pub(crate) fn queue_for_webhooks(&mut self, event: &Event) {
-        if self.config().webhooks.is_empty() {
+    pub(crate) fn queue_for_webhooks(&mut self, common: &Common, event: &Event) {
+        if common.config().webhooks.is_empty() {
             return;
         }
         let tenant = event.tenant.filter(|tenant| *tenant != TenantId::PROVIDER);
         let mut rows = Vec::new();
         for owner in tenant.into_iter().chain([TenantId::PROVIDER]) {
-            let subscribed = self.all_of::<Webhook>(owner).filter(|webhook| webhook.wants(event.kind.name()));
+            let subscribed =
+                common.all_of::<Webhook>(owner).filter(|webhook| webhook.wants(event.kind.name()));
             rows.extend(subscribed.map(|webhook| (owner, webhook.name.clone(), Backlog::LIVE)));
         }
         for row in rows {
-            let backlog = self.webhooks.backlogs.entry(row);
+            let backlog = self.backlogs.entry(row);
             let backlog = backlog.or_insert_with(|| Backlog::of(event.id, event.id));
             (backlog.last, backlog.count) = (event.id, backlog.count.saturating_add(1));
         }
     }
 
-    pub(crate) fn webhook_action(&mut self, step: &mut ApplyStep<'_>, action: &WebhookAction) -> Outcome {
+    pub(crate) fn webhook_action(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        action: &WebhookAction,
+    ) -> Outcome {
         let WebhookAction { owner, name, change } = action;
-        let (owner, tenant) = (*owner, self.tenant(*owner).map_or("", |tenant| tenant.name.as_str()));
+        let (owner, tenant) = (*owner, common.tenant(*owner).map_or("", |tenant| tenant.name.as_str()));
         let shown = display_name::<Webhook>(tenant, name);
-        if self.find::<Webhook>(owner, name).is_none() {
+        if common.find::<Webhook>(owner, name).is_none() {
             return Err(Refusal::NoSuch(shown));
         }
         match change {
             WebhookChange::Progress(progress) => self.note_progress(owner, name, progress, step.now),
             WebhookChange::Replay(first, last) => {
-                self.start_replay(owner, name, Backlog::of(*first, *last))?
+                self.start_replay(common, owner, name, Backlog::of(*first, *last))?
             }
             WebhookChange::Skip(event) => self.skip_event(owner, name, *event)?,
             WebhookChange::Discard => self.discard_backlogs(owner, name),
@@ -170,21 +176,21 @@ impl State {
     }
 
     /// A changed webhook is tried again at once. A deleted one loses its rows.
-    pub(crate) fn follow_webhook(&mut self, owner: TenantId, name: &str) {
-        if self.find::<Webhook>(owner, name).is_some() {
+    pub(crate) fn follow_webhook(&mut self, common: &Common, owner: TenantId, name: &str) {
+        if common.find::<Webhook>(owner, name).is_some() {
             return self.end_backoff(owner, name);
         }
         self.discard_backlogs(owner, name);
-        self.webhooks.logs.remove(&(owner, name.to_owned()));
+        self.logs.remove(&(owner, name.to_owned()));
     }
 
-    pub(crate) fn remove_webhook_rows(&mut self, owner: TenantId) {
-        let backlogs = self.webhooks.backlogs.range((owner, String::new(), 0)..);
-        let logs = self.webhooks.logs.range((owner, String::new())..);
+    pub(crate) fn remove_webhook_rows(&mut self, common: &Common, owner: TenantId) {
+        let backlogs = self.backlogs.range((owner, String::new(), 0)..);
+        let logs = self.logs.range((owner, String::new())..);
         let backlogs = backlogs.map(|((of, name, _), _)| (of, name)).take_while(|(of, _)| **of == owner);
         let logs = logs.map(|((of, name), _)| (of, name)).take_while(|(of, _)| **of == owner);
         let names: Vec<String> = backlogs.chain(logs).map(|(_, name)| name.clone()).collect();
-        names.iter().for_each(|name| self.follow_webhook(owner, name));
+        names.iter().for_each(|name| self.follow_webhook(common, owner, name));
     }
 
     fn copied_backlogs(&self, owner: TenantId, name: &str) -> Vec<(BacklogKey, Backlog)> {
@@ -194,15 +200,15 @@ impl State {
 
     fn store_backlog(&mut self, row: BacklogKey, backlog: Backlog) {
         if backlog.after < backlog.last {
-            self.webhooks.backlogs.insert(row, backlog);
+            self.backlogs.insert(row, backlog);
         } else {
-            self.webhooks.backlogs.remove(&row);
+            self.backlogs.remove(&row);
         }
     }
 
     fn note_progress(&mut self, owner: TenantId, name: &str, progress: &Progress, now: ClusterTime) {
         let row = (owner, name.to_owned(), progress.range);
-        let known = self.webhooks.backlogs.get(&row).filter(|known| known.after == progress.from);
+        let known = self.backlogs.get(&row).filter(|known| known.after == progress.from);
         let Some(mut backlog) = known.cloned() else { return };
         backlog.advance(progress.to, progress.delivered.len());
         if let Some(failed) = &progress.failed {
@@ -212,14 +218,20 @@ impl State {
         self.log_deliveries(owner, name, progress.delivered.iter().cloned());
     }
 
-    fn start_replay(&mut self, owner: TenantId, name: &str, replay: Backlog) -> Result<(), Refusal> {
+    fn start_replay(
+        &mut self,
+        common: &Common,
+        owner: TenantId,
+        name: &str,
+        replay: Backlog,
+    ) -> Result<(), Refusal> {
         let replays =
             self.backlogs_of(owner, name).map(|(range, _)| range).filter(|range| *range != Backlog::LIVE);
         let replays: Vec<u64> = replays.collect();
         if replays.len() >= REPLAYS_MAX as usize {
             return Err(Refusal::LimitReached { name: "pending replays".to_owned(), limit: REPLAYS_MAX });
         }
-        let range = replays.last().map_or(0, |newest| newest.saturating_add(1)).max(self.position).max(1);
+        let range = replays.last().map_or(0, |newest| newest.saturating_add(1)).max(common.position).max(1);
         self.store_backlog((owner, name.to_owned(), range), replay);
         Ok(())
     }
@@ -239,7 +251,7 @@ impl State {
     fn discard_backlogs(&mut self, owner: TenantId, name: &str) {
         for (row, backlog) in self.copied_backlogs(owner, name) {
             self.log_deliveries(owner, name, backlog.failing.map(skipped));
-            self.webhooks.backlogs.remove(&row);
+            self.backlogs.remove(&row);
         }
     }
 

@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 use crate::bounds::{NAME_MAX, truncate};
 use crate::event::EventId;
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::State;
+use crate::webhook::Webhooks;
 
 pub(super) const DELIVERIES_KEPT: usize = 50;
 const ERROR_BYTES_MAX: usize = 200;
@@ -72,11 +72,11 @@ pub struct DeliveryLog {
     pub deliveries: Vec<Delivery>,
 }
 
-impl State {
+impl Webhooks {
     /// A webhook's failing events, and then its finished deliveries, the newest first.
     pub fn deliveries_of(&self, owner: TenantId, name: &str) -> impl Iterator<Item = &Delivery> + use<'_> {
         let failing = self.backlogs_of(owner, name).filter_map(|(_, backlog)| backlog.failing.as_ref());
-        let log = self.webhooks.logs.get(&(owner, name.to_owned()));
+        let log = self.logs.get(&(owner, name.to_owned()));
         failing.chain(log.into_iter().flat_map(|log| log.deliveries.iter().rev()))
     }
 
@@ -90,7 +90,7 @@ impl State {
         if new.peek().is_none() {
             return;
         }
-        let log = Arc::make_mut(self.webhooks.logs.entry((owner, name.to_owned())).or_default());
+        let log = Arc::make_mut(self.logs.entry((owner, name.to_owned())).or_default());
         log.deliveries.extend(new.map(|delivery| delivery.bounded()));
         log.deliveries.drain(..log.deliveries.len().saturating_sub(DELIVERIES_KEPT));
     }

@@ -81,7 +81,7 @@ fn a_report_moves_the_cursor_once_and_the_last_one_ends_the_backlog() {
     change(&mut state, report(first, last));
     assert_eq!(live(&state), None);
     assert_eq!(
-        state.deliveries_of(ACME, "crm").map(|one| one.event).collect::<Vec<_>>(),
+        state.webhooks.deliveries_of(ACME, "crm").map(|one| one.event).collect::<Vec<_>>(),
         [Some(last), Some(first)]
     );
 }
@@ -98,7 +98,7 @@ fn only_the_failing_event_can_be_skipped() {
     assert_eq!(live(&state).unwrap().retry_at, state.time.plus_ms(500));
     assert!(!change(&mut state, WebhookChange::Skip(last)) && change(&mut state, WebhookChange::Skip(first)));
     assert_eq!(live(&state), Some(Backlog { after: first, last, count: 1, ..Backlog::default() }));
-    assert_eq!(state.deliveries_of(ACME, "crm").next().unwrap().state, DeliveryState::Skipped);
+    assert_eq!(state.webhooks.deliveries_of(ACME, "crm").next().unwrap().state, DeliveryState::Skipped);
 }
 
 #[test]
@@ -106,10 +106,10 @@ fn the_log_and_the_replays_are_bounded_and_go_with_their_tenant() {
     let mut state = subscribed();
     let event = acme_event(&mut state);
     assert!((0..60).all(|_| change(&mut state, WebhookChange::Tested(Delivery::default()))));
-    assert_eq!(state.deliveries_of(ACME, "crm").count(), DELIVERIES_KEPT);
+    assert_eq!(state.webhooks.deliveries_of(ACME, "crm").count(), DELIVERIES_KEPT);
     assert_eq!((0..30).filter(|_| change(&mut state, WebhookChange::Replay(event, event))).count(), 20);
     apply(&mut state, configure(vec![ConfigChange::remove::<Tenant>("acme", "acme")]));
-    assert_eq!((state.backlogs_of(ACME, "crm").count(), state.webhooks.logs.len()), (0, 0));
+    assert_eq!((state.webhooks.backlogs_of(ACME, "crm").count(), state.webhooks.logs.len()), (0, 0));
 }
 
 #[test]

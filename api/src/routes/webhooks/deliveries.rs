@@ -37,7 +37,7 @@ pub(super) fn status(
     path: &OwnedPath,
 ) -> Result<JsonResponse<WebhookStatusView>, Problem> {
     let (owner, webhook) = path.find::<Webhook>(session)?;
-    let backlogs = || session.view.backlogs_of(owner, &webhook.name);
+    let backlogs = || session.view.webhooks.backlogs_of(owner, &webhook.name);
     let next_try = backlogs().filter(|(_, one)| one.failing.is_some()).map(|(_, one)| one.retry_at).min();
     Ok(session.respond(WebhookStatusView {
         pending_events: backlogs().map(|(_, backlog)| backlog.count).sum(),
@@ -54,8 +54,9 @@ pub(super) fn list(
 ) -> Result<List<WebhookDeliveryView>, Problem> {
     let (owner, webhook) = path.find::<Webhook>(session)?;
     let after: u64 = page.after()?.unwrap_or_default();
-    let following =
-        (1_u64..).zip(session.view.deliveries_of(owner, &webhook.name)).filter(|(rank, _)| *rank > after);
+    let following = (1_u64..)
+        .zip(session.view.webhooks.deliveries_of(owner, &webhook.name))
+        .filter(|(rank, _)| *rank > after);
     let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
     Ok(List { items: found.into_iter().map(|(_, one)| one.into()).collect(), next_cursor })
 }
