@@ -71,7 +71,7 @@ impl Job<RemoteError> for CallLogging {
         let view = self.egress.cluster().view();
         self.deferred().retain(|(_, call)| view.calls.active().contains_key(call));
         let mut keys: BTreeSet<Key> =
-            view.crms.cursors.keys().map(|name| (name.clone(), Part::Log)).collect();
+            view.crms.cursors().keys().map(|name| (name.clone(), Part::Log)).collect();
         for call in view.calls.active().values().take_while(|_| !view.config().crms.is_empty()) {
             let due = view.all_of::<Crm>(call.tenant).filter(|crm| self.is_due(&view, crm, call));
             keys.extend(due.map(|crm| ((call.tenant, crm.name.clone()), Part::LiveEvents)));
@@ -96,7 +96,7 @@ impl Job<RemoteError> for CallLogging {
         if *part == Part::LiveEvents {
             return client.send_live_events(self, &view, failures).await;
         }
-        let Some(range) = view.crms.cursors.get(name).copied() else { return Ok(()) };
+        let Some(range) = view.crms.cursors().get(name).copied() else { return Ok(()) };
         let mut log = Log { client, until: range.until, read_to: range.next, committed: range.next };
         if cursors::deliver(&mut log, failures).await? && log.read_to > log.committed {
             log.client.advance(log.read_to, None).await?;
@@ -112,7 +112,7 @@ impl Job<RemoteError> for CallLogging {
 }
 
 fn announced(view: &State, (tenant, crm): &Name, call: CallId) -> Option<CallStage> {
-    view.crms.announced.get(&(*tenant, crm.clone(), call)).copied()
+    view.crms.announced().get(&(*tenant, crm.clone(), call)).copied()
 }
 
 /// The live events that follow `sent`, and that the call has reached.

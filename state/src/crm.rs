@@ -16,7 +16,7 @@ use tandem_encoding::Record;
 use crate::IntegrationAction;
 use crate::bounds::{DISPLAY_NAME_MAX, truncate};
 use crate::command::Command;
-use crate::config::Kind;
+use crate::config::{Common, Kind};
 use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::{State, subject_tables};
@@ -84,32 +84,13 @@ impl From<CrmAction> for Command {
 impl State {
     pub(crate) fn crm_action(&mut self, action: &CrmAction) -> Outcome {
         match action {
-            CrmAction::Logged { tenant, crm, next, call } => self.advance_crm_log(*tenant, crm, *next, *call),
+            CrmAction::Logged { tenant, crm, next, call } => {
+                self.crms.advance_crm_log(&self.calls, *tenant, crm, *next, *call)
+            }
             CrmAction::Announced { tenant, crm, call, stage } => {
-                self.note_announced((*tenant, crm.clone(), *call), *stage)
+                self.crms.note_announced(&self.common, &self.calls, (*tenant, crm.clone(), *call), *stage)
             }
             CrmAction::NameCaller(call, name) => self.name_caller(*call, truncate(name, DISPLAY_NAME_MAX)),
-        }
-    }
-
-    pub(crate) fn follow_crm(&mut self, tenant: TenantId, kind: Kind, key: &str) {
-        match kind {
-            Kind::Contact => self.index_contact(tenant, key),
-            Kind::Crm if !self.logs_calls_to(tenant, key) => self.end_crm_log(tenant, key),
-            _ => {}
-        }
-    }
-
-    pub(crate) fn remove_crm_rows(&mut self, tenant: TenantId) {
-        let Crms { cursors, announced, books } = &mut self.crms;
-        books.remove(&tenant);
-        let waiting: Vec<_> = cursors.keys().filter(|(of, _)| *of == tenant).cloned().collect();
-        for row in waiting {
-            cursors.remove(&row);
-        }
-        let calls: Vec<_> = announced.keys().filter(|(of, ..)| *of == tenant).cloned().collect();
-        for row in calls {
-            announced.remove(&row);
         }
     }
 
@@ -123,5 +104,28 @@ impl State {
         name.clone_into(&mut call.from.name);
         self.put_call(call);
         Ok(Reply::Done)
+    }
+}
+
+impl Crms {
+    pub(crate) fn follow_crm(&mut self, common: &Common, tenant: TenantId, kind: Kind, key: &str) {
+        match kind {
+            Kind::Contact => self.index_contact(common, tenant, key),
+            Kind::Crm if !common.logs_calls_to(tenant, key) => self.end_crm_log(tenant, key),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn remove_crm_rows(&mut self, tenant: TenantId) {
+        let Crms { cursors, announced, books } = self;
+        books.remove(&tenant);
+        let waiting: Vec<_> = cursors.keys().filter(|(of, _)| *of == tenant).cloned().collect();
+        for row in waiting {
+            cursors.remove(&row);
+        }
+        let calls: Vec<_> = announced.keys().filter(|(of, ..)| *of == tenant).cloned().collect();
+        for row in calls {
+            announced.remove(&row);
+        }
     }
 }

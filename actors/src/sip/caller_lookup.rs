@@ -85,7 +85,7 @@ fn asks_crm(view: &State, new: &NewCall) -> bool {
         && new.route.direction == CallDirection::Inbound
         && new.originate.is_none()
         && !view.is_emergency(tenant, &new.route.to.number)
-        && view.contact_with_number(tenant, &new.user.party.number).is_none()
+        && view.crms.contact_with_number(&view.common, tenant, &new.user.party.number).is_none()
 }
 
 fn named(mut new: NewCall, lookup: Option<&Lookup>) -> NewCall {

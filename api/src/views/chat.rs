@@ -112,7 +112,7 @@ impl ConversationView {
                 None,
             ),
             ConversationKey::Sms { did, remote } => {
-                let contact = state.contact_with_number(tenant, remote);
+                let contact = state.crms.contact_with_number(&state.common, tenant, remote);
                 let name = contact.map(|of| if of.name.is_empty() { &of.company } else { &of.name });
                 (ConversationKind::Sms, remote, name, Some(did.clone()))
             }

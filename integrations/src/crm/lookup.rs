@@ -172,7 +172,7 @@ impl Session {
         };
         // While calls wait to be logged, a good lookup must not hide why they wait.
         let key = (tenant, self.connection.crm.name.clone());
-        if result.is_err() || !egress.cluster().view().crms.cursors.contains_key(&key) {
+        if result.is_err() || !egress.cluster().view().crms.cursors().contains_key(&key) {
             egress.report(self.connection.counterpart(), result.as_ref().err().map(String::as_str));
         }
         result

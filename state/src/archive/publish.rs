@@ -1,8 +1,10 @@
 //! Turns a command's effects into events with IDs, and into archive records with sequence numbers and a hash chain.
 
 use crate::apply::Publication;
-use crate::archive::{ArchivePayload, ArchiveRecord, Archived, AuditRecord, Stream};
+use crate::archive::{Archive, ArchivePayload, ArchiveRecord, Archived, AuditRecord, Stream};
 use crate::command::Principal;
+use crate::config::Common;
+use crate::crm::Crms;
 use crate::event::{Event, EventId};
 use crate::outcome::Applied;
 use crate::tables::State;
@@ -33,19 +35,27 @@ impl State {
                     (Stream::Events, ArchivePayload::Event(Box::new(event)))
                 }
             };
-            applied.archive.push(self.append(stream, payload));
+            applied.archive.push(self.archive.append(&self.common, &mut self.crms, stream, payload));
         }
     }
+}
 
+impl Archive {
     /// Gives a record the next sequence number of its stream, and advances the hash chain.
-    fn append(&mut self, stream: Stream, payload: ArchivePayload) -> Archived {
-        let head = self.archive.heads.get(&stream).copied().unwrap_or_default();
+    fn append(
+        &mut self,
+        common: &Common,
+        crms: &mut Crms,
+        stream: Stream,
+        payload: ArchivePayload,
+    ) -> Archived {
+        let head = self.heads.get(&stream).copied().unwrap_or_default();
         if let ArchivePayload::Cdr(cdr) = &payload {
-            self.queue_for_crms(cdr, head.count);
+            crms.queue_for_crms(common, cdr, head.count);
         }
-        let record = ArchiveRecord { stream, seq: head.count, position: self.position, payload };
+        let record = ArchiveRecord { stream, seq: head.count, position: common.position, payload };
         let archived = Archived::from(record);
-        self.archive.heads.insert(stream, head.after(&archived.bytes));
+        self.heads.insert(stream, head.after(&archived.bytes));
         archived
     }
 }

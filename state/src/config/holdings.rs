@@ -123,7 +123,7 @@ impl State {
             Kind::User => self.follow_user(owner, key),
             _ => {}
         }
-        self.follow_crm(owner, kind, key);
+        self.crms.follow_crm(&self.common, owner, kind, key);
         self.chat.follow_chat(&self.common, owner, kind, key);
     }
 
@@ -134,7 +134,7 @@ impl State {
         self.webhooks.remove_webhook_rows(&self.common, tenant);
         self.prune_links(tenant);
         self.prune_links(TenantId::PROVIDER);
-        self.remove_crm_rows(tenant);
+        self.crms.remove_crm_rows(tenant);
         self.sms.remove_sms_of(tenant);
         self.remove_line_tests(&|link| link.owner == tenant);
         self.chat.remove_chat(tenant);

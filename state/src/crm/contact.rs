@@ -7,7 +7,8 @@ use utoipa::ToSchema;
 
 use crate::billing::address::check_line;
 use crate::bounds::excerpt;
-use crate::config::{DialRules, Resource, ResourceEnv, ValidationError, check_email, check_name};
+use crate::config::{Common, DialRules, Resource, ResourceEnv, ValidationError, check_email, check_name};
+use crate::crm::Crms;
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -163,36 +164,41 @@ fn spellings(number: &str, rules: Option<&DialRules>) -> Vec<String> {
     all
 }
 
-impl State {
+impl Crms {
     /// The contact with this number. Of several, the first by ID.
-    pub fn contact_with_number(&self, tenant: TenantId, number: &str) -> Option<&Contact> {
-        let book = self.crms.books.get(&tenant)?;
-        let rules = self.tenant(tenant)?.dial_rules.as_ref();
+    pub fn contact_with_number<'a>(
+        &'a self,
+        common: &'a Common,
+        tenant: TenantId,
+        number: &str,
+    ) -> Option<&'a Contact> {
+        let book = self.books.get(&tenant)?;
+        let rules = common.tenant(tenant)?.dial_rules.as_ref();
         spellings(number, rules).into_iter().find_map(|spelling| {
             let (found, id) = book.by_number.range((spelling.clone(), String::new())..).next()?;
-            self.find(tenant, id).filter(|_| *found == spelling)
+            common.find(tenant, id).filter(|_| *found == spelling)
         })
     }
 
-    pub(super) fn index_contact(&mut self, tenant: TenantId, id: &str) {
-        let mut book = self.crms.books.remove(&tenant).unwrap_or_default();
+    pub(super) fn index_contact(&mut self, common: &Common, tenant: TenantId, id: &str) {
+        let mut book = self.books.remove(&tenant).unwrap_or_default();
         for number in book.of_contact.remove(id).unwrap_or_default() {
             book.by_number.remove(&(number, id.to_owned()));
         }
-        if let Some(contact) = self.find::<Contact>(tenant, id) {
+        if let Some(contact) = common.find::<Contact>(tenant, id) {
             let numbers: Vec<String> = contact.numbers.iter().map(|one| one.number.clone()).collect();
             book.by_number.extend(numbers.iter().map(|number| (number.clone(), id.to_owned())));
             book.of_contact.insert(id.to_owned(), numbers);
         }
         if !book.of_contact.is_empty() {
-            self.crms.books.insert(tenant, book);
+            self.books.insert(tenant, book);
         }
     }
 
-    pub(crate) fn rebuild_phone_books(&mut self) {
-        self.crms.books.clear();
-        let contacts = self.config().contacts.clone();
-        contacts.keys().for_each(|(tenant, id)| self.index_contact(*tenant, id));
+    pub(crate) fn rebuild_phone_books(&mut self, common: &Common) {
+        self.books.clear();
+        let contacts = common.config().contacts.clone();
+        contacts.keys().for_each(|(tenant, id)| self.index_contact(common, *tenant, id));
     }
 }
 
@@ -234,7 +240,7 @@ mod tests {
         run(&mut state, propose(1, 90, configure(changes)));
         let known = |state: &State| {
             ["+442079460321", "+4930123", "+3312", "+331"]
-                .map(|one| state.contact_with_number(acme, one).is_some())
+                .map(|one| state.crms.contact_with_number(&state.common, acme, one).is_some())
         };
         assert_eq!(known(&state), [true, true, true, false]);
         run(&mut state, propose(1, 91, configure(vec![put(&["+331"])])));

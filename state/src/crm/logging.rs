@@ -3,11 +3,10 @@
 use tandem_encoding::Record;
 
 use super::{Crm, Crms};
-use crate::calls::{CallDirection, Cdr};
+use crate::calls::{CallDirection, Calls, Cdr};
 use crate::config::Common;
 use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
 
 /// Calls of all tenants that CRMs know from live events, and that are not logged yet.
 const ANNOUNCED_MAX: usize = 200_000;
@@ -32,21 +31,28 @@ pub enum CallStage {
     Answered,
 }
 
-impl State {
+impl Common {
+    pub(super) fn logs_calls_to(&self, tenant: TenantId, crm: &str) -> bool {
+        self.find::<Crm>(tenant, crm).is_some_and(|crm| crm.log_calls)
+    }
+}
+
+impl Crms {
     /// Extends the cursors of the tenant's CRMs over the CDR with this sequence number.
-    pub(crate) fn queue_for_crms(&mut self, cdr: &Cdr, sequence: u64) {
-        if self.config().crms.is_empty() || cdr.direction == CallDirection::Internal {
+    pub(crate) fn queue_for_crms(&mut self, common: &Common, cdr: &Cdr, sequence: u64) {
+        if common.config().crms.is_empty() || cdr.direction == CallDirection::Internal {
             return;
         }
-        let crms = self.all_of::<Crm>(cdr.tenant).filter(|crm| crm.log_calls);
+        let crms = common.all_of::<Crm>(cdr.tenant).filter(|crm| crm.log_calls);
         for crm in crms.map(|crm| crm.name.clone()).collect::<Vec<String>>() {
-            let cursor = self.crms.cursors.entry((cdr.tenant, crm));
+            let cursor = self.cursors.entry((cdr.tenant, crm));
             cursor.or_insert(LogCursor { next: sequence, until: 0 }).until = sequence.saturating_add(1);
         }
     }
 
     pub(crate) fn advance_crm_log(
         &mut self,
+        calls: &Calls,
         tenant: TenantId,
         crm: &str,
         next: u64,
@@ -54,25 +60,31 @@ impl State {
     ) -> Outcome {
         let key = (tenant, crm.to_owned());
         if let Some(call) = call {
-            self.crms.announced.remove(&(tenant, crm.to_owned(), call));
+            self.announced.remove(&(tenant, crm.to_owned(), call));
         }
-        let Some(cursor) = self.crms.cursors.get_mut(&key) else { return Ok(Reply::Done) };
+        let Some(cursor) = self.cursors.get_mut(&key) else { return Ok(Reply::Done) };
         cursor.next = cursor.next.max(next);
         if cursor.next >= cursor.until {
-            self.crms.cursors.remove(&key);
-            self.crms.forget_announced(tenant, crm, |call| !self.calls.active().contains_key(&call));
+            self.cursors.remove(&key);
+            self.forget_announced(tenant, crm, |call| !calls.active().contains_key(&call));
         }
         Ok(Reply::Done)
     }
 
-    pub(super) fn note_announced(&mut self, key: (TenantId, String, CallId), stage: CallStage) -> Outcome {
+    pub(super) fn note_announced(
+        &mut self,
+        common: &Common,
+        calls: &Calls,
+        key: (TenantId, String, CallId),
+        stage: CallStage,
+    ) -> Outcome {
         let (tenant, crm, call) = &key;
-        let is_unlogged = self.calls.active().get(call).is_some_and(|call| call.tenant == *tenant)
-            || self.crms.cursors.contains_key(&(*tenant, crm.clone()));
-        if !is_unlogged || !self.logs_calls_to(*tenant, crm) {
+        let is_unlogged = calls.active().get(call).is_some_and(|call| call.tenant == *tenant)
+            || self.cursors.contains_key(&(*tenant, crm.clone()));
+        if !is_unlogged || !common.logs_calls_to(*tenant, crm) {
             return Ok(Reply::Done);
         }
-        let announced = &mut self.crms.announced;
+        let announced = &mut self.announced;
         if announced.len() >= ANNOUNCED_MAX && !announced.contains_key(&key) {
             let limit = u32::try_from(ANNOUNCED_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "calls announced to CRMs".to_owned(), limit });
@@ -83,14 +95,8 @@ impl State {
     }
 
     pub(super) fn end_crm_log(&mut self, tenant: TenantId, crm: &str) {
-        self.crms.cursors.remove(&(tenant, crm.to_owned()));
-        self.crms.forget_announced(tenant, crm, |_| true);
-    }
-}
-
-impl Common {
-    pub(super) fn logs_calls_to(&self, tenant: TenantId, crm: &str) -> bool {
-        self.find::<Crm>(tenant, crm).is_some_and(|crm| crm.log_calls)
+        self.cursors.remove(&(tenant, crm.to_owned()));
+        self.forget_announced(tenant, crm, |_| true);
     }
 }
 

@@ -8,8 +8,9 @@ use crate::archive::{ArchivePayload, ArchiveRecord, Stream, StreamHead};
 use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, invalid};
-use crate::calls::Cdr;
+use crate::calls::{Calls, Cdr};
 use crate::config::{CdrFeed, Common};
+use crate::crm::Crms;
 use crate::event::EventId;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Reply};
@@ -79,7 +80,7 @@ impl State {
     pub fn expiry_test(&self, stream: Stream) -> impl Fn(&ArchiveRecord) -> bool {
         let keep_ms = stream_retention_ms(&self.common, stream).unwrap_or(u64::MAX);
         let unfed = first_unfed_cdr(&self.common, &self.billing);
-        let unlogged = self.crms.cursors.values().map(|cursor| cursor.next).min();
+        let unlogged = self.crms.cursors().values().map(|cursor| cursor.next).min();
         let delivered = self.webhooks.backlogs().values().map(|backlog| backlog.after).min();
         move |record: &ArchiveRecord| {
             let age_ms = record.retained_since().map_or(0, |since| self.time.since_ms(since));
@@ -115,20 +116,9 @@ impl State {
             *sum = Money(sum.0.saturating_add(cost.0));
         }
         if *stream == Stream::Cdrs {
-            self.skip_expired_cdrs(first);
+            skip_expired_cdrs(&mut self.billing, &self.calls, &mut self.crms, first);
         }
         Ok(Reply::Done)
-    }
-
-    /// Moves the starts of file feeds, and the cursors of CRMs whose grace has ended, to the floor.
-    fn skip_expired_cdrs(&mut self, first: u64) {
-        let feeds = self.billing.feed_positions().iter().map(|(name, next)| (name.clone(), first.max(*next)));
-        self.billing.feed_positions = feeds.collect();
-        for ((tenant, crm), cursor) in &self.crms.cursors.clone() {
-            if cursor.next < first {
-                let _ = self.advance_crm_log(*tenant, crm, first, None);
-            }
-        }
     }
 }
 
@@ -149,4 +139,15 @@ fn awaits_invoice(common: &Common, billing: &Billing, cdr: &Cdr) -> bool {
             .is_some_and(|own| cdr.start >= own.closed_months.first().map_or(own.month_start, |one| one.from))
     };
     cdr.payers().any(|(payer, cost)| cost.is_some() && is_open(payer))
+}
+
+/// Moves the starts of file feeds, and the cursors of CRMs whose grace has ended, to the floor.
+fn skip_expired_cdrs(billing: &mut Billing, calls: &Calls, crms: &mut Crms, first: u64) {
+    let feeds = billing.feed_positions().iter().map(|(name, next)| (name.clone(), first.max(*next)));
+    billing.feed_positions = feeds.collect();
+    for ((tenant, crm), cursor) in &crms.cursors().clone() {
+        if cursor.next < first {
+            let _ = crms.advance_crm_log(calls, *tenant, crm, first, None);
+        }
+    }
 }

@@ -74,7 +74,7 @@ impl State {
 
     pub(crate) fn rebuild_derived(&mut self) {
         self.rebuild_references();
-        self.rebuild_phone_books();
+        self.crms.rebuild_phone_books(&self.common);
         self.sms.rebuild_derived();
         self.nodes.reindex();
         self.registrations.reindex();

@@ -287,7 +287,9 @@ impl RequestHandler {
         let Some((mut user, called)) = call else {
             return self.answer(request, Answer::of(404).stateless());
         };
-        if let Some(contact) = ctx.view.contact_with_number(user.tenant, &user.party.number) {
+        if let Some(contact) =
+            ctx.view.crms.contact_with_number(&ctx.view.common, user.tenant, &user.party.number)
+        {
             contact.display_name().clone_into(&mut user.party.name);
         }
         let trunk = trunk_line

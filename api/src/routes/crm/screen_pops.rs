@@ -61,7 +61,8 @@ pub(super) async fn list(
     let (deadline, mut items) = (Instant::now() + LOOKUP_WAIT, Vec::new());
     for (pop, mut lookup) in pops.into_iter().zip(lookups) {
         let is_pending = timeout_at(deadline, lookup.settle()).await.is_err();
-        let contact = || view.contact_with_number(tenant, &pop.number).map(CrmRecord::of_contact);
+        let contact =
+            || view.crms.contact_with_number(&view.common, tenant, &pop.number).map(CrmRecord::of_contact);
         items.push(ScreenPop {
             record: lookup.record().map(CrmRecord::from).or_else(contact),
             is_pending,
