@@ -73,7 +73,7 @@ impl Job<RemoteError> for Outbox {
         view.config()
             .mails
             .keys()
-            .filter(|(tenant, id)| !view.mail_awaits_transcript(*tenant, id))
+            .filter(|(tenant, id)| !view.speech.mail_awaits_transcript(&view.common, *tenant, id))
             .cloned()
             .collect()
     }

@@ -89,8 +89,8 @@ impl Job<RemoteError> for Transcripts {
         let view = self.cluster.view();
         let (mut tasks, mut windows) = (BTreeSet::new(), BTreeMap::<_, Window>::new());
         let mut suspects = self.suspects();
-        suspects.retain(|audio| view.speech.pending.contains_key(audio));
-        for (audio, pending) in &view.speech.pending {
+        suspects.retain(|audio| view.speech.pending().contains_key(audio));
+        for (audio, pending) in view.speech.pending() {
             if windows.entry((audio.tenant, audio.kind)).or_default().admits(suspects.contains(audio))
                 && let Some((file, (_, service))) = view.audio_of(audio).zip(view.speech_of(audio.tenant))
             {
@@ -198,7 +198,7 @@ impl Transcripts {
     /// Checked before each request: no audio leaves after it was deleted, or after the tenant has opted out.
     fn client(&self, task: &Task) -> Option<SpeechClient> {
         let view = self.cluster.view();
-        let is_due = self.cluster.is_leader() && view.speech.pending.contains_key(&task.audio);
+        let is_due = self.cluster.is_leader() && view.speech.pending().contains_key(&task.audio);
         let client = SpeechClient::of_tenant(&self.egress, &view, task.audio.tenant);
         client.filter(|client| is_due && client.service.name == task.service)
     }

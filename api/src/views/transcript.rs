@@ -62,11 +62,11 @@ pub struct TranscriptTurnView {
 
 impl TranscriptSummaryView {
     pub(crate) fn of(state: &State, key: &AudioKey) -> Option<TranscriptSummaryView> {
-        let known = state.speech.transcripts.get(key);
+        let known = state.speech.transcripts().get(key);
         let status = match known {
             Some(known) if known.error.is_empty() => TranscriptStatus::Done,
             Some(_) => TranscriptStatus::Failed,
-            None if state.speech.pending.contains_key(key) => TranscriptStatus::Pending,
+            None if state.speech.pending().contains_key(key) => TranscriptStatus::Pending,
             None => {
                 state
                     .speech_of(key.tenant)

@@ -41,7 +41,7 @@ impl ScannedTables {
             rate_tables: state.config().rate_tables.clone(),
             invoices: state.config().invoices.clone(),
             prompts: state.config().system_prompts.clone(),
-            transcripts: state.speech.transcripts.clone(),
+            transcripts: state.speech.transcripts().clone(),
             moved: state.object_stores.moved_files.clone(),
         }
     }
@@ -53,7 +53,7 @@ impl ScannedTables {
             && self.rate_tables.ptr_eq(&state.config().rate_tables)
             && self.invoices.ptr_eq(&state.config().invoices)
             && self.prompts.ptr_eq(&state.config().system_prompts)
-            && self.transcripts.ptr_eq(&state.speech.transcripts)
+            && self.transcripts.ptr_eq(state.speech.transcripts())
             && self.moved.ptr_eq(&state.object_stores.moved_files)
     }
 }

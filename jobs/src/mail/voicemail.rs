@@ -67,7 +67,7 @@ pub(super) fn compose(state: &State, tenant: TenantId, message: &VoicemailMessag
 /// The paragraph with a message's transcript. It is empty if there is none, or if nobody speaks.
 pub(super) async fn transcript(cluster: &Cluster, state: &State, tenant: TenantId, message: &str) -> String {
     let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
-    let known = state.speech.transcripts.get(&key).filter(|transcript| !transcript.text.is_empty());
+    let known = state.speech.transcripts().get(&key).filter(|transcript| !transcript.text.is_empty());
     let Some(transcript) = known else { return String::new() };
     let text = match read_segments(cluster, transcript).await {
         Ok(segments) if segments.is_empty() => transcript.text.clone(),

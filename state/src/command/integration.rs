@@ -64,7 +64,9 @@ impl State {
             IntegrationAction::Identity(action) => self.identity_action(step, action),
             IntegrationAction::Stream(action) => self.stream_action(step, action),
             IntegrationAction::Crm(action) => self.crm_action(action),
-            IntegrationAction::Speech(action) => self.speech_action(step, action),
+            IntegrationAction::Speech(action) => {
+                self.speech.speech_action(&self.common, &mut self.commerce, step, action)
+            }
             IntegrationAction::Push(action) => {
                 self.push.push_action(&self.common, &self.nodes, &mut self.registrations, step, action)
             }

@@ -114,7 +114,7 @@ impl State {
     /// Updates the tables after a resource was created, changed or removed.
     pub(crate) fn follow_integration(&mut self, owner: TenantId, kind: Kind, key: &str) {
         self.counterparts.forget_errors(owner, kind, key);
-        self.follow_speech(owner, kind, key);
+        self.speech.follow_speech(&self.common, &mut self.commerce, owner, kind, key);
         self.push.follow_push_service(&self.common, kind, key);
         match kind {
             Kind::Webhook => self.webhooks.follow_webhook(&self.common, owner, key),
@@ -130,7 +130,7 @@ impl State {
     /// Removes the rows of a tenant that is being removed.
     pub(crate) fn remove_integrations(&mut self, tenant: TenantId) {
         self.counterparts.forget_tenant_errors(tenant);
-        self.remove_transcripts(tenant);
+        self.speech.remove_transcripts(tenant);
         self.webhooks.remove_webhook_rows(&self.common, tenant);
         self.prune_links(tenant);
         self.prune_links(TenantId::PROVIDER);

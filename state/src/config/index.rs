@@ -35,7 +35,7 @@ impl State {
         objects
             .chain(self.config.rate_tables.values().map(|table| table.file))
             .chain(self.config.system_prompts.values().map(|prompt| prompt.hash))
-            .chain(self.speech.transcripts.values().filter_map(|transcript| transcript.file))
+            .chain(self.speech.transcripts().values().filter_map(|transcript| transcript.file))
             .chain(self.config.invoices.values().map(|invoice| invoice.document))
             .chain(self.config.invoices.values().filter_map(|invoice| invoice.pdf))
             .chain(

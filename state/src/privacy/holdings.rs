@@ -10,7 +10,7 @@ use crate::config::{
 use crate::ids::{FileHash, TenantId};
 use crate::messaging::chat::{Chat, Conversation, ConversationKey};
 use crate::outcome::Refusal;
-use crate::speech::{AudioKey, AudioKind};
+use crate::speech::{AudioKey, AudioKind, Speech};
 use crate::tables::State;
 
 /// The resources that an erasure removes or blanks.
@@ -121,18 +121,7 @@ impl State {
         for (key, _) in conversations_with(&before.chat, person) {
             self.chat.close_conversation(person.tenant, key);
         }
-        Ok(before.files_of(person.tenant, &holdings))
-    }
-
-    fn files_of(&self, tenant: TenantId, holdings: &Holdings<'_>) -> Vec<FileHash> {
-        let messages = holdings.messages.iter().map(|one| (AudioKind::Voicemail, &one.id, one.sound));
-        let recordings = holdings.recordings.iter().map(|one| (AudioKind::Recording, &one.id, one.sound));
-        let mut files = Vec::new();
-        for (kind, id, sound) in messages.chain(recordings) {
-            let transcript = self.speech.transcripts.get(&AudioKey::new(tenant, kind, id));
-            files.extend(transcript.and_then(|transcript| transcript.file).into_iter().chain([sound]));
-        }
-        files
+        Ok(files_of(&before.speech, person.tenant, &holdings))
     }
 }
 
@@ -170,4 +159,15 @@ pub(super) fn conversations_with<'a>(
     person: &Person,
 ) -> impl Iterator<Item = (&'a ConversationKey, &'a Conversation)> {
     chat.tenant_conversations(person.tenant).filter(move |(key, _)| person.is_side_of(key))
+}
+
+fn files_of(speech: &Speech, tenant: TenantId, holdings: &Holdings<'_>) -> Vec<FileHash> {
+    let messages = holdings.messages.iter().map(|one| (AudioKind::Voicemail, &one.id, one.sound));
+    let recordings = holdings.recordings.iter().map(|one| (AudioKind::Recording, &one.id, one.sound));
+    let mut files = Vec::new();
+    for (kind, id, sound) in messages.chain(recordings) {
+        let transcript = speech.transcripts().get(&AudioKey::new(tenant, kind, id));
+        files.extend(transcript.and_then(|transcript| transcript.file).into_iter().chain([sound]));
+    }
+    files
 }

@@ -86,9 +86,9 @@ fn the_mail_waits_for_a_limited_time() {
     let mut state = with_service();
     opt_in(&mut state, true);
     change(&mut state, ConfigChange::put("acme", message("a")));
-    assert!(state.mail_awaits_transcript(ACME, "a"));
+    assert!(state.speech.mail_awaits_transcript(&state.common, ACME, "a"));
     state.time = ClusterTime(state.time.0 + 60_000);
-    assert!(!state.mail_awaits_transcript(ACME, "a"));
+    assert!(!state.speech.mail_awaits_transcript(&state.common, ACME, "a"));
 }
 
 #[test]

@@ -5,12 +5,12 @@ use tandem_encoding::Record;
 use crate::CounterpartError;
 use crate::apply::ApplyStep;
 use crate::bounds::{excerpt, invalid, truncate};
-use crate::commerce::Allowance;
+use crate::commerce::{Allowance, Commerce};
 use crate::config::{Common, Kind, Recording, VoicemailMessage};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
+use crate::speech::Speech;
 
 /// The most files that wait for a transcript: of one tenant, and in the cluster.
 const TENANT_QUEUE_MAX: usize = 1_000;
@@ -98,111 +98,6 @@ pub enum SpeechAction {
     Finish(#[n(1)] AudioKey, #[n(2)] Transcript),
 }
 
-impl State {
-    /// Whether the e-mail for this voicemail message still waits for the transcript.
-    pub fn mail_awaits_transcript(&self, tenant: TenantId, message: &str) -> bool {
-        let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
-        let waiting = self.speech.pending.get(&key).zip(self.speech_of(tenant));
-        waiting.is_some_and(|(pending, (_, service))| self.time.since_ms(pending.since) < service.mail_wait.0)
-    }
-
-    pub(crate) fn speech_action(&mut self, step: &mut ApplyStep<'_>, action: &SpeechAction) -> Outcome {
-        match action {
-            SpeechAction::Transcribe(key) => self.request_transcript(key)?,
-            SpeechAction::Finish(key, transcript) => self.finish_transcript(step, key, transcript),
-        }
-        Ok(Reply::Done)
-    }
-
-    fn request_transcript(&mut self, key: &AudioKey) -> Result<(), Refusal> {
-        if self.audio_of(key).is_none() {
-            return Err(Refusal::NoSuch(format!("audio {}", excerpt(&key.id))));
-        }
-        if !may_transcribe(&self.common, key, true) {
-            return Err(invalid("speech", "is off: select a speech service that has a transcription model"));
-        }
-        self.enqueue_transcript(key, true).map_err(|why| invalid("transcript", why))
-    }
-
-    fn finish_transcript(&mut self, step: &mut ApplyStep<'_>, key: &AudioKey, result: &Transcript) {
-        if self.audio_of(key) != Some(result.sound) || self.speech.pending.remove(key).is_none() {
-            return;
-        }
-        let (text, error) = (Transcript::stored(&result.text), CounterpartError::stored(&result.error));
-        let stored = Transcript { text: text.to_owned(), error: error.to_owned(), ..*result };
-        self.speech.transcripts.insert(key.clone(), stored);
-        if error.is_empty() {
-            step.event(Some(key.tenant), EventKind::TranscriptReady(Box::new(key.clone())));
-        }
-    }
-
-    fn pending_of(&self, tenant: TenantId) -> impl Iterator<Item = (&AudioKey, &PendingTranscript)> {
-        let rows = self.speech.pending.range(AudioKey::first(tenant)..);
-        rows.take_while(move |(key, _)| key.tenant == tenant)
-    }
-
-    /// Fails if the queue is full, or the tenant has reached its daily limit.
-    fn enqueue_transcript(&mut self, key: &AudioKey, is_requested: bool) -> Result<(), &'static str> {
-        let queue = &self.speech.pending;
-        if queue.contains_key(key) {
-            return Ok(());
-        }
-        if queue.len() >= QUEUE_MAX || self.pending_of(key.tenant).count() >= TENANT_QUEUE_MAX {
-            return Err(QUEUE_FULL);
-        }
-        Allowance::Speech.take(&self.common, &mut self.commerce, key.tenant).map_err(|_| LIMIT_REACHED)?;
-        self.speech.transcripts.remove(key);
-        let pending = PendingTranscript { since: self.time, is_requested };
-        self.speech.pending.insert(key.clone(), pending);
-        Ok(())
-    }
-
-    /// Follows a change of audio or of the speech settings.
-    pub(crate) fn follow_speech(&mut self, owner: TenantId, kind: Kind, id: &str) {
-        match kind {
-            Kind::VoicemailMessage => self.follow_audio(&AudioKey::new(owner, AudioKind::Voicemail, id)),
-            Kind::Recording => self.follow_audio(&AudioKey::new(owner, AudioKind::Recording, id)),
-            Kind::Tenant => self.drop_unwanted(unwanted(&self.common, self.pending_of(owner))),
-            Kind::SpeechService => self.drop_unwanted(unwanted(&self.common, self.speech.pending.iter())),
-            _ => {}
-        }
-    }
-
-    fn follow_audio(&mut self, key: &AudioKey) {
-        let Some(sound) = self.audio_of(key) else {
-            self.speech.transcripts.remove(key);
-            self.speech.pending.remove(key);
-            return;
-        };
-        let is_new = match self.speech.transcripts.get(key) {
-            Some(known) => known.sound != sound,
-            // Listening to an old message must not send it to the service.
-            None => !self.find::<VoicemailMessage>(key.tenant, &key.id).is_some_and(|one| one.heard),
-        };
-        if is_new
-            && may_transcribe(&self.common, key, false)
-            && let Err(why) = self.enqueue_transcript(key, false)
-        {
-            let failed = Transcript { sound, error: why.to_owned(), ..Transcript::default() };
-            self.speech.transcripts.insert(key.clone(), failed);
-        }
-    }
-
-    fn drop_unwanted(&mut self, keys: Vec<AudioKey>) {
-        for key in keys {
-            self.speech.pending.remove(&key);
-        }
-    }
-
-    pub(crate) fn remove_transcripts(&mut self, tenant: TenantId) {
-        self.drop_unwanted(self.pending_of(tenant).map(|(key, _)| key.clone()).collect());
-        let rows = self.speech.transcripts.range(AudioKey::first(tenant)..).map(|(key, _)| key.clone());
-        for key in rows.take_while(|key| key.tenant == tenant).collect::<Vec<_>>() {
-            self.speech.transcripts.remove(&key);
-        }
-    }
-}
-
 impl Common {
     /// The file of transcribable audio. A fax is none.
     pub fn audio_of(&self, key: &AudioKey) -> Option<FileHash> {
@@ -213,6 +108,146 @@ impl Common {
                 Some(message.sound)
             }
             AudioKind::Recording => self.find::<Recording>(key.tenant, &key.id).map(|one| one.sound),
+        }
+    }
+}
+
+impl Speech {
+    /// Whether the e-mail for this voicemail message still waits for the transcript.
+    pub fn mail_awaits_transcript(&self, common: &Common, tenant: TenantId, message: &str) -> bool {
+        let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
+        let waiting = self.pending.get(&key).zip(common.speech_of(tenant));
+        waiting
+            .is_some_and(|(pending, (_, service))| common.time.since_ms(pending.since) < service.mail_wait.0)
+    }
+
+    pub(crate) fn speech_action(
+        &mut self,
+        common: &Common,
+        commerce: &mut Commerce,
+        step: &mut ApplyStep<'_>,
+        action: &SpeechAction,
+    ) -> Outcome {
+        match action {
+            SpeechAction::Transcribe(key) => self.request_transcript(common, commerce, key)?,
+            SpeechAction::Finish(key, transcript) => self.finish_transcript(common, step, key, transcript),
+        }
+        Ok(Reply::Done)
+    }
+
+    fn request_transcript(
+        &mut self,
+        common: &Common,
+        commerce: &mut Commerce,
+        key: &AudioKey,
+    ) -> Result<(), Refusal> {
+        if common.audio_of(key).is_none() {
+            return Err(Refusal::NoSuch(format!("audio {}", excerpt(&key.id))));
+        }
+        if !may_transcribe(common, key, true) {
+            return Err(invalid("speech", "is off: select a speech service that has a transcription model"));
+        }
+        self.enqueue_transcript(common, commerce, key, true).map_err(|why| invalid("transcript", why))
+    }
+
+    fn finish_transcript(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        key: &AudioKey,
+        result: &Transcript,
+    ) {
+        if common.audio_of(key) != Some(result.sound) || self.pending.remove(key).is_none() {
+            return;
+        }
+        let (text, error) = (Transcript::stored(&result.text), CounterpartError::stored(&result.error));
+        let stored = Transcript { text: text.to_owned(), error: error.to_owned(), ..*result };
+        self.transcripts.insert(key.clone(), stored);
+        if error.is_empty() {
+            step.event(Some(key.tenant), EventKind::TranscriptReady(Box::new(key.clone())));
+        }
+    }
+
+    fn pending_of(&self, tenant: TenantId) -> impl Iterator<Item = (&AudioKey, &PendingTranscript)> {
+        let rows = self.pending.range(AudioKey::first(tenant)..);
+        rows.take_while(move |(key, _)| key.tenant == tenant)
+    }
+
+    /// Fails if the queue is full, or the tenant has reached its daily limit.
+    fn enqueue_transcript(
+        &mut self,
+        common: &Common,
+        commerce: &mut Commerce,
+        key: &AudioKey,
+        is_requested: bool,
+    ) -> Result<(), &'static str> {
+        let queue = &self.pending;
+        if queue.contains_key(key) {
+            return Ok(());
+        }
+        if queue.len() >= QUEUE_MAX || self.pending_of(key.tenant).count() >= TENANT_QUEUE_MAX {
+            return Err(QUEUE_FULL);
+        }
+        Allowance::Speech.take(common, commerce, key.tenant).map_err(|_| LIMIT_REACHED)?;
+        self.transcripts.remove(key);
+        let pending = PendingTranscript { since: common.time, is_requested };
+        self.pending.insert(key.clone(), pending);
+        Ok(())
+    }
+
+    /// Follows a change of audio or of the speech settings.
+    pub(crate) fn follow_speech(
+        &mut self,
+        common: &Common,
+        commerce: &mut Commerce,
+        owner: TenantId,
+        kind: Kind,
+        id: &str,
+    ) {
+        match kind {
+            Kind::VoicemailMessage => {
+                self.follow_audio(common, commerce, &AudioKey::new(owner, AudioKind::Voicemail, id))
+            }
+            Kind::Recording => {
+                self.follow_audio(common, commerce, &AudioKey::new(owner, AudioKind::Recording, id))
+            }
+            Kind::Tenant => self.drop_unwanted(unwanted(common, self.pending_of(owner))),
+            Kind::SpeechService => self.drop_unwanted(unwanted(common, self.pending.iter())),
+            _ => {}
+        }
+    }
+
+    fn follow_audio(&mut self, common: &Common, commerce: &mut Commerce, key: &AudioKey) {
+        let Some(sound) = common.audio_of(key) else {
+            self.transcripts.remove(key);
+            self.pending.remove(key);
+            return;
+        };
+        let is_new = match self.transcripts.get(key) {
+            Some(known) => known.sound != sound,
+            // Listening to an old message must not send it to the service.
+            None => !common.find::<VoicemailMessage>(key.tenant, &key.id).is_some_and(|one| one.heard),
+        };
+        if is_new
+            && may_transcribe(common, key, false)
+            && let Err(why) = self.enqueue_transcript(common, commerce, key, false)
+        {
+            let failed = Transcript { sound, error: why.to_owned(), ..Transcript::default() };
+            self.transcripts.insert(key.clone(), failed);
+        }
+    }
+
+    fn drop_unwanted(&mut self, keys: Vec<AudioKey>) {
+        for key in keys {
+            self.pending.remove(&key);
+        }
+    }
+
+    pub(crate) fn remove_transcripts(&mut self, tenant: TenantId) {
+        self.drop_unwanted(self.pending_of(tenant).map(|(key, _)| key.clone()).collect());
+        let rows = self.transcripts.range(AudioKey::first(tenant)..).map(|(key, _)| key.clone());
+        for key in rows.take_while(|key| key.tenant == tenant).collect::<Vec<_>>() {
+            self.transcripts.remove(&key);
         }
     }
 }

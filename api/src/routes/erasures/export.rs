@@ -126,7 +126,7 @@ impl Export<'_> {
     }
 
     fn add_transcript(&mut self, folder: &str, key: &AudioKey) -> io::Result<()> {
-        let Some(transcript) = self.view.speech.transcripts.get(key) else { return Ok(()) };
+        let Some(transcript) = self.view.speech.transcripts().get(key) else { return Ok(()) };
         match transcript.file {
             Some(hash) => self.add_file(&format!("{folder}/{}.json", key.id), hash),
             None if transcript.text.is_empty() => Ok(()),

@@ -106,8 +106,8 @@ fn transcripts_count_as_speech() {
             Some(Box::new(SpeechSettings { service: "local".into(), voicemail: true, ..Default::default() }));
     });
     assert_eq!([shop.leave_message(ANN), shop.leave_message(ANN)], [None, None]);
-    assert_eq!(shop.state.speech.pending.len(), 1);
-    assert!(shop.state.speech.transcripts.values().any(|one| one.error.contains("daily limit")));
+    assert_eq!(shop.state.speech.pending().len(), 1);
+    assert!(shop.state.speech.transcripts().values().any(|one| one.error.contains("daily limit")));
 }
 
 #[test]
