@@ -119,8 +119,8 @@ impl State {
         match kind {
             Kind::Webhook => self.webhooks.follow_webhook(&self.common, owner, key),
             Kind::ObjectStore => self.follow_object_store(key),
-            Kind::IdentityProvider => self.prune_links(owner),
-            Kind::User => self.follow_user(owner, key),
+            Kind::IdentityProvider => self.identities.prune_links(&self.common, owner),
+            Kind::User => self.identities.follow_user(&self.common, owner, key),
             _ => {}
         }
         self.crms.follow_crm(&self.common, owner, kind, key);
@@ -132,8 +132,8 @@ impl State {
         self.counterparts.forget_tenant_errors(tenant);
         self.speech.remove_transcripts(tenant);
         self.webhooks.remove_webhook_rows(&self.common, tenant);
-        self.prune_links(tenant);
-        self.prune_links(TenantId::PROVIDER);
+        self.identities.prune_links(&self.common, tenant);
+        self.identities.prune_links(&self.common, TenantId::PROVIDER);
         self.crms.remove_crm_rows(tenant);
         self.sms.remove_sms_of(tenant);
         self.remove_line_tests(&|link| link.owner == tenant);

@@ -10,6 +10,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{check_non_blank_len, invalid};
 use crate::commerce::recipients::needs_confirmation;
 use crate::config::{Common, ConfigChange, Kind, User, display_name};
+use crate::identity::Identities;
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -59,26 +60,6 @@ impl IdentityProvider {
 }
 
 impl State {
-    /// The address of the user who is linked to a subject.
-    pub fn linked_user(&self, owner: TenantId, provider: &IdentityProvider, subject: &str) -> Option<&str> {
-        let row = (owner, provider.subject_scope(), LinkEnd::Subject(subject.to_owned()));
-        self.identities.links.get(&row).map(String::as_str)
-    }
-
-    /// The address and the subject of each linked user, in the order of the addresses.
-    pub fn links_of(
-        &self,
-        owner: TenantId,
-        provider: &IdentityProvider,
-    ) -> impl Iterator<Item = (&str, &str)> + use<'_> {
-        let first = (owner, provider.subject_scope(), LinkEnd::User(String::new()));
-        let end = (owner, provider.subject_scope(), LinkEnd::Subject(String::new()));
-        self.identities.links.range(first..end).filter_map(|((.., end), subject)| match end {
-            LinkEnd::User(email) => Some((email.as_str(), subject.as_str())),
-            LinkEnd::Subject(_) => None,
-        })
-    }
-
     pub(crate) fn identity_action(&mut self, step: &mut ApplyStep<'_>, action: &IdentityAction) -> Outcome {
         let IdentityAction { owner, email, .. } = action;
         let tenant = self.tenant(*owner).map(|tenant| tenant.name.clone()).unwrap_or_default();
@@ -88,10 +69,10 @@ impl State {
         let record = match &action.subject {
             Some(subject) => {
                 self.ensure_user(step, &tenant, &provider, action)?;
-                self.link_user(*owner, &provider, email, subject)?;
+                self.identities.link_user(*owner, &provider, email, subject)?;
                 format!("link user {email} to {shown}")
             }
-            None if self.unlink_user(*owner, provider.subject_scope(), email) => {
+            None if self.identities.unlink_user(*owner, provider.subject_scope(), email) => {
                 format!("unlink user {email} from {shown}")
             }
             None => return Err(Refusal::NoSuch(format!("link to {shown}"))),
@@ -126,6 +107,36 @@ impl State {
         let user = User { email: email.clone(), name: name.clone(), role, ..User::default() };
         self.change_all(step, [ConfigChange::put(tenant, user)].iter()).map(drop)
     }
+}
+
+impl Common {
+    /// The user with this address and the user's owner, if an identity provider of `owner` may log that user in.
+    pub fn user_in_reach(&self, owner: TenantId, email: &str) -> Option<(TenantId, &User)> {
+        let (of, key) = self.index().claims.get(&(Kind::User, email.to_owned()))?;
+        Some((*of, self.find::<User>(*of, key)?)).filter(|_| owner == *of || owner == TenantId::PROVIDER)
+    }
+}
+
+impl Identities {
+    /// The address of the user who is linked to a subject.
+    pub fn linked_user(&self, owner: TenantId, provider: &IdentityProvider, subject: &str) -> Option<&str> {
+        let row = (owner, provider.subject_scope(), LinkEnd::Subject(subject.to_owned()));
+        self.links.get(&row).map(String::as_str)
+    }
+
+    /// The address and the subject of each linked user, in the order of the addresses.
+    pub fn links_of(
+        &self,
+        owner: TenantId,
+        provider: &IdentityProvider,
+    ) -> impl Iterator<Item = (&str, &str)> + use<'_> {
+        let first = (owner, provider.subject_scope(), LinkEnd::User(String::new()));
+        let end = (owner, provider.subject_scope(), LinkEnd::Subject(String::new()));
+        self.links.range(first..end).filter_map(|((.., end), subject)| match end {
+            LinkEnd::User(email) => Some((email.as_str(), subject.as_str())),
+            LinkEnd::Subject(_) => None,
+        })
+    }
 
     fn link_user(
         &mut self,
@@ -138,8 +149,7 @@ impl State {
         let ends =
             [(LinkEnd::User(email.to_owned()), subject), (LinkEnd::Subject(subject.to_owned()), email)];
         for (end, other) in ends {
-            let known =
-                self.identities.links.insert((owner, provider.subject_scope(), end), other.to_owned());
+            let known = self.links.insert((owner, provider.subject_scope(), end), other.to_owned());
             if known.is_some_and(|known| known != other) {
                 return Err(invalid(
                     "email",
@@ -151,34 +161,34 @@ impl State {
     }
 
     fn unlink_user(&mut self, owner: TenantId, scope: String, email: &str) -> bool {
-        let links = &mut self.identities.links;
+        let links = &mut self.links;
         let subject = links.remove(&(owner, scope.clone(), LinkEnd::User(email.to_owned())));
         subject.is_some_and(|subject| links.remove(&(owner, scope, LinkEnd::Subject(subject))).is_some())
     }
 
     /// Removes the links of a user who was deleted.
-    pub(crate) fn follow_user(&mut self, owner: TenantId, email: &str) {
+    pub(crate) fn follow_user(&mut self, common: &Common, owner: TenantId, email: &str) {
         // An unconfirmed user can have the address of another owner's user, whose links stay.
-        let is_in_use = self.find::<User>(owner, email).is_some()
-            || self.user_in_reach(TenantId::PROVIDER, email).is_some();
-        if self.identities.links.is_empty() || is_in_use {
+        let is_in_use = common.find::<User>(owner, email).is_some()
+            || common.user_in_reach(TenantId::PROVIDER, email).is_some();
+        if self.links.is_empty() || is_in_use {
             return;
         }
         for of in [owner, TenantId::PROVIDER] {
-            for scope in subject_scopes(&self.common, of) {
+            for scope in subject_scopes(common, of) {
                 self.unlink_user(of, scope, email);
             }
         }
     }
 
     /// Removes an owner's links whose identity provider or user is gone.
-    pub(crate) fn prune_links(&mut self, owner: TenantId) {
-        let scopes = subject_scopes(&self.common, owner);
-        let rows = self.identities.links.range((owner, String::new(), LinkEnd::User(String::new()))..);
+    pub(crate) fn prune_links(&mut self, common: &Common, owner: TenantId) {
+        let scopes = subject_scopes(common, owner);
+        let rows = self.links.range((owner, String::new(), LinkEnd::User(String::new()))..);
         let stale =
             rows.take_while(|((of, ..), _)| *of == owner).filter_map(|((_, scope, end), _)| match end {
                 LinkEnd::User(email)
-                    if !scopes.contains(scope) || self.user_in_reach(owner, email).is_none() =>
+                    if !scopes.contains(scope) || common.user_in_reach(owner, email).is_none() =>
                 {
                     Some((scope.clone(), email.clone()))
                 }
@@ -187,14 +197,6 @@ impl State {
         for (scope, email) in stale.collect::<Vec<_>>() {
             self.unlink_user(owner, scope, &email);
         }
-    }
-}
-
-impl Common {
-    /// The user with this address and the user's owner, if an identity provider of `owner` may log that user in.
-    pub fn user_in_reach(&self, owner: TenantId, email: &str) -> Option<(TenantId, &User)> {
-        let (of, key) = self.index().claims.get(&(Kind::User, email.to_owned()))?;
-        Some((*of, self.find::<User>(*of, key)?)).filter(|_| owner == *of || owner == TenantId::PROVIDER)
     }
 }
 

@@ -55,7 +55,7 @@ fn an_unconfirmed_user_neither_logs_in_nor_affects_the_links_of_the_address() {
     assert!(apply(&mut state, configure(vec![ConfigChange::put("globex", unconfirmed)])));
     assert!(!link(&mut state, GLOBEX, ANN, Some("2")));
     assert!(apply(&mut state, configure(vec![ConfigChange::remove::<User>("globex", ANN)])));
-    assert_eq!(state.linked_user(TenantId::PROVIDER, &provider(), "1"), Some(ANN));
+    assert_eq!(state.identities.linked_user(TenantId::PROVIDER, &provider(), "1"), Some(ANN));
 }
 
 #[test]
@@ -73,8 +73,8 @@ fn a_tenants_identity_provider_reaches_only_its_own_users() {
         [GLOBEX, ACME, TenantId::PROVIDER].map(|owner| link(&mut state, owner, ANN, Some("1"))),
         [false, true, true]
     );
-    assert_eq!(state.linked_user(GLOBEX, &provider(), "1"), None);
-    assert_eq!(state.links_of(ACME, &provider()).collect::<Vec<_>>(), [(ANN, "1")]);
+    assert_eq!(state.identities.linked_user(GLOBEX, &provider(), "1"), None);
+    assert_eq!(state.identities.links_of(ACME, &provider()).collect::<Vec<_>>(), [(ANN, "1")]);
 }
 
 #[test]
@@ -82,7 +82,10 @@ fn a_linked_user_takes_no_other_subject_until_it_is_unlinked() {
     let mut state = configured();
     let subjects = [Some("1"), Some("2"), None, Some("2")];
     assert_eq!(subjects.map(|subject| link(&mut state, ACME, ANN, subject)), [true, false, true, true]);
-    assert_eq!(["1", "2"].map(|subject| state.linked_user(ACME, &provider(), subject)), [None, Some(ANN)]);
+    assert_eq!(
+        ["1", "2"].map(|subject| state.identities.linked_user(ACME, &provider(), subject)),
+        [None, Some(ANN)]
+    );
 }
 
 #[test]

@@ -98,7 +98,8 @@ async fn check(
 fn list(session: &Session, path: &OwnedPath, page: &PageQuery) -> Result<List<IdentityLinkView>, Problem> {
     let (owner, provider) = path.find::<IdentityProvider>(session)?;
     let after: String = page.after()?.unwrap_or_default();
-    let following = session.view.links_of(owner, provider).filter(|(email, _)| *email > after.as_str());
+    let following =
+        session.view.identities.links_of(owner, provider).filter(|(email, _)| *email > after.as_str());
     let following =
         following.map(|(email, subject)| IdentityLinkView { email: email.into(), subject: subject.into() });
     let (items, next_cursor) = page.paginate(following, |link| link.email.clone())?;

@@ -20,8 +20,12 @@ pub(super) async fn log_in(
     person: Person,
     tls: Option<Extension<OverTls>>,
 ) -> Result<Response, Problem> {
-    let linked =
-        api.cluster.view().linked_user(client.owner, client.provider, &person.subject).map(str::to_owned);
+    let linked = api
+        .cluster
+        .view()
+        .identities
+        .linked_user(client.owner, client.provider, &person.subject)
+        .map(str::to_owned);
     let email = match linked {
         Some(email) => email,
         None => link(api, client, person).await?,
