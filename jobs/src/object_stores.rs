@@ -59,7 +59,7 @@ impl Scan {
             stores: state.config().object_stores.clone(),
             messages: state.config().messages.clone(),
             recordings: state.config().recordings.clone(),
-            moved: state.object_stores.moved_files.clone(),
+            moved: state.object_stores.moved_files().clone(),
             wake,
             rests_until: Instant::now() + took * REST_FACTOR,
         }
@@ -69,7 +69,7 @@ impl Scan {
         let is_same = self.stores.ptr_eq(&state.config().object_stores)
             && self.messages.ptr_eq(&state.config().messages)
             && self.recordings.ptr_eq(&state.config().recordings)
-            && self.moved.ptr_eq(&state.object_stores.moved_files);
+            && self.moved.ptr_eq(state.object_stores.moved_files());
         self.rests_until <= Instant::now() && (!is_same || self.wake.is_some_and(|wake| wake <= state.time))
     }
 }
@@ -85,7 +85,7 @@ impl Job for Mover {
         let view = self.cluster().view();
         let mut keys: Vec<Key> =
             view.config().object_stores.keys().map(|(_, name)| Some(name.clone())).collect();
-        keys.extend((!view.object_stores.moved_files.is_empty()).then_some(None));
+        keys.extend((!view.object_stores.moved_files().is_empty()).then_some(None));
         let mut scans = self.scans();
         scans.retain(|key, _| keys.contains(key));
         keys.retain(|key| {

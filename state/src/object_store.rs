@@ -12,6 +12,7 @@ use tandem_encoding::Record;
 
 use crate::Counterpart;
 use crate::config::Common;
+use crate::counterparts::Counterparts;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::tables::{State, subject_tables};
 
@@ -101,27 +102,41 @@ pub struct StoredBackup {
 }
 
 impl State {
+    /// The files that each full node must have, and that a backup contains.
+    pub fn local_files(&self) -> impl Iterator<Item = FileHash> {
+        let movable = self.movable_files().map(|(hash, _)| hash);
+        movable.filter(|hash| self.object_stores.moved_file(*hash).is_none()).chain(self.unmovable_files())
+    }
+}
+
+impl Common {
+    pub fn object_store(&self, name: &str) -> Option<&ObjectStore> {
+        self.find(TenantId::PROVIDER, name)
+    }
+
+    /// The files that can move to a bucket, each with the start of its recording.
+    pub fn movable_files(&self) -> impl Iterator<Item = (FileHash, ClusterTime)> {
+        let messages = self.config().messages.values().map(|message| (message.sound, message.time));
+        messages.chain(self.config().recordings.values().map(|recording| (recording.sound, recording.start)))
+    }
+}
+
+impl ObjectStores {
     pub fn store_contents(&self, name: &str) -> Option<&StoreContents> {
-        self.object_stores.contents.get(name).map(|contents| &**contents)
+        self.contents.get(name).map(|contents| &**contents)
     }
 
     /// The file's object, if it has been verified.
     pub fn moved_file(&self, hash: FileHash) -> Option<&MovedFile> {
-        self.object_stores.moved_files.get(&hash).filter(|moved| moved.bytes.is_some())
+        self.moved_files.get(&hash).filter(|moved| moved.bytes.is_some())
     }
 
     /// Whether only a bucket has the file, and the last exchange with that bucket failed.
-    pub fn is_in_failing_store(&self, hash: FileHash) -> bool {
+    pub fn is_in_failing_store(&self, counterparts: &Counterparts, hash: FileHash) -> bool {
         let store = self
             .moved_file(hash)
             .map(|moved| Counterpart::of::<ObjectStore>(TenantId::PROVIDER, &moved.store));
-        store.is_some_and(|store| self.counterparts.errors().contains_key(&store))
-    }
-
-    /// The files that each full node must have, and that a backup contains.
-    pub fn local_files(&self) -> impl Iterator<Item = FileHash> {
-        let movable = self.movable_files().map(|(hash, _)| hash);
-        movable.filter(|hash| self.moved_file(*hash).is_none()).chain(self.unmovable_files())
+        store.is_some_and(|store| counterparts.errors().contains_key(&store))
     }
 
     /// The age of a store's last backup or, without one, of its schedule. `None` if it has no schedule.
@@ -146,22 +161,22 @@ impl State {
 
     /// Makes every store read-only in a restored state. The cluster of the backup may still be using the buckets.
     /// Returns their names.
-    pub fn detach_object_stores(&mut self) -> Vec<String> {
-        let stores: Vec<ObjectStore> = self.all_of(TenantId::PROVIDER).cloned().collect();
+    pub fn detach_object_stores(&mut self, common: &mut Common) -> Vec<String> {
+        let stores: Vec<ObjectStore> = common.all_of(TenantId::PROVIDER).cloned().collect();
         for store in &stores {
-            self.put_resource(TenantId::PROVIDER, ObjectStore { read_only: true, ..store.clone() });
-            self.change_contents(&store.name, |contents| contents.location.clear());
-            self.follow_object_store(&store.name);
+            common.put_resource(TenantId::PROVIDER, ObjectStore { read_only: true, ..store.clone() });
+            self.change_contents(common, &store.name, |contents| contents.location.clear());
+            self.follow_object_store(common, &store.name);
         }
         stores.into_iter().map(|store| store.name).collect()
     }
 
     /// Follows the creation, change or removal of a store.
-    pub(crate) fn follow_object_store(&mut self, name: &str) {
-        let store = self.object_store(name);
+    pub(crate) fn follow_object_store(&mut self, common: &Common, name: &str) {
+        let store = common.object_store(name);
         let location = store.map(ObjectStore::location).unwrap_or_default();
-        let schedule = store.and_then(|store| store.backup_interval).map(|_| self.time);
-        self.change_contents(name, |contents| {
+        let schedule = store.and_then(|store| store.backup_interval).map(|_| common.time);
+        self.change_contents(common, name, |contents| {
             if contents.location != location {
                 let (files, bytes) = (contents.files, contents.bytes);
                 *contents = StoreContents { files, bytes, location, ..StoreContents::default() };
@@ -172,25 +187,13 @@ impl State {
         });
     }
 
-    fn change_contents(&mut self, name: &str, change: impl FnOnce(&mut StoreContents)) {
+    fn change_contents(&mut self, common: &Common, name: &str, change: impl FnOnce(&mut StoreContents)) {
         let mut contents = self.store_contents(name).cloned().unwrap_or_default();
         change(&mut contents);
-        if contents.files == 0 && self.object_store(name).is_none() {
-            self.object_stores.contents.remove(name);
+        if contents.files == 0 && common.object_store(name).is_none() {
+            self.contents.remove(name);
         } else {
-            self.object_stores.contents.insert(name.to_owned(), Arc::new(contents));
+            self.contents.insert(name.to_owned(), Arc::new(contents));
         }
-    }
-}
-
-impl Common {
-    pub fn object_store(&self, name: &str) -> Option<&ObjectStore> {
-        self.find(TenantId::PROVIDER, name)
-    }
-
-    /// The files that can move to a bucket, each with the start of its recording.
-    pub fn movable_files(&self) -> impl Iterator<Item = (FileHash, ClusterTime)> {
-        let messages = self.config().messages.values().map(|message| (message.sound, message.time));
-        messages.chain(self.config().recordings.values().map(|recording| (recording.sound, recording.start)))
     }
 }

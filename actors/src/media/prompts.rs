@@ -102,8 +102,7 @@ fn built_in(state: &State, tenant: TenantId, name: &str) -> PromptSource {
 pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
     for file in files {
         // A bucket may be slow, and the prompts of other calls must not wait for it.
-        let is_moved =
-            matches!(&file, PromptSource::File(hash) if cache.cluster.view().moved_file(*hash).is_some());
+        let is_moved = matches!(&file, PromptSource::File(hash) if cache.cluster.view().object_stores.moved_file(*hash).is_some());
         let _loading = if is_moved { None } else { Some(cache.loading.lock().await) };
         if cache.cached(&file).is_some() {
             continue;

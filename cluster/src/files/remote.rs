@@ -32,12 +32,12 @@ impl Cluster {
 impl Node {
     /// Whether the state has a verified object for this file.
     pub(crate) fn is_moved(&self, hash: FileHash) -> bool {
-        self.shared.view.load().moved_file(hash).is_some()
+        self.shared.view.load().object_stores.moved_file(hash).is_some()
     }
 
     /// Whether the nodes delete their copies of this file.
     pub(super) fn is_replaced(&self, hash: FileHash) -> bool {
-        self.shared.view.load().moved_file(hash).is_some_and(|moved| moved.replaces_copies())
+        self.shared.view.load().object_stores.moved_file(hash).is_some_and(|moved| moved.replaces_copies())
     }
 
     pub(crate) async fn read_moved(&self, hash: FileHash) -> Option<Arc<Vec<u8>>> {

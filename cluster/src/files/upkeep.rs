@@ -42,7 +42,7 @@ impl ScannedTables {
             invoices: state.config().invoices.clone(),
             prompts: state.config().system_prompts.clone(),
             transcripts: state.speech.transcripts().clone(),
-            moved: state.object_stores.moved_files.clone(),
+            moved: state.object_stores.moved_files().clone(),
         }
     }
 
@@ -54,7 +54,7 @@ impl ScannedTables {
             && self.invoices.ptr_eq(&state.config().invoices)
             && self.prompts.ptr_eq(&state.config().system_prompts)
             && self.transcripts.ptr_eq(state.speech.transcripts())
-            && self.moved.ptr_eq(&state.object_stores.moved_files)
+            && self.moved.ptr_eq(state.object_stores.moved_files())
     }
 }
 
@@ -90,13 +90,14 @@ pub(crate) async fn run(node: Arc<Node>) {
 /// The files that this node needs, and its other referenced files that have an object. With objects, the scan looks up
 /// every recording, so it runs on a blocking thread.
 async fn sort_files(node: &Arc<Node>, view: Arc<State>) -> (BTreeSet<FileHash>, BTreeSet<FileHash>) {
-    if view.object_stores.moved_files.is_empty() {
+    if view.object_stores.moved_files().is_empty() {
         return (witness::kept_files(&view, node.record.role), BTreeSet::new());
     }
     let (role, here) = (node.record.role, node.files.all());
     let sort = move || {
         let needed = witness::kept_files(&view, role);
-        let is_spare = |hash: &FileHash| !needed.contains(hash) && view.moved_file(*hash).is_some();
+        let is_spare =
+            |hash: &FileHash| !needed.contains(hash) && view.object_stores.moved_file(*hash).is_some();
         let spare: BTreeSet<FileHash> = here.into_iter().filter(is_spare).collect();
         let moved = view.movable_files().map(|(hash, _)| hash).filter(|hash| spare.contains(hash)).collect();
         (needed, moved)

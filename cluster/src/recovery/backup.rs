@@ -330,7 +330,7 @@ async fn restore_into(
         return Err(damaged("the state and the archive are at different positions"));
     }
     store_names(data, node_names, &state, &archive)?;
-    let object_stores = state.detach_object_stores();
+    let object_stores = state.object_stores.detach_object_stores(&mut state.common);
     // This holds for a backup of an older format too: the only node raises the version when it starts.
     if newest() >= 5 {
         state.archive.recovered_at.get_or_insert(head.position);

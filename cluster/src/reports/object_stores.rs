@@ -8,7 +8,7 @@ use super::doctor::{Finding, Level};
 
 pub(super) fn findings(view: &State, now: ClusterTime) -> Vec<Finding> {
     let mut found = Vec::new();
-    for (name, contents) in &view.object_stores.contents {
+    for (name, contents) in view.object_stores.contents() {
         let store = view.object_store(name);
         found.push(files(name, store, contents));
         found.extend(store.and_then(|store| backups(view, store, contents, now)));
@@ -44,7 +44,7 @@ fn backups(view: &State, store: &ObjectStore, contents: &StoreContents, now: Clu
     let last =
         contents.backups.first().map(|last| format!("the last backup is from {}", last.time.rfc3339()));
     let mut what = last.unwrap_or_else(|| "there is no backup yet".to_owned());
-    let is_overdue = view.is_backup_overdue(store, now);
+    let is_overdue = view.object_stores.is_backup_overdue(store, now);
     if is_overdue {
         what = format!("overdue: {what}");
     }

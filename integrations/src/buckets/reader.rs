@@ -59,7 +59,7 @@ impl MovedFileReader {
     /// Reports only a failure. The leader's job clears it, because a successful read says nothing about writes.
     async fn download(&self, hash: FileHash) -> Option<Vec<u8>> {
         let view = self.egress.cluster().view();
-        let moved = view.moved_file(hash)?.clone();
+        let moved = view.object_stores.moved_file(hash)?.clone();
         let store = view.object_store(&moved.store)?.clone();
         drop(view);
         let result = self.file(&store, ObjectId { hash, serial: moved.serial }).await;

@@ -35,9 +35,11 @@ impl Job for Backups {
         let view = self.cluster().view();
         let due = view
             .all_of::<ObjectStore>(TenantId::PROVIDER)
-            .filter(|store| view.is_backup_due(store, view.time));
-        due.filter_map(|store| Some((store.name.clone(), view.store_contents(&store.name)?.backup_requested)))
-            .collect()
+            .filter(|store| view.object_stores.is_backup_due(store, view.time));
+        due.filter_map(|store| {
+            Some((store.name.clone(), view.object_stores.store_contents(&store.name)?.backup_requested))
+        })
+        .collect()
     }
 
     fn may_start<'a>((store, _): &Key, mut running: impl Iterator<Item = &'a Key>) -> bool {
@@ -48,8 +50,12 @@ impl Job for Backups {
         let Some(store) = self.cluster().view().object_store(name).cloned() else { return Ok(()) };
         let Err(BucketError { text, .. }) = self.back_up(&store).await else { return Ok(()) };
         let stored = CounterpartError::stored(&text);
-        let is_news =
-            self.cluster().view().store_contents(name).is_some_and(|known| known.backup_error != stored);
+        let is_news = self
+            .cluster()
+            .view()
+            .object_stores
+            .store_contents(name)
+            .is_some_and(|known| known.backup_error != stored);
         if is_news && self.cluster().is_leader() {
             commit(self.cluster(), name, ObjectStoreAction::BackupFailed(stored.to_owned())).await?;
         }
@@ -150,8 +156,11 @@ impl Backups {
         if view.object_store(&store.name) != Some(store) {
             return Ok(());
         }
-        let listed =
-            view.store_contents(&store.name).map(|contents| contents.backups.clone()).unwrap_or_default();
+        let listed = view
+            .object_stores
+            .store_contents(&store.name)
+            .map(|contents| contents.backups.clone())
+            .unwrap_or_default();
         let suffix = self.own_suffix();
         older.retain(|name| name.ends_with(&suffix));
         older.truncate((older.len() + 1).saturating_sub(store.backup_keep.into()));

@@ -14,16 +14,18 @@ impl Gauges {
     /// The series of a removed store fall to 0.
     pub(super) fn update(&self, cluster: &Cluster) {
         let view = cluster.view();
-        let names = view.object_stores.contents.keys().cloned().collect();
+        let names = view.object_stores.contents().keys().cloned().collect();
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let former = std::mem::replace(&mut *known, names);
-        known.union(&former).for_each(|name| set(&view, name, view.backup_age_ms(name, cluster.now())));
+        known
+            .union(&former)
+            .for_each(|name| set(&view, name, view.object_stores.backup_age_ms(name, cluster.now())));
     }
 }
 
 fn set(view: &State, name: &str, age_ms: Option<u64>) {
     let (files, bytes) =
-        view.store_contents(name).map_or((0, 0), |contents| (contents.files, contents.bytes));
+        view.object_stores.store_contents(name).map_or((0, 0), |contents| (contents.files, contents.bytes));
     let max_age_ms = view.object_store(name).and_then(|store| store.backup_max_age_ms());
     let seconds = |ms: Option<u64>| ms.unwrap_or_default() as f64 / 1e3;
     metrics::gauge!("tandem_object_store_files", "store" => name.to_owned()).set(files as f64);

@@ -30,7 +30,8 @@ impl Plan {
             return plan;
         }
         let used = used_files(state);
-        for (hash, row) in state.object_stores.moved_files.iter().filter(|(_, row)| row.store == store.name) {
+        for (hash, row) in state.object_stores.moved_files().iter().filter(|(_, row)| row.store == store.name)
+        {
             plan.add_object(
                 store,
                 ObjectId { hash: *hash, serial: row.serial },
@@ -73,7 +74,7 @@ impl Plan {
             |row: &MovedFile| row.store == store.name && row.bytes.is_none() && !row.is_released;
         let mut listed = BTreeSet::new();
         for (hash, start) in state.movable_files() {
-            if state.object_stores.moved_files.get(&hash).is_none_or(is_unfinished)
+            if state.object_stores.moved_files().get(&hash).is_none_or(is_unfinished)
                 && self.is_due(start.plus_ms(store.move_after.0), now)
                 && listed.insert(hash)
             {
@@ -94,7 +95,7 @@ impl Plan {
 /// The rows of removed stores that no file depends on, each with its store's name.
 pub(super) fn leftovers(state: &State) -> Vec<(String, ObjectId)> {
     let rows =
-        state.object_stores.moved_files.iter().filter(|(_, row)| state.object_store(&row.store).is_none());
+        state.object_stores.moved_files().iter().filter(|(_, row)| state.object_store(&row.store).is_none());
     let rows: Vec<(&FileHash, &MovedFile)> = rows.collect();
     let used = if rows.is_empty() { BTreeSet::new() } else { used_files(state) };
     let unused = rows.into_iter().filter(|(hash, row)| row.bytes.is_none() || !used.contains(*hash));

@@ -79,7 +79,7 @@ impl<'a> Pass<'a> {
                 .cluster
                 .view()
                 .object_stores
-                .moved_files
+                .moved_files()
                 .get(&id.hash)
                 .is_none_or(|row| row.serial != id.serial)
             {
@@ -92,7 +92,7 @@ impl<'a> Pass<'a> {
     /// The object of an upload that the state has accepted.
     fn announced(&self, hash: FileHash) -> Option<ObjectId> {
         let view = self.cluster.view();
-        let row = view.object_stores.moved_files.get(&hash)?;
+        let row = view.object_stores.moved_files().get(&hash)?;
         let is_open = row.store == self.store.name && row.bytes.is_none() && !row.is_released;
         is_open.then_some(ObjectId { hash, serial: row.serial })
     }

@@ -61,7 +61,7 @@ pub(super) fn awaited_store(view: &State) -> Option<(u64, &str)> {
     let mut left: BTreeMap<FileHash, (u64, &str)> = BTreeMap::new();
     for (id, erasure) in view.privacy.open_erasures() {
         for hash in &erasure.files {
-            let row = view.object_stores.moved_files.get(hash);
+            let row = view.object_stores.moved_files().get(hash);
             let row = row.filter(|row| view.object_store(&row.store).is_some());
             left.extend(row.map(|row| (*hash, (id, row.store.as_str()))));
         }

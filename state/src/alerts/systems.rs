@@ -68,7 +68,10 @@ fn stir_certificate(state: &State, profile: &StirShaken) -> Option<Alert> {
 
 fn overdue_backup(state: &State, store: &ObjectStore) -> Option<Alert> {
     let name = &store.name;
-    let contents = state.store_contents(name).filter(|_| state.is_backup_overdue(store, state.time))?;
+    let contents = state
+        .object_stores
+        .store_contents(name)
+        .filter(|_| state.object_stores.is_backup_overdue(store, state.time))?;
     let last = contents.backups.first().map(|last| last.time);
     let fault = match last {
         Some(_) => format!("The last backup in object store {name} is too old."),

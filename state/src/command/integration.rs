@@ -76,7 +76,9 @@ impl State {
                 self.publish_phone_report(step, *tenant, report)
             }
             IntegrationAction::LineTest(action) => self.line_test_action(step, action),
-            IntegrationAction::ObjectStore(store, action) => self.object_store_action(step, store, action),
+            IntegrationAction::ObjectStore(store, action) => {
+                self.object_stores.object_store_action(&self.common, step, store, action)
+            }
             IntegrationAction::NoteRecovery => {
                 self.archive.recovered_at.get_or_insert(step.position);
                 Ok(Reply::Done)

@@ -118,7 +118,7 @@ impl State {
         self.push.follow_push_service(&self.common, kind, key);
         match kind {
             Kind::Webhook => self.webhooks.follow_webhook(&self.common, owner, key),
-            Kind::ObjectStore => self.follow_object_store(key),
+            Kind::ObjectStore => self.object_stores.follow_object_store(&self.common, key),
             Kind::IdentityProvider => self.identities.prune_links(&self.common, owner),
             Kind::User => self.identities.follow_user(&self.common, owner, key),
             _ => {}

@@ -10,8 +10,8 @@ use crate::apply::ApplyStep;
 use crate::bounds::{MESSAGES_MAX, RECORDINGS_MAX, excerpt, invalid};
 use crate::config::Common;
 use crate::ids::{ClusterTime, FileHash};
+use crate::object_store::ObjectStores;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
 
 /// Every file, and as many objects again that wait for their deletion. Beyond it, new files stay on the nodes.
 const MOVED_MAX: usize = 2 * (MESSAGES_MAX + RECORDINGS_MAX);
@@ -51,27 +51,30 @@ pub enum ObjectStoreAction {
     BackupFailed(#[n(1)] String),
 }
 
-impl State {
+impl ObjectStores {
     pub(crate) fn object_store_action(
         &mut self,
+        common: &Common,
         step: &ApplyStep<'_>,
         store: &str,
         action: &ObjectStoreAction,
     ) -> Outcome {
         match action {
-            ObjectStoreAction::Upload(files) => self.announce_uploads(step, store, files),
-            ObjectStoreAction::Verified(location, objects) if is_store_at(&self.common, store, location) => {
-                objects.iter().for_each(|(id, bytes)| self.note_verified(store, *id, *bytes));
+            ObjectStoreAction::Upload(files) => self.announce_uploads(common, step, store, files),
+            ObjectStoreAction::Verified(location, objects) if is_store_at(common, store, location) => {
+                objects.iter().for_each(|(id, bytes)| self.note_verified(common, store, *id, *bytes));
             }
             ObjectStoreAction::Release(ids) => ids.iter().for_each(|id| self.release_object(store, *id)),
-            ObjectStoreAction::Deleted(ids) => ids.iter().for_each(|id| self.forget_object(store, *id)),
-            ObjectStoreAction::RequestBackup => self.request_backup(store, step.now)?,
-            ObjectStoreAction::BackedUp(location, backup) if is_store_at(&self.common, store, location) => {
-                self.note_backup(store, backup);
+            ObjectStoreAction::Deleted(ids) => {
+                ids.iter().for_each(|id| self.forget_object(common, store, *id))
+            }
+            ObjectStoreAction::RequestBackup => self.request_backup(common, store, step.now)?,
+            ObjectStoreAction::BackedUp(location, backup) if is_store_at(common, store, location) => {
+                self.note_backup(common, store, backup);
             }
             ObjectStoreAction::BackupFailed(error) => {
                 let error = CounterpartError::stored(error).to_owned();
-                self.change_contents(store, |contents| contents.backup_error = error);
+                self.change_contents(common, store, |contents| contents.backup_error = error);
             }
             ObjectStoreAction::Verified(..) | ObjectStoreAction::BackedUp(..) => {}
         }
@@ -79,16 +82,18 @@ impl State {
     }
 
     fn object_row(&self, store: &str, id: ObjectId) -> Option<MovedFile> {
-        let row = self.object_stores.moved_files.get(&id.hash);
+        let row = self.moved_files.get(&id.hash);
         row.filter(|row| row.store == store && row.serial == id.serial).cloned()
     }
 
-    fn announce_uploads(&mut self, step: &ApplyStep<'_>, store: &str, files: &[FileHash]) {
-        if !self.object_store(store).is_some_and(|store| store.files == FilePolicy::Move && !store.read_only)
+    fn announce_uploads(&mut self, common: &Common, step: &ApplyStep<'_>, store: &str, files: &[FileHash]) {
+        if !common
+            .object_store(store)
+            .is_some_and(|store| store.files == FilePolicy::Move && !store.read_only)
         {
             return;
         }
-        let rows = &mut self.object_stores.moved_files;
+        let rows = &mut self.moved_files;
         for hash in files {
             let serial = match rows.get(hash) {
                 None if rows.len() < MOVED_MAX => step.position,
@@ -100,13 +105,13 @@ impl State {
         }
     }
 
-    fn note_verified(&mut self, store: &str, id: ObjectId, bytes: u64) {
+    fn note_verified(&mut self, common: &Common, store: &str, id: ObjectId, bytes: u64) {
         let Some(row) = self.object_row(store, id).filter(|row| row.bytes.is_none() && !row.is_released)
         else {
             return;
         };
-        self.object_stores.moved_files.insert(id.hash, MovedFile { bytes: Some(bytes), ..row });
-        self.change_contents(store, |contents| {
+        self.moved_files.insert(id.hash, MovedFile { bytes: Some(bytes), ..row });
+        self.change_contents(common, store, |contents| {
             contents.files = contents.files.saturating_add(1);
             contents.bytes = contents.bytes.saturating_add(bytes);
         });
@@ -114,37 +119,37 @@ impl State {
 
     fn release_object(&mut self, store: &str, id: ObjectId) {
         if let Some(row) = self.object_row(store, id) {
-            self.object_stores.moved_files.insert(id.hash, MovedFile { is_released: true, ..row });
+            self.moved_files.insert(id.hash, MovedFile { is_released: true, ..row });
         }
     }
 
-    fn forget_object(&mut self, store: &str, id: ObjectId) {
+    fn forget_object(&mut self, common: &Common, store: &str, id: ObjectId) {
         let Some(row) = self.object_row(store, id).filter(|row| row.is_released) else { return };
-        self.object_stores.moved_files.remove(&id.hash);
+        self.moved_files.remove(&id.hash);
         if let Some(bytes) = row.bytes {
-            self.change_contents(store, |contents| {
+            self.change_contents(common, store, |contents| {
                 contents.files = contents.files.saturating_sub(1);
                 contents.bytes = contents.bytes.saturating_sub(bytes);
             });
         }
     }
 
-    fn request_backup(&mut self, name: &str, now: ClusterTime) -> Result<(), Refusal> {
+    fn request_backup(&mut self, common: &Common, name: &str, now: ClusterTime) -> Result<(), Refusal> {
         let unknown = || Refusal::NoSuch(format!("object store {}", excerpt(name)));
-        let store = self.object_store(name).ok_or_else(unknown)?;
+        let store = common.object_store(name).ok_or_else(unknown)?;
         if store.backup_interval.is_none() {
             return Err(invalid("backup_interval", "is not set: turn on scheduled backups first"));
         }
         if store.read_only {
             return Err(invalid("read_only", "is set, so Tandem writes no backup to this store"));
         }
-        self.change_contents(name, |contents| contents.backup_requested = Some(now));
+        self.change_contents(common, name, |contents| contents.backup_requested = Some(now));
         Ok(())
     }
 
-    fn note_backup(&mut self, name: &str, backup: &StoredBackup) {
-        let keep = self.object_store(name).map_or(0, |store| usize::from(store.backup_keep));
-        self.change_contents(name, |contents| {
+    fn note_backup(&mut self, common: &Common, name: &str, backup: &StoredBackup) {
+        let keep = common.object_store(name).map_or(0, |store| usize::from(store.backup_keep));
+        self.change_contents(common, name, |contents| {
             contents.backups.retain(|other| other.name != backup.name);
             contents.backups.push(backup.clone());
             contents.backups.sort_by_key(|backup| std::cmp::Reverse(backup.time));

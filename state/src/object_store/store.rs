@@ -169,7 +169,7 @@ impl ObjectStore {
 
     /// The number of files that keep the store from being removed or repointed.
     fn protected_files(&self, state: &State) -> Option<u64> {
-        let files = state.store_contents(&self.name).map(|contents| contents.files);
+        let files = state.object_stores.store_contents(&self.name).map(|contents| contents.files);
         files.filter(|files| self.protected && *files > 0)
     }
 
@@ -198,7 +198,13 @@ fn is_word(text: &str) -> bool {
 
 fn backups(state: &State, _: TenantId, name: &str) -> Value {
     let show = |one: &StoredBackup| json!({"name": one.name, "time": one.time.rfc3339(), "bytes": one.bytes});
-    state.store_contents(name).into_iter().flat_map(|contents| &contents.backups).map(show).collect()
+    state
+        .object_stores
+        .store_contents(name)
+        .into_iter()
+        .flat_map(|contents| &contents.backups)
+        .map(show)
+        .collect()
 }
 
 impl Resource for ObjectStore {
@@ -211,12 +217,16 @@ impl Resource for ObjectStore {
         LiveField {
             name: "stored_files",
             description: "Stored files. The recordings, voicemail messages and faxes in the bucket. Example: `1200`.",
-            value: |state, _, name| state.store_contents(name).map_or(0, |contents| contents.files).into(),
+            value: |state, _, name| {
+                state.object_stores.store_contents(name).map_or(0, |contents| contents.files).into()
+            },
         },
         LiveField {
             name: "stored_bytes",
             description: "Stored size. The total size of those files in bytes. Example: `734003200`.",
-            value: |state, _, name| state.store_contents(name).map_or(0, |contents| contents.bytes).into(),
+            value: |state, _, name| {
+                state.object_stores.store_contents(name).map_or(0, |contents| contents.bytes).into()
+            },
         },
         LiveField {
             name: "backups",
@@ -229,7 +239,10 @@ impl Resource for ObjectStore {
             name: "backup_due",
             description: "Backup due. Whether a backup is running or about to start. Example: `false`.",
             value: |state, _, name| {
-                state.object_store(name).is_some_and(|store| state.is_backup_due(store, state.time)).into()
+                state
+                    .object_store(name)
+                    .is_some_and(|store| state.object_stores.is_backup_due(store, state.time))
+                    .into()
             },
         },
         LiveField {
@@ -238,7 +251,7 @@ impl Resource for ObjectStore {
             value: |state, _, name| {
                 state
                     .object_store(name)
-                    .is_some_and(|store| state.is_backup_overdue(store, state.time))
+                    .is_some_and(|store| state.object_stores.is_backup_overdue(store, state.time))
                     .into()
             },
         },
@@ -247,7 +260,8 @@ impl Resource for ObjectStore {
             description: "Backup error. Why the last backup failed, or null if it succeeded. \
                 Example: `\"the bucket does not exist\"`.",
             value: |state, _, name| {
-                let error = state.store_contents(name).map(|contents| contents.backup_error.as_str());
+                let error =
+                    state.object_stores.store_contents(name).map(|contents| contents.backup_error.as_str());
                 error.filter(|error| !error.is_empty()).into()
             },
         },

@@ -65,7 +65,7 @@ fn is_local(state: &State) -> bool {
 }
 
 fn totals(state: &State) -> Option<(u64, u64)> {
-    state.store_contents("s3").map(|contents| (contents.files, contents.bytes))
+    state.object_stores.store_contents("s3").map(|contents| (contents.files, contents.bytes))
 }
 
 #[test]
@@ -141,14 +141,15 @@ fn a_backup_is_due_after_the_interval_and_overdue_after_twice_that() {
     let start = state.time;
     let after = |state: &State, minutes: u64| {
         let now = start.plus_ms(minutes * 60_000);
-        (state.is_backup_due(&hourly, now), state.is_backup_overdue(&hourly, now))
+        (state.object_stores.is_backup_due(&hourly, now), state.object_stores.is_backup_overdue(&hourly, now))
     };
     assert_eq!([after(&state, 0), after(&state, 121)], [(true, false), (true, true)]);
     for hour in 0..3 {
         let backup = StoredBackup { name: hour.to_string(), time: start.plus_ms(hour * 3_600_000), bytes: 1 };
         act(&mut state, ObjectStoreAction::BackedUp(hourly.location(), backup));
     }
-    let kept = state.store_contents("s3").unwrap().backups.iter().map(|backup| backup.name.as_str());
+    let kept =
+        state.object_stores.store_contents("s3").unwrap().backups.iter().map(|backup| backup.name.as_str());
     assert_eq!(kept.collect::<Vec<_>>(), ["2", "1"]);
     assert_eq!([179, 180, 241].map(|at| after(&state, at)), [(false, false), (true, false), (true, true)]);
 }
@@ -157,7 +158,7 @@ fn a_backup_is_due_after_the_interval_and_overdue_after_twice_that() {
 fn a_restored_state_keeps_the_files_and_writes_to_no_bucket() {
     let (mut state, id) = uploading();
     verify(&mut state, id);
-    assert_eq!(state.detach_object_stores(), ["s3"]);
+    assert_eq!(state.object_stores.detach_object_stores(&mut state.common), ["s3"]);
     act(&mut state, ObjectStoreAction::Upload(vec![FileHash([8; 32])]));
     assert_eq!((state.object_stores.moved_files.len(), totals(&state)), (1, Some((1, 100))));
 }

@@ -20,7 +20,7 @@ pub(crate) fn update_command(state: &State, tenant: TenantId, id: &str, is_delet
     let message =
         state.find::<VoicemailMessage>(tenant, id).filter(|message| is_deleted || !message.heard)?;
     // The caller may have heard silence, so the message stays new.
-    if !is_deleted && state.is_in_failing_store(message.sound) {
+    if !is_deleted && state.object_stores.is_in_failing_store(&state.counterparts, message.sound) {
         return None;
     }
     let tenant = state.tenant(tenant)?.name.clone();
