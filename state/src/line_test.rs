@@ -13,9 +13,10 @@ use crate::IntegrationAction;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, DISPLAY_NAME_MAX, check_non_blank_len, invalid};
 use crate::command::Command;
+use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::{State, subject_tables};
+use crate::tables::subject_tables;
 
 pub use run::{Direction, Run, Sample};
 
@@ -133,16 +134,21 @@ impl LineTest {
     }
 }
 
-impl State {
-    pub(crate) fn line_test_action(&mut self, step: &mut ApplyStep<'_>, action: &LineTestAction) -> Outcome {
+impl LineTests {
+    pub(crate) fn line_test_action(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        action: &LineTestAction,
+    ) -> Outcome {
         let now = step.now;
         match action {
             LineTestAction::Create(id, link) => {
-                self.create_line_test(now, id, link)?;
+                self.create_line_test(common, now, id, link)?;
                 step.effects.push(Publication::Audit(format!("create line test {id}")));
             }
             LineTestAction::Remove(id) => {
-                self.line_tests.by_id.remove(id).ok_or_else(no_link)?;
+                self.by_id.remove(id).ok_or_else(no_link)?;
                 step.effects.push(Publication::Audit(format!("remove line test {id}")));
             }
             LineTestAction::Start(id, run) => {
@@ -157,25 +163,31 @@ impl State {
         Ok(Reply::Done)
     }
 
-    fn create_line_test(&mut self, now: ClusterTime, id: &str, link: &LineTest) -> Result<(), Refusal> {
+    fn create_line_test(
+        &mut self,
+        common: &Common,
+        now: ClusterTime,
+        id: &str,
+        link: &LineTest,
+    ) -> Result<(), Refusal> {
         check_non_blank_len("name", &link.name, DISPLAY_NAME_MAX)?;
         if !(1..=CALLS_MAX).contains(&link.calls) {
             return Err(invalid("calls", format!("must be 1 to {CALLS_MAX}")));
         }
         if link.owner != TenantId::PROVIDER {
-            self.known_tenant(link.owner)?;
+            common.known_tenant(link.owner)?;
         }
         self.remove_line_tests(&|old| old.expires.plus_ms(KEPT_MS) < now);
         self.check_line_test_quota(link.owner)?;
         let link = LineTest { created: now, ..link.clone() };
-        match self.line_tests.by_id.insert(id.to_owned(), Arc::new(link)) {
+        match self.by_id.insert(id.to_owned(), Arc::new(link)) {
             Some(_) => Err(Refusal::Exists(format!("line test {id}"))),
             None => Ok(()),
         }
     }
 
     fn check_line_test_quota(&self, owner: TenantId) -> Result<(), Refusal> {
-        let links = &self.line_tests.by_id;
+        let links = &self.by_id;
         let own = links.values().filter(|link| link.owner == owner).count();
         let (used, limit) = match owner == TenantId::PROVIDER {
             true => (own, PROVIDER_LINKS_MAX),
@@ -190,12 +202,12 @@ impl State {
 
     /// A link that has not expired.
     fn open_line_test(&mut self, now: ClusterTime, id: &str) -> Result<&mut LineTest, Refusal> {
-        let link = self.line_tests.by_id.get_mut(id).filter(|link| link.expires > now);
+        let link = self.by_id.get_mut(id).filter(|link| link.expires > now);
         link.map(Arc::make_mut).ok_or_else(no_link)
     }
 
     pub(crate) fn remove_line_tests(&mut self, is_obsolete: &dyn Fn(&LineTest) -> bool) {
-        let links = &mut self.line_tests.by_id;
+        let links = &mut self.by_id;
         let ids: Vec<String> =
             links.iter().filter(|(_, link)| is_obsolete(link)).map(|(id, _)| id.clone()).collect();
         ids.iter().for_each(|id| drop(links.remove(id)));

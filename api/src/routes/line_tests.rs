@@ -53,7 +53,7 @@ async fn list(list: Listing) -> Listed {
     list.read(move |session, page| {
         let (view, after) = (&session.view, page.after::<(ClusterTime, String)>()?);
         let follows = |created, id| after.as_ref().is_none_or(|(at, last)| (created, id) < (*at, last));
-        let links = view.line_tests.by_id.iter();
+        let links = view.line_tests.by_id().iter();
         let mut links: Vec<_> =
             links.filter(|(id, link)| is_visible(session, link) && follows(link.created, *id)).collect();
         links.sort_by_key(|(id, link)| std::cmp::Reverse((link.created, *id)));
@@ -78,7 +78,7 @@ async fn create(
     let (id, link) = (id_of(&secret), new_link(&session, &body, &secret)?);
     let done = execute(&api, &session, key, LineTestAction::Create(id.clone(), link).into()).await?;
     let view = api.cluster.view();
-    let link = view.line_tests.by_id.get(&id).ok_or_else(|| {
+    let link = view.line_tests.by_id().get(&id).ok_or_else(|| {
         Problem::conflict(
             "an earlier request with this Idempotency-Key made the link; remove it, and create another",
         )
@@ -117,7 +117,7 @@ fn new_link(session: &Session, body: &LineTestBody, secret: &str) -> Result<Line
 #[utoipa::path(get, path = "/v1/line-tests/{id}", tag = "line_tests", params(("id" = String, Path), ReadConsistency),
     responses((status = 200, body = LineTestView)))]
 async fn show(session: Session, Path(id): Path<String>) -> Result<JsonResponse<LineTestView>, Problem> {
-    let link = session.view.line_tests.by_id.get(&id).filter(|link| is_visible(&session, link));
+    let link = session.view.line_tests.by_id().get(&id).filter(|link| is_visible(&session, link));
     let link = link.ok_or_else(|| unknown(&id))?;
     Ok(session.respond(LineTestView::of(&session.view, &id, link, false)))
 }
@@ -134,7 +134,7 @@ async fn remove(
 ) -> Result<NoContent, Problem> {
     let view = api.consistent_view().await?;
     // A repeated request finds no link, and gets its first result.
-    if !view.line_tests.by_id.get(&id).map_or(key.is_some(), |link| is_visible(&session, link)) {
+    if !view.line_tests.by_id().get(&id).map_or(key.is_some(), |link| is_visible(&session, link)) {
         return Err(unknown(&id));
     }
     let done = execute(&api, &session, key, LineTestAction::Remove(id).into()).await?;

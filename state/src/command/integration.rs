@@ -75,7 +75,9 @@ impl State {
             IntegrationAction::QualityReport(tenant, report) => {
                 self.publish_phone_report(step, *tenant, report)
             }
-            IntegrationAction::LineTest(action) => self.line_test_action(step, action),
+            IntegrationAction::LineTest(action) => {
+                self.line_tests.line_test_action(&self.common, step, action)
+            }
             IntegrationAction::ObjectStore(store, action) => {
                 self.object_stores.object_store_action(&self.common, step, store, action)
             }

@@ -136,7 +136,7 @@ impl State {
         self.identities.prune_links(&self.common, TenantId::PROVIDER);
         self.crms.remove_crm_rows(tenant);
         self.sms.remove_sms_of(tenant);
-        self.remove_line_tests(&|link| link.owner == tenant);
+        self.line_tests.remove_line_tests(&|link| link.owner == tenant);
         self.chat.remove_chat(tenant);
     }
 }

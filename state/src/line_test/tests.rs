@@ -3,6 +3,7 @@
 use super::*;
 use crate::config::{ConfigChange, Tenant};
 use crate::fixture::*;
+use crate::tables::State;
 
 fn sample(calls: u32, lost: u64) -> Sample {
     let clean = Direction { packets: 500, lost: 0, jitter_us: 2_000, mos_x100: 439 };

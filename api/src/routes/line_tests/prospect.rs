@@ -258,7 +258,7 @@ async fn find(api: &Api, secret: &str) -> Result<(Arc<State>, Arc<LineTest>), Pr
 }
 
 fn find_in(view: &State, secret: &str) -> Result<Arc<LineTest>, Problem> {
-    let link = view.line_tests.by_id.get(&id_of(secret));
+    let link = view.line_tests.by_id().get(&id_of(secret));
     let link = link.filter(|link| link.hash == token::hash(secret) && link.expires > view.time);
     link.cloned()
         .ok_or_else(|| Problem::not_found("this link has expired or is incomplete; ask for a new one"))
