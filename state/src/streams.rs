@@ -16,7 +16,7 @@ use utoipa::ToSchema;
 
 use crate::event::CallInfo;
 use crate::ids::{CallEpoch, CallId, ClusterTime};
-use crate::tables::{State, subject_tables};
+use crate::tables::subject_tables;
 use imbl::OrdMap;
 use std::sync::Arc;
 
@@ -198,10 +198,10 @@ impl StreamEvent {
     }
 }
 
-impl State {
+impl AudioStreams {
     /// The streams of a call, oldest first.
     pub fn streams_of(&self, call: CallId) -> impl Iterator<Item = (StreamKey, &CallStream)> {
-        let rows = self.streams.active.range(StreamKey { call, number: 0 }..);
+        let rows = self.active.range(StreamKey { call, number: 0 }..);
         rows.take_while(move |(key, _)| key.call == call).map(|(key, stream)| (*key, &**stream))
     }
 }

@@ -70,7 +70,7 @@ pub(crate) fn sync(calls: &Arc<Calls>, id: CallId) {
     if call.is_some_and(|call| call.owner != calls.node.id) {
         return;
     }
-    let wanted = || view.streams_of(id).filter(|(_, stream)| stream.is_running());
+    let wanted = || view.streams.streams_of(id).filter(|(_, stream)| stream.is_running());
     if wanted().map(|(key, _)| key.number).eq(connected.keys().copied()) {
         return;
     }

@@ -38,7 +38,8 @@ fn find_call(session: &Session, tenant: &str, id: &str) -> Result<CallId, Proble
 async fn list(list: Listing, Path((tenant, id)): Path<(String, String)>) -> Listed {
     list.read(move |session, _| {
         let call = find_call(session, &tenant, &id)?;
-        let items = session.view.streams_of(call).map(|(key, stream)| StreamView::of(key, stream)).collect();
+        let items =
+            session.view.streams.streams_of(call).map(|(key, stream)| StreamView::of(key, stream)).collect();
         Ok(List { items, next_cursor: None })
     })
     .await
@@ -64,7 +65,7 @@ async fn fork(
     let done = execute(&api, &session, key, StreamAction::Fork(call, body.into()).into()).await?;
     let Reply::Placed(number) = done.reply else { return Err(Problem::internal()) };
     let view = api.consistent_view().await?;
-    let stream = view.streams_of(call).find(|(key, _)| u64::from(key.number) == number);
+    let stream = view.streams.streams_of(call).find(|(key, _)| u64::from(key.number) == number);
     let (key, stream) = stream.ok_or_else(|| Problem::not_found("the call has ended"))?;
     Ok(JsonResponse::created(done.position, StreamView::of(key, stream)))
 }
@@ -83,7 +84,7 @@ async fn stop(
 ) -> Result<NoContent, Problem> {
     session.view = api.consistent_view().await?;
     let call = find_call(&session, &tenant, &id)?;
-    let found = session.view.streams_of(call).map(|(key, _)| key).find(|key| key.sid() == stream);
+    let found = session.view.streams.streams_of(call).map(|(key, _)| key).find(|key| key.sid() == stream);
     let found = found.ok_or_else(|| Problem::not_found("the call has no such stream"))?;
     let done = execute(&api, &session, key, stop_command(found, StreamCause::Stopped)).await?;
     Ok(NoContent { position: done.position })

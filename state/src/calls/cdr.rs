@@ -45,7 +45,7 @@ impl State {
     ) -> u32 {
         let inbound_trunk =
             self.calls.active.get(&id).map_or_else(String::new, |call| self.calls.inbound_trunk(call));
-        self.remove_streams(step, id);
+        self.streams.remove_streams(&self.calls, step, id);
         let mut endpoints = endpoints(&self.common, &self.calls, &self.registrations, id);
         let Some(mut call) = self.take_call(id) else { return 0 };
         let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());

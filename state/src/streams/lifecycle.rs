@@ -11,11 +11,12 @@ use super::{
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{excerpt, invalid};
 use crate::calls::lifecycle::call_info;
-use crate::calls::{Call, StepKind};
+use crate::calls::{Call, Calls, StepKind};
 use crate::config::{Callflow, Common, StreamToken, ValidationError};
 use crate::event::EventKind;
 use crate::ids::CallId;
 use crate::outcome::{Outcome, Refusal, Reply};
+use crate::streams::AudioStreams;
 use crate::tables::State;
 use crate::{Counterpart, CounterpartError};
 
@@ -47,9 +48,9 @@ impl State {
             }
             StreamAction::Resumed(key, epoch) => {
                 self.calls.owned_call(step, key.call, *epoch)?;
-                if let Some(stream) = self.open_stream_mut(*key) {
+                if let Some(stream) = self.streams.open_stream_mut(*key) {
                     (stream.epoch, stream.resumed) = (*epoch, Some(step.now));
-                    self.emit_stream_event(step, *key, StreamEventKind::Resumed);
+                    self.streams.emit_stream_event(&self.calls, step, *key, StreamEventKind::Resumed);
                 }
                 Ok(Reply::Done)
             }
@@ -68,7 +69,7 @@ impl State {
             return Err(Refusal::PaymentRequired("the tenant's plans do not include `stream`".into()));
         }
         let action = format!("stream call {id} to {}", settings.host());
-        let key = self.open_stream(id, settings, Position::default())?;
+        let key = self.streams.open_stream(&self.calls, id, settings, Position::default())?;
         step.effects.push(Publication::Audit(action));
         if let Err(refusal) = self.start_stream(step, key) {
             // A refusal is not rolled back, and the call's next checkpoint would start the stream.
@@ -84,7 +85,7 @@ impl State {
         let Some(call) = self.calls.active().get(&id) else { return };
         let (position, is_answered) = (call.streaming_step(), call.answer.is_some());
         let has_moved = position != former;
-        let open = self.streams_of(id).filter(|(_, stream)| stream.end.is_none());
+        let open = self.streams.streams_of(id).filter(|(_, stream)| stream.end.is_none());
         let open: Vec<_> =
             open.map(|(key, one)| (key, one.settings.listen_only, one.start.is_none())).collect();
         for (key, is_fork, is_queued) in open {
@@ -107,39 +108,12 @@ impl State {
             return;
         };
         let counterpart = Counterpart::of::<Callflow>(tenant, &position.0);
-        match self.open_stream(id, settings, position) {
+        match self.streams.open_stream(&self.calls, id, settings, position) {
             Ok(key) => self.start_or_refuse(step, key),
             Err(refusal) => {
                 self.counterparts.note_error(&self.common, &counterpart, &refusal.to_string(), step.now)
             }
         }
-    }
-
-    fn open_stream(
-        &mut self,
-        id: CallId,
-        settings: Stream,
-        (flow, step): Position,
-    ) -> Result<StreamKey, Refusal> {
-        let epoch = self.calls.active().get(&id).ok_or(Refusal::NoCall)?.epoch;
-        let number = self.streams_of(id).last().map_or(1, |(key, _)| key.number + 1);
-        let forks =
-            self.streams_of(id).filter(|(_, one)| one.end.is_none() && one.settings.listen_only).count();
-        if number > STREAMS_MAX {
-            return Err(Refusal::LimitReached { name: "streams of one call".to_owned(), limit: STREAMS_MAX });
-        }
-        if settings.listen_only && u32::try_from(forks).unwrap_or(u32::MAX) >= LISTENERS_MAX {
-            return Err(Refusal::LimitReached {
-                name: "listeners of one call".to_owned(),
-                limit: LISTENERS_MAX,
-            });
-        }
-        let (key, stream) = (
-            StreamKey { call: id, number },
-            CallStream { settings, flow, step, start: None, epoch, resumed: None, end: None },
-        );
-        self.streams.active.insert(key, Arc::new(stream));
-        Ok(key)
     }
 
     fn start_or_refuse(&mut self, step: &mut ApplyStep<'_>, key: StreamKey) {
@@ -153,14 +127,14 @@ impl State {
         let call = self.calls.active().get(&key.call).ok_or(Refusal::NoCall)?;
         let epoch = call.epoch;
         if call.answer.is_none() {
-            self.emit_stream_event(step, key, StreamEventKind::Queued);
+            self.streams.emit_stream_event(&self.calls, step, key, StreamEventKind::Queued);
             return Ok(());
         }
         self.begin_stream_charge(key, step.now)?;
-        if let Some(stream) = self.open_stream_mut(key) {
+        if let Some(stream) = self.streams.open_stream_mut(key) {
             (stream.start, stream.epoch) = (Some(step.now), epoch);
         }
-        self.emit_stream_event(step, key, StreamEventKind::Started);
+        self.streams.emit_stream_event(&self.calls, step, key, StreamEventKind::Started);
         Ok(())
     }
 
@@ -180,33 +154,69 @@ impl State {
     }
 
     fn end_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, cause: StreamCause, error: &str) {
-        let Some(stream) = self.open_stream_mut(key) else { return };
+        let Some(stream) = self.streams.open_stream_mut(key) else { return };
         stream.end =
             Some(StreamEnd { at: step.now, cause, error: CounterpartError::stored(error).to_owned() });
         let was_connected = cause != StreamCause::Unreachable || stream.resumed.is_some();
         let epoch = stream.epoch;
         let has_moved = self.calls.active().get(&key.call).is_some_and(|call| call.epoch != epoch);
         self.end_stream_charge(key, was_connected || has_moved, step.now);
-        self.emit_stream_event(step, key, StreamEventKind::Stopped(cause));
+        self.streams.emit_stream_event(&self.calls, step, key, StreamEventKind::Stopped(cause));
+    }
+}
+
+impl AudioStreams {
+    fn open_stream(
+        &mut self,
+        calls: &Calls,
+        id: CallId,
+        settings: Stream,
+        (flow, step): Position,
+    ) -> Result<StreamKey, Refusal> {
+        let epoch = calls.active().get(&id).ok_or(Refusal::NoCall)?.epoch;
+        let number = self.streams_of(id).last().map_or(1, |(key, _)| key.number + 1);
+        let forks =
+            self.streams_of(id).filter(|(_, one)| one.end.is_none() && one.settings.listen_only).count();
+        if number > STREAMS_MAX {
+            return Err(Refusal::LimitReached { name: "streams of one call".to_owned(), limit: STREAMS_MAX });
+        }
+        if settings.listen_only && u32::try_from(forks).unwrap_or(u32::MAX) >= LISTENERS_MAX {
+            return Err(Refusal::LimitReached {
+                name: "listeners of one call".to_owned(),
+                limit: LISTENERS_MAX,
+            });
+        }
+        let (key, stream) = (
+            StreamKey { call: id, number },
+            CallStream { settings, flow, step, start: None, epoch, resumed: None, end: None },
+        );
+        self.active.insert(key, Arc::new(stream));
+        Ok(key)
     }
 
     /// Removes the streams of a call that is about to end. Their attempts end with the call's.
-    pub(crate) fn remove_streams(&mut self, step: &mut ApplyStep<'_>, id: CallId) {
+    pub(crate) fn remove_streams(&mut self, calls: &Calls, step: &mut ApplyStep<'_>, id: CallId) {
         let all: Vec<_> = self.streams_of(id).map(|(key, stream)| (key, stream.end.is_none())).collect();
         for (key, is_open) in all {
             if is_open {
-                self.emit_stream_event(step, key, StreamEventKind::Stopped(StreamCause::Completed));
+                self.emit_stream_event(calls, step, key, StreamEventKind::Stopped(StreamCause::Completed));
             }
-            self.streams.active.remove(&key);
+            self.active.remove(&key);
         }
     }
 
     fn open_stream_mut(&mut self, key: StreamKey) -> Option<&mut CallStream> {
-        self.streams.active.get_mut(&key).filter(|stream| stream.end.is_none()).map(Arc::make_mut)
+        self.active.get_mut(&key).filter(|stream| stream.end.is_none()).map(Arc::make_mut)
     }
 
-    fn emit_stream_event(&self, step: &mut ApplyStep<'_>, key: StreamKey, kind: StreamEventKind) {
-        let both = self.calls.active().get(&key.call).zip(self.streams.active.get(&key));
+    fn emit_stream_event(
+        &self,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        key: StreamKey,
+        kind: StreamEventKind,
+    ) {
+        let both = calls.active().get(&key.call).zip(self.active.get(&key));
         let Some((call, stream)) = both else { return };
         let is_of_step =
             call.streaming_step().is_some_and(|(flow, id)| flow == stream.flow && id == stream.step);

@@ -12,6 +12,7 @@ use crate::config::{Callflow, ConfigChange, Markup, RateDeck, Tenant};
 use crate::fixture::*;
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal};
+use crate::tables::State;
 
 const ACME: TenantId = TenantId(1);
 const CALL: CallId = CallId(1);
@@ -62,7 +63,7 @@ fn fork(state: &mut State) -> Outcome {
 }
 
 fn causes(state: &State) -> Vec<Option<StreamCause>> {
-    state.streams_of(CALL).map(|(_, stream)| stream.end.as_ref().map(|end| end.cause)).collect()
+    state.streams.streams_of(CALL).map(|(_, stream)| stream.end.as_ref().map(|end| end.cause)).collect()
 }
 
 /// Ends the call. Returns the costs of its streams.
@@ -125,7 +126,7 @@ fn a_fork_waits_for_the_answer_and_costs_nothing_if_it_never_connects() {
     assert_eq!((0..5).filter(|_| fork(&mut state).is_ok()).count(), 4);
     assert_eq!(state.billing.available_credit(&state.common, &state.commerce, ACME), Money(5_000_000));
     enter(&mut state, START_MS, "bye");
-    assert!(state.streams_of(CALL).all(|(_, stream)| stream.is_running()));
+    assert!(state.streams.streams_of(CALL).all(|(_, stream)| stream.is_running()));
     let (key, cause) = (StreamKey { call: CALL, number: 1 }, StreamCause::Unreachable);
     let stop = |epoch| {
         StreamAction::Stop { key, epoch: Some(CallEpoch(epoch)), cause, error: "refused".into() }.into()

@@ -134,7 +134,7 @@ impl StreamTask {
     /// Whether the state machine has ended the stream, and has left its reason on the call flow.
     fn was_refused(&self) -> bool {
         let view = self.calls.node.cluster.view();
-        let end = view.streams.active.get(&self.key).and_then(|stream| stream.end.as_ref());
+        let end = view.streams.active().get(&self.key).and_then(|stream| stream.end.as_ref());
         end.is_some_and(|end| end.cause == StreamCause::Refused)
     }
 

@@ -107,7 +107,7 @@ fn find_bot(view: &State, tenant: TenantId, id: &str, tokens: &[String]) -> Resu
     let call = id.parse().ok().and_then(|id: CallId| view.calls.active().get(&id));
     let bot = call.filter(|call| call.tenant == tenant).and_then(|call| {
         let mut bots =
-            view.streams_of(call.id).filter(|(_, one)| one.is_running() && !one.settings.listen_only);
+            view.streams.streams_of(call.id).filter(|(_, one)| one.is_running() && !one.settings.listen_only);
         bots.find(|(_, stream)| tokens.contains(&stream.settings.token)).map(|bot| (call, bot))
     });
     let (call, (key, stream)) =
