@@ -111,8 +111,8 @@ impl State {
     pub(crate) fn privacy_action(&mut self, step: &mut ApplyStep<'_>, action: &PrivacyAction) -> Outcome {
         match action {
             PrivacyAction::Erase(tenant, number) => self.erase(step, *tenant, number),
-            PrivacyAction::Report(id, digests) => self.report_erasure(step, *id, digests),
-            PrivacyAction::Complete(id) => self.complete_erasure(step, *id),
+            PrivacyAction::Report(id, digests) => self.privacy.report_erasure(step, *id, digests),
+            PrivacyAction::Complete(id) => self.privacy.complete_erasure(step, *id),
             PrivacyAction::Expire(expiry) => self.expire_records(step, expiry),
         }
     }

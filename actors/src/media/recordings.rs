@@ -239,7 +239,7 @@ impl Recordings {
         if !is_over && !recording::has_call_ended(&view, &taken) {
             return;
         }
-        if view.is_erased_audio(tenant, &taken) {
+        if view.privacy.is_erased_audio(&view.calls, tenant, &taken) {
             return self.delete(name);
         }
         if recording::is_outdated(&view, &taken) {
@@ -261,7 +261,7 @@ impl Recordings {
         }
         let Some((taken, file)) = recording::assemble(sorted) else { return self.delete(name) };
         // The first piece lacks the later participants of a conference.
-        if view.is_erased_audio(tenant, &taken) {
+        if view.privacy.is_erased_audio(&view.calls, tenant, &taken) {
             return self.delete(name);
         }
         if propose_recording(&self.node, tenant, taken, file).await {

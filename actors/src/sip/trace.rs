@@ -124,7 +124,7 @@ impl Trace {
 
     /// Drops the messages from before the latest erasure, because they may name the erased person.
     pub(crate) fn forget_erased(&self, view: &State) {
-        if let Some((_, erasure)) = view.privacy.erasures.get_max() {
+        if let Some((_, erasure)) = view.privacy.erasures().get_max() {
             self.forget_until(erasure.at);
         }
     }

@@ -72,7 +72,7 @@ async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
         let (tenant, before): (TenantId, u64) =
             (session.tenant(&tenant)?.0, page.after()?.unwrap_or(u64::MAX));
-        let all = session.view.privacy.erasures.iter().rev();
+        let all = session.view.privacy.erasures().iter().rev();
         let own = all.filter(|(id, erasure)| **id < before && erasure.tenant == tenant);
         let (found, next_cursor) = page.paginate(own, |(id, _)| **id)?;
         let items =
@@ -109,6 +109,6 @@ async fn erase(
     }
     let done = execute(&api, &session, key, PrivacyAction::Erase(person.tenant, body.number).into()).await?;
     let (Reply::Placed(id), view) = (done.reply, api.cluster.view()) else { return Err(Problem::internal()) };
-    let erasure = view.privacy.erasures.get(&id).ok_or_else(|| Problem::not_applied(done.position))?;
+    let erasure = view.privacy.erasures().get(&id).ok_or_else(|| Problem::not_applied(done.position))?;
     Ok(JsonResponse::created(done.position, ErasureView::of(&view, id, erasure)))
 }

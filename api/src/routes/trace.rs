@@ -51,7 +51,7 @@ pub(crate) async fn trace(api: Shared, session: Session, list: Listing) -> Liste
     }
     let mut found = api.switch.trace(filter).await;
     // The state forgets an erased number, so the trace cannot tell that person's messages from the others.
-    let erased_at = session.view.privacy.erasures.get_max().map(|(_, erasure)| erasure.at);
+    let erased_at = session.view.privacy.erasures().get_max().map(|(_, erasure)| erasure.at);
     found.retain(|message| Some(message.at) > erased_at);
     let items = found.iter().map(|message| SipMessageView::of(&session.view, message)).collect();
     list.whole(items).await

@@ -165,7 +165,7 @@ impl Reconciler {
         for tally in self.tallies.iter_mut().filter(|tally| tally.stream == Stream::Cdrs) {
             tally.cursor = Cursor::at(first);
         }
-        let costs = state.privacy.expired_costs.iter();
+        let costs = state.privacy.expired_costs().iter();
         self.sums = costs.map(|(payer, cost)| (*payer, Sums { entries: 0, calls: cost.0.into() })).collect();
     }
 

@@ -17,7 +17,7 @@ impl Privacy {
         let open_ms = oldest.map_or(0, |(_, erasure)| self.cluster.now().since_ms(erasure.at));
         metrics::gauge!("tandem_erasure_open_seconds")
             .set(u32::try_from(open_ms / 1_000).unwrap_or(u32::MAX));
-        let completed = view.privacy.erasures.values().rev().find_map(|erasure| erasure.completed);
+        let completed = view.privacy.erasures().values().rev().find_map(|erasure| erasure.completed);
         let unpurged =
             completed.map(|(position, _)| position).filter(|position| *position > self.memory().purged);
         let mut tasks: Vec<Task> = unpurged.map(Task::Purge).into_iter().collect();

@@ -23,7 +23,8 @@ struct PieceHead {
 /// Deletes the erased audio from the spool, and all panic fixtures. A fixture is free text that may name anybody.
 pub(super) fn delete(data: &Path, view: &State) -> io::Result<()> {
     delete_files(&data.join("recordings"), &|file| {
-        Ok(first_piece(file)?.is_some_and(|piece| view.is_erased_audio(piece.tenant, &piece.audio)))
+        Ok(first_piece(file)?
+            .is_some_and(|piece| view.privacy.is_erased_audio(&view.calls, piece.tenant, &piece.audio)))
     })?;
     delete_files(&data.join("fixtures"), &|file| Ok(file.is_file()))
 }

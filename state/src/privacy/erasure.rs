@@ -9,6 +9,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::archive::{ArchiveRecord, Stream};
 use crate::ids::{ClusterTime, FileHash, NodeId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
+use crate::privacy::Privacy;
 use crate::tables::State;
 
 /// The most rows. The oldest completed erasure makes way for a new one.
@@ -67,7 +68,9 @@ impl State {
         self.privacy.erasures.remove(&id.saturating_sub(ERASURES_MAX.into()));
         Ok(Reply::Placed(id))
     }
+}
 
+impl Privacy {
     /// The first report of the latest erasure sets the digests. A report of an earlier one cannot, because its node may
     /// have fetched records that a peer had already blanked for the latest.
     pub(super) fn report_erasure(
@@ -76,11 +79,10 @@ impl State {
         id: u64,
         digests: &[(Stream, Digest)],
     ) -> Outcome {
-        let erasure =
-            self.privacy.erasures.get(&id).ok_or_else(|| Refusal::NoSuch(format!("erasure {id}")))?;
-        if erasure.reports.is_empty() && id == self.privacy.last_erasure() {
+        let erasure = self.erasures.get(&id).ok_or_else(|| Refusal::NoSuch(format!("erasure {id}")))?;
+        if erasure.reports.is_empty() && id == self.last_erasure() {
             for (stream, digest) in digests {
-                self.privacy.streams.entry(*stream).or_default().digest = *digest;
+                self.streams.entry(*stream).or_default().digest = *digest;
             }
         }
         let node = step.origin.node;
@@ -94,7 +96,7 @@ impl State {
 
     /// The leader knows the Raft membership, which includes learners that the state does not list yet.
     pub(super) fn complete_erasure(&mut self, step: &ApplyStep<'_>, id: u64) -> Outcome {
-        let erasure = self.privacy.erasures.get(&id).filter(|erasure| !erasure.reports.is_empty());
+        let erasure = self.erasures.get(&id).filter(|erasure| !erasure.reports.is_empty());
         erasure.ok_or_else(|| Refusal::NoSuch(format!("report of erasure {id}")))?;
         self.change_open_erasures(id, &|erasure| {
             (erasure.person, erasure.files) = (None, Vec::new());
@@ -104,10 +106,9 @@ impl State {
     }
 
     fn change_open_erasures(&mut self, last: u64, change: &dyn Fn(&mut Erasure)) {
-        let open: Vec<u64> =
-            self.privacy.open_erasures().map(|(id, _)| id).filter(|id| *id <= last).collect();
+        let open: Vec<u64> = self.open_erasures().map(|(id, _)| id).filter(|id| *id <= last).collect();
         for id in open {
-            if let Some(erasure) = self.privacy.erasures.get_mut(&id) {
+            if let Some(erasure) = self.erasures.get_mut(&id) {
                 change(Arc::make_mut(erasure));
             }
         }

@@ -2,7 +2,7 @@
 
 use super::Person;
 use crate::apply::{ApplyStep, Publication};
-use crate::calls::Party;
+use crate::calls::{Calls, Party};
 use crate::config::{
     Common, ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall,
     ScheduledTarget, StoredAudio, User, VoicemailMessage,
@@ -10,6 +10,7 @@ use crate::config::{
 use crate::ids::{FileHash, TenantId};
 use crate::messaging::chat::{Chat, Conversation, ConversationKey};
 use crate::outcome::Refusal;
+use crate::privacy::Privacy;
 use crate::speech::{AudioKey, AudioKind, Speech};
 use crate::tables::State;
 
@@ -90,18 +91,6 @@ fn without_person(extension: &Extension) -> Extension {
 }
 
 impl State {
-    /// Whether an open erasure covers audio that is still in a node's spool. Audio of an active call is later data.
-    pub fn is_erased_audio(&self, tenant: TenantId, audio: &StoredAudio) -> bool {
-        let (call, start) = audio.call_and_start();
-        let later = self.privacy.open_erasures().filter(|(_, one)| one.tenant == tenant && start <= one.at);
-        let mut people = later.filter_map(|(_, one)| one.person.as_ref());
-        !self.calls.active().contains_key(&call)
-            && people.any(|person| match audio {
-                StoredAudio::Message(message) => person.has_message(message),
-                StoredAudio::Call(recording) => person.is_recorded_in(recording),
-            })
-    }
-
     /// Removes all of the person's rows, or none. Returns the files that they referred to.
     pub(super) fn remove_holdings(
         &mut self,
@@ -151,6 +140,20 @@ impl Common {
     pub(super) fn contacts_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a Contact> {
         let all = self.all_of::<Contact>(person.tenant);
         all.filter(move |contact| contact.numbers.iter().any(|one| person.is_in(&one.number)))
+    }
+}
+
+impl Privacy {
+    /// Whether an open erasure covers audio that is still in a node's spool. Audio of an active call is later data.
+    pub fn is_erased_audio(&self, calls: &Calls, tenant: TenantId, audio: &StoredAudio) -> bool {
+        let (call, start) = audio.call_and_start();
+        let later = self.open_erasures().filter(|(_, one)| one.tenant == tenant && start <= one.at);
+        let mut people = later.filter_map(|(_, one)| one.person.as_ref());
+        !calls.active().contains_key(&call)
+            && people.any(|person| match audio {
+                StoredAudio::Message(message) => person.has_message(message),
+                StoredAudio::Call(recording) => person.is_recorded_in(recording),
+            })
     }
 }
 

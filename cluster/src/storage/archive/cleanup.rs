@@ -30,7 +30,7 @@ const BACKUP_POLL: Duration = Duration::from_millis(200);
 impl Archive {
     /// Whether this node's disk has records or index rows that have expired in `state`.
     pub fn has_expired_records(&self, state: &State) -> bool {
-        state.privacy.streams.iter().any(|(stream, edits)| {
+        state.privacy.streams().iter().any(|(stream, edits)| {
             let first = edits.floor.head.count;
             let indexed = || self.shared.index().and_then(|index| index.range(*stream));
             let is_indexed = || indexed().is_ok_and(|(oldest, next)| oldest < first.min(next));
