@@ -57,20 +57,11 @@ impl State {
     pub fn apply(&mut self, position: u64, batch: &Batch) -> Applied {
         let applied = self.apply_unchecked(position, batch);
         if cfg!(any(test, debug_assertions, feature = "invariants"))
-            && position.is_multiple_of(self.invariant_check_interval())
+            && position.is_multiple_of(invariant_check_interval(self))
         {
             assert_eq!(self.check_invariants(), Ok(()), "after log position {position}");
         }
         applied
-    }
-
-    /// The number of entries between invariant checks. A check visits every row, so the interval grows with the state.
-    fn invariant_check_interval(&self) -> u64 {
-        match self.rows() {
-            0..256 => 1,
-            256..4_096 => 512,
-            _ => 16_384,
-        }
     }
 
     /// [`State::apply`] without the invariant check, for simulators that run it themselves.
@@ -79,35 +70,10 @@ impl State {
         self.time = self.time.max(batch.stamp.shifted(self.clock.offset_ms()));
         let mut applied = Applied::default();
         for proposal in &batch.proposals {
-            let outcome = self.apply_proposal(proposal, &mut applied);
+            let outcome = apply_proposal(self, proposal, &mut applied);
             applied.outcomes.push(outcome);
         }
         applied
-    }
-
-    fn apply_proposal(&mut self, proposal: &Proposal, applied: &mut Applied) -> Outcome {
-        if let Principal::Token(id) = &proposal.principal {
-            bounds::check_non_blank_len("principal", id, bounds::NAME_MAX)?;
-        }
-        let is_lease_command = proposal.command.is_lease_command();
-        if !is_lease_command && let Some(kept) = self.nodes.deduplicate(&proposal.origin)? {
-            return kept;
-        }
-        let Proposal { origin, principal, .. } = proposal;
-        let (position, now) = (self.position, self.time);
-        let mut step = ApplyStep { origin, principal, position, now, effects: Vec::new() };
-        let outcome = if is_lease_command {
-            self.dispatch(&mut step, &proposal.command)
-        } else {
-            self.dispatch_idempotent(&mut step, proposal)
-        };
-        crate::emergency::calls::record_failures(self, &mut step);
-        let effects = step.effects;
-        self.publish(&proposal.principal, effects, applied);
-        if !is_lease_command {
-            self.nodes.cache_outcome(&proposal.origin, &outcome);
-        }
-        outcome
     }
 
     pub(crate) fn dispatch(&mut self, step: &mut ApplyStep<'_>, command: &Command) -> Outcome {
@@ -207,6 +173,40 @@ impl State {
             }
         }
     }
+}
+
+/// The number of entries between invariant checks. A check visits every row, so the interval grows with the state.
+fn invariant_check_interval(state: &State) -> u64 {
+    match state.rows() {
+        0..256 => 1,
+        256..4_096 => 512,
+        _ => 16_384,
+    }
+}
+
+fn apply_proposal(state: &mut State, proposal: &Proposal, applied: &mut Applied) -> Outcome {
+    if let Principal::Token(id) = &proposal.principal {
+        bounds::check_non_blank_len("principal", id, bounds::NAME_MAX)?;
+    }
+    let is_lease_command = proposal.command.is_lease_command();
+    if !is_lease_command && let Some(kept) = state.nodes.deduplicate(&proposal.origin)? {
+        return kept;
+    }
+    let Proposal { origin, principal, .. } = proposal;
+    let (position, now) = (state.position, state.time);
+    let mut step = ApplyStep { origin, principal, position, now, effects: Vec::new() };
+    let outcome = if is_lease_command {
+        state.dispatch(&mut step, &proposal.command)
+    } else {
+        state.dispatch_idempotent(&mut step, proposal)
+    };
+    crate::emergency::calls::record_failures(state, &mut step);
+    let effects = step.effects;
+    state.publish(&proposal.principal, effects, applied);
+    if !is_lease_command {
+        state.nodes.cache_outcome(&proposal.origin, &outcome);
+    }
+    outcome
 }
 
 /// Restricts a command to the active state machine version: fields of later versions get their defaults.

@@ -90,20 +90,8 @@ impl State {
             CrmAction::Announced { tenant, crm, call, stage } => {
                 self.crms.note_announced(&self.common, &self.calls, (*tenant, crm.clone(), *call), *stage)
             }
-            CrmAction::NameCaller(call, name) => self.name_caller(*call, truncate(name, DISPLAY_NAME_MAX)),
+            CrmAction::NameCaller(call, name) => name_caller(self, *call, truncate(name, DISPLAY_NAME_MAX)),
         }
-    }
-
-    fn name_caller(&mut self, id: CallId, name: &str) -> Outcome {
-        let mut call = self.calls.active().get(&id).cloned().ok_or(Refusal::NoCall)?;
-        for leg in &call.legs {
-            if let Some(leg) = self.calls.legs.get_mut(leg).filter(|leg| leg.party == call.from) {
-                name.clone_into(&mut leg.party.name);
-            }
-        }
-        name.clone_into(&mut call.from.name);
-        self.put_call(call);
-        Ok(Reply::Done)
     }
 }
 
@@ -128,4 +116,16 @@ impl Crms {
             announced.remove(&row);
         }
     }
+}
+
+fn name_caller(state: &mut State, id: CallId, name: &str) -> Outcome {
+    let mut call = state.calls.active().get(&id).cloned().ok_or(Refusal::NoCall)?;
+    for leg in &call.legs {
+        if let Some(leg) = state.calls.legs.get_mut(leg).filter(|leg| leg.party == call.from) {
+            name.clone_into(&mut leg.party.name);
+        }
+    }
+    name.clone_into(&mut call.from.name);
+    state.put_call(call);
+    Ok(Reply::Done)
 }

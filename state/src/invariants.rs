@@ -51,7 +51,7 @@ crate::for_each_resource!(resources);
 impl State {
     /// Checks all invariants. Scans every table.
     pub fn check_invariants(&self) -> Checked {
-        self.derived_tables_match_a_rebuild()?;
+        derived_tables_match_a_rebuild(self)?;
         names_are_unique(&self.common, &self.nodes)?;
         self.resources_have_an_owner()?;
         bindings_have_an_extension_and_are_not_from_the_future(
@@ -70,14 +70,6 @@ impl State {
         inventory_matches_the_dids(&self.common, &self.numbers)?;
         address_registrations_have_a_did(&self.common, &self.emergency)?;
         held_credit_matches_the_orders(&self.commerce)
-    }
-
-    /// 1: the derived tables equal those rebuilt from the primary tables.
-    fn derived_tables_match_a_rebuild(&self) -> Checked {
-        let mut rebuilt = self.clone();
-        rebuilt.rebuild_derived();
-        ensure(1, rebuilt.index() == self.index(), || "the index of the configuration".to_owned())?;
-        self.other_derived_table(&rebuilt).map_or(Ok(()), |table| ensure(1, false, || table.to_owned()))
     }
 }
 
@@ -113,6 +105,14 @@ fn address_registrations_have_a_did(common: &Common, emergency: &Emergency) -> C
         let has_did = common.find::<Number>(*tenant, number).is_some();
         ensure(15, is_own && has_did, || format!("emergency address of {number}"))
     })
+}
+
+/// 1: the derived tables equal those rebuilt from the primary tables.
+fn derived_tables_match_a_rebuild(state: &State) -> Checked {
+    let mut rebuilt = state.clone();
+    rebuilt.rebuild_derived();
+    ensure(1, rebuilt.index() == state.index(), || "the index of the configuration".to_owned())?;
+    state.other_derived_table(&rebuilt).map_or(Ok(()), |table| ensure(1, false, || table.to_owned()))
 }
 
 /// 2: tenant names, domains and IDs are unique, and so are node names. No tenant ID exceeds the last allocated one.

@@ -101,37 +101,15 @@ impl State {
         to.write_all(MAGIC)?;
         to.write_all(&LAYOUT.to_be_bytes())?;
         to.write_all(&self.hash())?;
-        self.write_body(&mut to)?;
+        write_body(self, &mut to)?;
         to.flush()
     }
 
     /// The SHA-256 of the state without its derived tables. It is equal on all nodes at the same log position.
     pub fn hash(&self) -> [u8; 32] {
         let mut hasher = BufWriter::with_capacity(16 * 1024, HashWriter(Sha256::new()));
-        self.write_body(&mut hasher).expect("writing to a hasher cannot fail");
+        write_body(self, &mut hasher).expect("writing to a hasher cannot fail");
         hasher.into_inner().expect("writing to a hasher cannot fail").0.finalize().into()
-    }
-
-    fn write_body(&self, to: &mut dyn Write) -> std::io::Result<()> {
-        let mut rows = RowWriter { to, row: Vec::new() };
-        let head = SnapshotHead {
-            apply_version: self.apply_version,
-            position: self.position,
-            time: self.time,
-            last_tenant: self.last_tenant,
-            cluster_key: self.nodes.cluster_key(),
-            restored_cdrs: self.billing.restored_cdrs(),
-            last_queue_position: self.queues.last_position(),
-            last_commerce_id: self.commerce.last_id(),
-            clock: self.clock,
-            recovered_at: self.archive.recovered_at(),
-        };
-        rows.write(|row| head.put(row))?;
-        let mut tables: Vec<_> = self.subjects().flat_map(Tables::tables).collect();
-        let place = |number| FIRST_TABLES.iter().position(|first| *first == number).unwrap_or(usize::MAX);
-        tables.sort_by_cached_key(|(number, _)| (place(*number), *number));
-        tables.into_iter().try_for_each(|(number, table)| table.write_rows(number, &mut rows))?;
-        write_resources(self.config(), &mut rows)
     }
 
     /// Decodes a snapshot for a process that supports state machine versions up to `newest`. Rebuilds the derived
@@ -154,6 +132,28 @@ impl State {
         }
         decode_body(body, newest)
     }
+}
+
+fn write_body(state: &State, to: &mut dyn Write) -> std::io::Result<()> {
+    let mut rows = RowWriter { to, row: Vec::new() };
+    let head = SnapshotHead {
+        apply_version: state.apply_version,
+        position: state.position,
+        time: state.time,
+        last_tenant: state.last_tenant,
+        cluster_key: state.nodes.cluster_key(),
+        restored_cdrs: state.billing.restored_cdrs(),
+        last_queue_position: state.queues.last_position(),
+        last_commerce_id: state.commerce.last_id(),
+        clock: state.clock,
+        recovered_at: state.archive.recovered_at(),
+    };
+    rows.write(|row| head.put(row))?;
+    let mut tables: Vec<_> = state.subjects().flat_map(Tables::tables).collect();
+    let place = |number| FIRST_TABLES.iter().position(|first| *first == number).unwrap_or(usize::MAX);
+    tables.sort_by_cached_key(|(number, _)| (place(*number), *number));
+    tables.into_iter().try_for_each(|(number, table)| table.write_rows(number, &mut rows))?;
+    write_resources(state.config(), &mut rows)
 }
 
 /// Writes rows through one reused buffer.

@@ -42,7 +42,7 @@ impl State {
                 ..Invoice::default()
             };
             self.put_resource(TenantId::PROVIDER, invoice);
-            self.mail_invoice(tenant, &number);
+            mail_invoice(self, tenant, &number);
             reason = format!("invoice {number}");
             step.effects.push(Publication::Audit(format!("write {reason}")));
         }
@@ -56,16 +56,6 @@ impl State {
             );
         }
         Ok(Reply::Done)
-    }
-
-    pub(super) fn mail_invoice(&mut self, tenant: TenantId, number: &str) {
-        let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
-        let to = terms.and_then(|terms| terms.invoices.as_ref()).map(|invoices| invoices.email.clone());
-        let allowed =
-            |to: String| crate::commerce::recipients::or_admin(self, tenant, Some(&to)).map(str::to_owned);
-        if let Some(to) = to.filter(|to| !to.is_empty()).and_then(allowed) {
-            self.put_resource(tenant, Mail { message: Mail::of_invoice(number), to });
-        }
     }
 }
 
@@ -187,6 +177,16 @@ impl Common {
 fn plan_fee(common: &Common, tenant: TenantId, name: &str) -> (String, Money) {
     let plan = common.find::<Plan>(TenantId::PROVIDER, name);
     (name.to_owned(), plan.map_or(Money(0), |plan| common.plan_price(tenant, plan).0))
+}
+
+pub(super) fn mail_invoice(state: &mut State, tenant: TenantId, number: &str) {
+    let terms = state.tenant(tenant).and_then(|config| config.account.as_deref());
+    let to = terms.and_then(|terms| terms.invoices.as_ref()).map(|invoices| invoices.email.clone());
+    let allowed =
+        |to: String| crate::commerce::recipients::or_admin(state, tenant, Some(&to)).map(str::to_owned);
+    if let Some(to) = to.filter(|to| !to.is_empty()).and_then(allowed) {
+        state.put_resource(tenant, Mail { message: Mail::of_invoice(number), to });
+    }
 }
 
 #[cfg(test)]

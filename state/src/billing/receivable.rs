@@ -5,6 +5,7 @@
 
 use tandem_encoding::Record;
 
+use super::month::mail_invoice;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{Billing, EntryKind};
@@ -79,7 +80,7 @@ impl State {
         }
         let Some((files, total)) = bill.files.as_ref().zip(bill.total) else { return Ok(()) };
         let invoice = Invoice { tenant, from: month.from, until: month.until, total, ..Invoice::default() };
-        self.store_invoice(step, files, Invoice { due: Some(files.due), ..invoice })?;
+        store_invoice(self, step, files, Invoice { due: Some(files.due), ..invoice })?;
         if total > Money(0) {
             let unpaid = Receivable { open: total, due: files.due, attempts: 0 };
             self.billing.receivables.insert((tenant, files.number.clone()), unpaid);
@@ -125,7 +126,7 @@ impl State {
             return Err(invalid("amount", why));
         }
         let (tenant, corrects) = (known.tenant, invoice.to_owned());
-        self.store_invoice(step, files, Invoice { total: amount.negated(), corrects, due: None, ..known })?;
+        store_invoice(self, step, files, Invoice { total: amount.negated(), corrects, due: None, ..known })?;
         self.billing.book(
             &self.common,
             step,
@@ -135,26 +136,6 @@ impl State {
             &format!("credit note {}: {reason}", files.number),
         );
         self.use_credit(step, tenant, invoice, amount);
-        Ok(())
-    }
-
-    fn store_invoice(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        files: &InvoiceFiles,
-        invoice: Invoice,
-    ) -> Result<(), Refusal> {
-        let (number, tenant, total) = (files.number.clone(), invoice.tenant, invoice.total);
-        if number != self.next_invoice_number(0) {
-            return Err(Refusal::Conflict(format!("{number} is not the next invoice number; try again")));
-        }
-        let currency = self.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
-        let (document, pdf, made) = (files.document, Some(files.pdf), step.now);
-        let invoice = Invoice { number: number.clone(), currency, document, pdf, made, ..invoice };
-        self.put_resource(TenantId::PROVIDER, invoice);
-        self.mail_invoice(tenant, &number);
-        step.effects.push(Publication::Audit(format!("write invoice {number}")));
-        step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });
         Ok(())
     }
 }
@@ -286,4 +267,24 @@ impl Billing {
         }
         self.receivables.extend(reopened);
     }
+}
+
+fn store_invoice(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    files: &InvoiceFiles,
+    invoice: Invoice,
+) -> Result<(), Refusal> {
+    let (number, tenant, total) = (files.number.clone(), invoice.tenant, invoice.total);
+    if number != state.next_invoice_number(0) {
+        return Err(Refusal::Conflict(format!("{number} is not the next invoice number; try again")));
+    }
+    let currency = state.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
+    let (document, pdf, made) = (files.document, Some(files.pdf), step.now);
+    let invoice = Invoice { number: number.clone(), currency, document, pdf, made, ..invoice };
+    state.put_resource(TenantId::PROVIDER, invoice);
+    mail_invoice(state, tenant, &number);
+    step.effects.push(Publication::Audit(format!("write invoice {number}")));
+    step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });
+    Ok(())
 }

@@ -19,93 +19,6 @@ use crate::phones::endpoint::endpoints;
 use crate::tables::{FIRST_APPLY_VERSION, State};
 use crate::trunks::CarrierResponse;
 
-impl State {
-    /// Removes a call from the tables and writes its CDRs. Open attempts end at `at`, with `cause` if it is given.
-    /// Returns the number of CDRs.
-    pub(crate) fn finish_call_at(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: CallId,
-        cause: Option<Cause>,
-        at: ClusterTime,
-    ) -> u32 {
-        let parties = self.calls.event_parties(&self.common, id);
-        let count = self.close_call(step, id, cause, at);
-        step.name_last_parties(parties);
-        count
-    }
-
-    /// Like [`State::finish_call_at`], but the caller names the parties in the events.
-    pub(super) fn close_call(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: CallId,
-        cause: Option<Cause>,
-        at: ClusterTime,
-    ) -> u32 {
-        let inbound_trunk =
-            self.calls.active.get(&id).map_or_else(String::new, |call| self.calls.inbound_trunk(call));
-        self.streams.remove_streams(&self.calls, step, id);
-        let mut endpoints = endpoints(&self.common, &self.calls, &self.registrations, id);
-        let Some(mut call) = self.take_call(id) else { return 0 };
-        let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());
-        self.queues.leave_queue(&self.common, step, &mut call);
-        let room = call.participant.as_ref().map(|participant| participant.room.clone());
-        self.conferences.leave_conference(&self.common, &self.calls, step, &mut call);
-        room.iter().for_each(|room| self.start_conference_recording(step, call.tenant, room));
-        self.recordings.end_recording(step, &mut call);
-        self.end_monitor(step, &mut call);
-        // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.
-        let is_forwarded = self.apply_version > FIRST_APPLY_VERSION
-            && call.direction == CallDirection::Inbound
-            && call.attempts.values().all(|attempt| attempt.by.is_some());
-        if let Some((last, attempt)) = call.attempts.last_key_value().filter(|_| is_forwarded) {
-            let (number, end) = (last.saturating_add(1), attempt.end.clone());
-            let (to, answer) = (call.to.clone(), call.answer);
-            let own = Attempt {
-                number,
-                to,
-                start: call.start,
-                answer,
-                end,
-                trunk: inbound_trunk,
-                ..empty_attempt()
-            };
-            call.attempts.insert(number, own);
-        }
-        if call.attempts.is_empty() {
-            // The call ended before any target was tried. Every call has at least one CDR.
-            let (to, start) = (call.to.clone(), call.start);
-            call.attempts.insert(1, Attempt { to, start, ..empty_attempt() });
-        }
-        call.attempts.append(&mut stream_attempts);
-        end_attempts(&mut call.attempts, at, cause);
-        let currency = self.tenant(call.tenant).map_or_else(String::new, |t| t.currency.clone());
-        let mut last = Cause::Internal;
-        let with_endpoints = call.attempt_with_endpoints();
-        for attempt in call.attempts.values() {
-            self.trunks.record_attempt_end(&self.common, step, attempt);
-            let mut cdr = cdr_of(&call, attempt, &currency, step.now);
-            self.name_originator(&call, &mut cdr);
-            if with_endpoints == Some(attempt.number) {
-                cdr.endpoints = std::mem::take(&mut endpoints);
-            }
-            if self.apply_version < 3 {
-                cdr.carriers.clear();
-            }
-            if !attempt.is_stream() {
-                last = cdr.cause;
-            }
-            self.billing.settle(&self.common, step, &mut cdr, call.initiator(call.payer(attempt)));
-            step.effects.push(Publication::Cdr(Box::new(cdr)));
-        }
-        step.event(Some(call.tenant), EventKind::CallEnded(call_info(&call), last));
-        end_scheduled_call(&mut self.common, &mut self.queues, step, &call, last);
-        self.distribute_calls(step, call.tenant);
-        u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
-    }
-}
-
 impl Calls {
     /// The trunk on which the call arrived.
     fn inbound_trunk(&self, call: &Call) -> String {
@@ -158,6 +71,84 @@ impl Calls {
         let limits = common.tenant(tenant).map(|tenant| tenant.limits).unwrap_or_default();
         limits.calls.is_some_and(|limit| used >= limit) || limits.calls_per_second.is_none()
     }
+}
+
+/// Removes a call from the tables and writes its CDRs. Open attempts end at `at`, with `cause` if it is given.
+/// Returns the number of CDRs.
+pub(crate) fn finish_call_at(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    id: CallId,
+    cause: Option<Cause>,
+    at: ClusterTime,
+) -> u32 {
+    let parties = state.calls.event_parties(&state.common, id);
+    let count = close_call(state, step, id, cause, at);
+    step.name_last_parties(parties);
+    count
+}
+
+/// Like [`finish_call_at`], but the caller names the parties in the events.
+pub(super) fn close_call(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    id: CallId,
+    cause: Option<Cause>,
+    at: ClusterTime,
+) -> u32 {
+    let inbound_trunk =
+        state.calls.active.get(&id).map_or_else(String::new, |call| state.calls.inbound_trunk(call));
+    state.streams.remove_streams(&state.calls, step, id);
+    let mut endpoints = endpoints(&state.common, &state.calls, &state.registrations, id);
+    let Some(mut call) = state.take_call(id) else { return 0 };
+    let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());
+    state.queues.leave_queue(&state.common, step, &mut call);
+    let room = call.participant.as_ref().map(|participant| participant.room.clone());
+    state.conferences.leave_conference(&state.common, &state.calls, step, &mut call);
+    room.iter().for_each(|room| state.start_conference_recording(step, call.tenant, room));
+    state.recordings.end_recording(step, &mut call);
+    state.end_monitor(step, &mut call);
+    // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.
+    let is_forwarded = state.apply_version > FIRST_APPLY_VERSION
+        && call.direction == CallDirection::Inbound
+        && call.attempts.values().all(|attempt| attempt.by.is_some());
+    if let Some((last, attempt)) = call.attempts.last_key_value().filter(|_| is_forwarded) {
+        let (number, end) = (last.saturating_add(1), attempt.end.clone());
+        let (to, answer) = (call.to.clone(), call.answer);
+        let own =
+            Attempt { number, to, start: call.start, answer, end, trunk: inbound_trunk, ..empty_attempt() };
+        call.attempts.insert(number, own);
+    }
+    if call.attempts.is_empty() {
+        // The call ended before any target was tried. Every call has at least one CDR.
+        let (to, start) = (call.to.clone(), call.start);
+        call.attempts.insert(1, Attempt { to, start, ..empty_attempt() });
+    }
+    call.attempts.append(&mut stream_attempts);
+    end_attempts(&mut call.attempts, at, cause);
+    let currency = state.tenant(call.tenant).map_or_else(String::new, |t| t.currency.clone());
+    let mut last = Cause::Internal;
+    let with_endpoints = call.attempt_with_endpoints();
+    for attempt in call.attempts.values() {
+        state.trunks.record_attempt_end(&state.common, step, attempt);
+        let mut cdr = cdr_of(&call, attempt, &currency, step.now);
+        state.name_originator(&call, &mut cdr);
+        if with_endpoints == Some(attempt.number) {
+            cdr.endpoints = std::mem::take(&mut endpoints);
+        }
+        if state.apply_version < 3 {
+            cdr.carriers.clear();
+        }
+        if !attempt.is_stream() {
+            last = cdr.cause;
+        }
+        state.billing.settle(&state.common, step, &mut cdr, call.initiator(call.payer(attempt)));
+        step.effects.push(Publication::Cdr(Box::new(cdr)));
+    }
+    step.event(Some(call.tenant), EventKind::CallEnded(call_info(&call), last));
+    end_scheduled_call(&mut state.common, &mut state.queues, step, &call, last);
+    state.distribute_calls(step, call.tenant);
+    u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
 }
 
 /// An attempt with empty fields.

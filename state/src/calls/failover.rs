@@ -9,7 +9,8 @@
 
 use std::collections::BTreeMap;
 
-use super::lifecycle::call_info;
+use super::cdr::finish_call_at;
+use super::lifecycle::{call_info, store_changed, validate_change};
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, CallChange, CallPhase, Calls, Cause};
@@ -51,11 +52,11 @@ impl State {
             match others.or_else(|| least_loaded(&self.nodes, &candidates, node)).filter(|_| is_movable) {
                 Some(to) => {
                     *candidates.entry(to).or_default() += 1;
-                    self.move_call(step, id, to, Some(at), exit_confirmed);
+                    move_call(self, step, id, to, Some(at), exit_confirmed);
                 }
                 None if is_movable && can_wait => {}
                 None => {
-                    self.finish_call_at(step, id, Some(Cause::NodeLost), at);
+                    finish_call_at(self, step, id, Some(Cause::NodeLost), at);
                 }
             }
         }
@@ -78,10 +79,10 @@ impl State {
             let lease = lease.copied().unwrap_or_default();
             let lost = lease.end().min(step.now);
             if self.calls.is_takeover_too_late(id, lost, step.now) {
-                self.finish_call_at(step, id, Some(Cause::NodeLost), lost);
+                finish_call_at(self, step, id, Some(Cause::NodeLost), lost);
             } else {
                 // A lease that was reset by a restart shows that the previous process is dead.
-                self.move_call(step, id, node.id, Some(lost), lease.last_renewal == 0);
+                move_call(self, step, id, node.id, Some(lost), lease.last_renewal == 0);
             }
         }
     }
@@ -89,7 +90,7 @@ impl State {
     /// Ends the remaining calls of a node that is removed from the cluster.
     pub(crate) fn end_calls(&mut self, step: &mut ApplyStep<'_>, node: NodeId, at: ClusterTime) {
         for id in self.calls.calls_of(|owner| owner == node) {
-            self.finish_call_at(step, id, Some(Cause::NodeLost), at);
+            finish_call_at(self, step, id, Some(Cause::NodeLost), at);
         }
     }
 
@@ -105,7 +106,7 @@ impl State {
         if to == call.owner || !self.nodes.takes_calls(to) {
             return Err(invalid("to", "is not a node that takes calls"));
         }
-        let mut changed = self.validate_change(call, change, step.now)?;
+        let mut changed = validate_change(self, call, change, step.now)?;
         if changed.call.phase < CallPhase::Answered || !changed.call.is_bridged() {
             return Err(invalid("call", "does not talk"));
         }
@@ -113,29 +114,9 @@ impl State {
             // In a planned move the caller is known to have the answer, so the successor need not send it again.
             changed.call.invite = None;
         }
-        self.store_changed(step, changed, change.event);
-        self.move_call(step, id, to, None, true);
+        store_changed(self, step, changed, change.event);
+        move_call(self, step, id, to, None, true);
         Ok(Reply::Done)
-    }
-
-    fn move_call(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: CallId,
-        to: NodeId,
-        lost: Option<ClusterTime>,
-        exit_confirmed: bool,
-    ) {
-        let Some(mut call) = self.calls.active.get(&id).cloned() else { return };
-        let from = std::mem::replace(&mut call.owner, to);
-        call.epoch = CallEpoch(call.epoch.0.saturating_add(1));
-        call.owner_lost_at = lost.filter(|_| self.apply_version > FIRST_APPLY_VERSION);
-        let moved = CallMove { from, epoch: call.epoch, exit_confirmed };
-        let tenant = call.tenant;
-        step.event(Some(tenant), EventKind::CallMoved(call_info(&call), moved));
-        call.withdraw_offer();
-        self.put_call(call);
-        self.distribute_calls(step, tenant);
     }
 }
 
@@ -216,6 +197,26 @@ impl Calls {
 fn least_loaded(nodes: &Nodes, successors: &Successors, lost: NodeId) -> Option<NodeId> {
     let site = |id: NodeId| nodes.records().get(&id).map(|node| node.site.as_str());
     successors.iter().min_by_key(|(id, load)| (site(**id) != site(lost), **load, **id)).map(|(id, _)| *id)
+}
+
+fn move_call(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    id: CallId,
+    to: NodeId,
+    lost: Option<ClusterTime>,
+    exit_confirmed: bool,
+) {
+    let Some(mut call) = state.calls.active.get(&id).cloned() else { return };
+    let from = std::mem::replace(&mut call.owner, to);
+    call.epoch = CallEpoch(call.epoch.0.saturating_add(1));
+    call.owner_lost_at = lost.filter(|_| state.apply_version > FIRST_APPLY_VERSION);
+    let moved = CallMove { from, epoch: call.epoch, exit_confirmed };
+    let tenant = call.tenant;
+    step.event(Some(tenant), EventKind::CallMoved(call_info(&call), moved));
+    call.withdraw_offer();
+    state.put_call(call);
+    state.distribute_calls(step, tenant);
 }
 
 #[cfg(test)]

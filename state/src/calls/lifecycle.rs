@@ -5,6 +5,7 @@
 
 mod check;
 
+use super::cdr::close_call;
 use crate::apply::ApplyStep;
 use crate::billing::reservation::SPEND_CAP_SUFFIX;
 use crate::bounds::*;
@@ -71,7 +72,7 @@ impl State {
             former_endpoints: Vec::new(),
             verification: None,
         };
-        let change = self.validate_change(&call, &new_call.change, step.now);
+        let change = validate_change(self, &call, &new_call.change, step.now);
         let change = change.inspect_err(|refusal| limit_hit(step, new_call.tenant, refusal))?;
         let is_emergency = self.is_emergency(new_call.tenant, &new_call.to.number);
         if self.commerce.is_call_suspended(
@@ -106,7 +107,7 @@ impl State {
         self.start_scheduled_call(&call)?;
         step.event(Some(new_call.tenant), EventKind::CallCreated(call_info(&call)));
         let epoch = call.epoch;
-        self.store_changed(step, change, new_call.change.event);
+        store_changed(self, step, change, new_call.change.event);
         Ok(Reply::Created(epoch))
     }
 
@@ -118,7 +119,7 @@ impl State {
         change: &CallChange,
     ) -> Outcome {
         let call = self.calls.owned_call(step, id, epoch)?;
-        let changed = self.validate_change(call, change, step.now);
+        let changed = validate_change(self, call, change, step.now);
         // A refused extension of the reservation emits no event: the call ends with that cause.
         let is_longer = change.attempts.is_empty();
         let changed = changed.inspect_err(|refusal| {
@@ -131,7 +132,7 @@ impl State {
         if let Some(subject) = pin_verified.map(str::to_owned) {
             self.reset_pin_failures(changed.call.tenant, &subject, &changed.call.from.number);
         }
-        self.store_changed(step, changed, change.event);
+        store_changed(self, step, changed, change.event);
         Ok(Reply::Done)
     }
 
@@ -159,111 +160,10 @@ impl State {
         // The stored call still has its open attempts, which name the destination of a party in a call flow.
         let parties = self.calls.event_parties(&self.common, id);
         self.put_call(call);
-        let count = self.close_call(step, id, None, step.now);
+        let count = close_call(self, step, id, None, step.now);
         super::media_fault::add_to_cdrs(step, id, &change.faults);
         step.name_last_parties(parties);
         Ok(Reply::Ended(count))
-    }
-
-    /// Validates a change, and returns the changed call with the legs to store and to remove. Modifies no table.
-    pub(crate) fn validate_change(
-        &self,
-        call: &Call,
-        change: &CallChange,
-        now: ClusterTime,
-    ) -> Result<ChangedCall, Refusal> {
-        check::attempts(&change.attempts)?;
-        let (former, mut call) = (call, call.clone());
-        let mut legs = Vec::with_capacity(change.legs.len().min(LEGS_MAX));
-        for leg in &change.legs {
-            check::leg(leg, call.id)?;
-            if self.calls.legs.get(&leg.id).is_some_and(|known| known.call != call.id) {
-                return Err(Refusal::Exists(format!("leg {}", leg.id)));
-            }
-            let answered = leg.answered.map(|at| clamp_time(call.start, at, now));
-            legs.push(LegRecord { party: truncate_party(&leg.party), answered, ..leg.clone() });
-            call.legs.insert(leg.id);
-        }
-        legs.retain(|leg| !change.legs_removed.contains(&leg.id));
-        let removed_legs: Vec<LegId> =
-            change.legs_removed.iter().copied().filter(|id| call.legs.remove(id)).collect();
-        if call.legs.len() > LEGS_MAX {
-            let limit = u32::try_from(LEGS_MAX).unwrap_or(u32::MAX);
-            return Err(Refusal::LimitReached { name: "legs of one call".to_owned(), limit });
-        }
-        if let Some(bridge) = &change.bridge {
-            if !bridge.keys().all(|leg| call.legs.contains(leg)) {
-                return Err(invalid("change.bridge", "joins a leg that the call does not have"));
-            }
-            call.bridge = bridge.clone();
-        }
-        call.bridge.retain(|leg, _| call.legs.contains(leg));
-        if let Some(program) = &change.program {
-            check::program(program)?;
-            call.program = program.clone();
-        }
-        merge_attempts(&mut call, &change.attempts, now);
-        set_phase(&mut call, change.phase, now);
-        call.verification = call.verification.or(change.verification);
-        for (number, paid_s) in &change.paid_s {
-            let charge = call.attempts.get_mut(number).and_then(|attempt| attempt.charge.as_mut());
-            charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));
-        }
-        check_pbx_channels(&self.common, &self.calls, former, &call)?;
-        self.trunks.check_trunk_channels(&self.common, former, &call, &legs)?;
-        self.billing.check_credit(&self.common, &self.commerce, former, &mut call)?;
-        Ok(ChangedCall { call, legs, removed_legs })
-    }
-
-    pub(crate) fn store_changed(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        mut changed: ChangedCall,
-        event: Option<CallEvent>,
-    ) {
-        self.calls.follow_leg_controls(step, &mut changed.call, &changed.legs);
-        remember_endpoints(
-            &self.common,
-            &self.calls,
-            &self.registrations,
-            &mut changed.call,
-            &changed.removed_legs,
-        );
-        let tenant = changed.call.tenant;
-        let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
-        let left = self.calls.active.get(&changed.call.id).and_then(room);
-        for id in changed.removed_legs {
-            self.calls.take_leg(&mut self.trunks, tenant, id);
-        }
-        for leg in changed.legs {
-            self.calls.put_leg(&mut self.trunks, tenant, leg);
-        }
-        if let Some(event) = event {
-            step.event(Some(changed.call.tenant), event_kind(event, call_info(&changed.call)));
-        }
-        self.billing.count_calls_for_fraud(&self.common, &self.calls, step, &changed.call);
-        self.billing.count_barred_attempts(&self.common, &self.calls, step, &changed.call);
-        self.trunks.record_carrier_responses(&self.common, &self.calls, step, &changed.call);
-        let mut call = changed.call;
-        self.queues.sync_queue(&mut self.common, &self.calls, step, &mut call);
-        self.conferences.sync_conference(
-            &mut self.common,
-            &self.calls,
-            &self.nodes,
-            &mut self.queues,
-            step,
-            &mut call,
-        );
-        self.recordings.sync_recording(&self.common, &self.calls, &self.conferences, step, &mut call);
-        self.calls.sync_monitor(&self.common, step, &mut call);
-        let (entered, id) = (room(&call), call.id);
-        let former_step = self.calls.active.get(&id).and_then(Call::streaming_step);
-        self.put_call(call);
-        self.sync_streams(step, id, former_step);
-        if left != entered {
-            left.iter().chain(&entered).for_each(|room| self.start_conference_recording(step, tenant, room));
-        }
-        self.distribute_calls(step, tenant);
     }
 }
 
@@ -280,6 +180,107 @@ impl Calls {
         }
         Ok(call)
     }
+}
+
+/// Validates a change, and returns the changed call with the legs to store and to remove. Modifies no table.
+pub(crate) fn validate_change(
+    state: &State,
+    call: &Call,
+    change: &CallChange,
+    now: ClusterTime,
+) -> Result<ChangedCall, Refusal> {
+    check::attempts(&change.attempts)?;
+    let (former, mut call) = (call, call.clone());
+    let mut legs = Vec::with_capacity(change.legs.len().min(LEGS_MAX));
+    for leg in &change.legs {
+        check::leg(leg, call.id)?;
+        if state.calls.legs.get(&leg.id).is_some_and(|known| known.call != call.id) {
+            return Err(Refusal::Exists(format!("leg {}", leg.id)));
+        }
+        let answered = leg.answered.map(|at| clamp_time(call.start, at, now));
+        legs.push(LegRecord { party: truncate_party(&leg.party), answered, ..leg.clone() });
+        call.legs.insert(leg.id);
+    }
+    legs.retain(|leg| !change.legs_removed.contains(&leg.id));
+    let removed_legs: Vec<LegId> =
+        change.legs_removed.iter().copied().filter(|id| call.legs.remove(id)).collect();
+    if call.legs.len() > LEGS_MAX {
+        let limit = u32::try_from(LEGS_MAX).unwrap_or(u32::MAX);
+        return Err(Refusal::LimitReached { name: "legs of one call".to_owned(), limit });
+    }
+    if let Some(bridge) = &change.bridge {
+        if !bridge.keys().all(|leg| call.legs.contains(leg)) {
+            return Err(invalid("change.bridge", "joins a leg that the call does not have"));
+        }
+        call.bridge = bridge.clone();
+    }
+    call.bridge.retain(|leg, _| call.legs.contains(leg));
+    if let Some(program) = &change.program {
+        check::program(program)?;
+        call.program = program.clone();
+    }
+    merge_attempts(&mut call, &change.attempts, now);
+    set_phase(&mut call, change.phase, now);
+    call.verification = call.verification.or(change.verification);
+    for (number, paid_s) in &change.paid_s {
+        let charge = call.attempts.get_mut(number).and_then(|attempt| attempt.charge.as_mut());
+        charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));
+    }
+    check_pbx_channels(&state.common, &state.calls, former, &call)?;
+    state.trunks.check_trunk_channels(&state.common, former, &call, &legs)?;
+    state.billing.check_credit(&state.common, &state.commerce, former, &mut call)?;
+    Ok(ChangedCall { call, legs, removed_legs })
+}
+
+pub(crate) fn store_changed(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    mut changed: ChangedCall,
+    event: Option<CallEvent>,
+) {
+    state.calls.follow_leg_controls(step, &mut changed.call, &changed.legs);
+    remember_endpoints(
+        &state.common,
+        &state.calls,
+        &state.registrations,
+        &mut changed.call,
+        &changed.removed_legs,
+    );
+    let tenant = changed.call.tenant;
+    let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
+    let left = state.calls.active.get(&changed.call.id).and_then(room);
+    for id in changed.removed_legs {
+        state.calls.take_leg(&mut state.trunks, tenant, id);
+    }
+    for leg in changed.legs {
+        state.calls.put_leg(&mut state.trunks, tenant, leg);
+    }
+    if let Some(event) = event {
+        step.event(Some(changed.call.tenant), event_kind(event, call_info(&changed.call)));
+    }
+    state.billing.count_calls_for_fraud(&state.common, &state.calls, step, &changed.call);
+    state.billing.count_barred_attempts(&state.common, &state.calls, step, &changed.call);
+    state.trunks.record_carrier_responses(&state.common, &state.calls, step, &changed.call);
+    let mut call = changed.call;
+    state.queues.sync_queue(&mut state.common, &state.calls, step, &mut call);
+    state.conferences.sync_conference(
+        &mut state.common,
+        &state.calls,
+        &state.nodes,
+        &mut state.queues,
+        step,
+        &mut call,
+    );
+    state.recordings.sync_recording(&state.common, &state.calls, &state.conferences, step, &mut call);
+    state.calls.sync_monitor(&state.common, step, &mut call);
+    let (entered, id) = (room(&call), call.id);
+    let former_step = state.calls.active.get(&id).and_then(Call::streaming_step);
+    state.put_call(call);
+    state.sync_streams(step, id, former_step);
+    if left != entered {
+        left.iter().chain(&entered).for_each(|room| state.start_conference_recording(step, tenant, room));
+    }
+    state.distribute_calls(step, tenant);
 }
 
 /// Emits `limit.hit` if the refusal is due to a spend limit.

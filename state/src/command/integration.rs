@@ -55,40 +55,36 @@ impl State {
         step: &mut ApplyStep<'_>,
         action: &IntegrationAction,
     ) -> Outcome {
-        self.atomically(step, |state, step| state.integrate(step, action))
+        self.atomically(step, |state, step| integrate(state, step, action))
     }
+}
 
-    fn integrate(&mut self, step: &mut ApplyStep<'_>, action: &IntegrationAction) -> Outcome {
-        match action {
-            IntegrationAction::Webhook(action) => self.webhooks.webhook_action(&self.common, step, action),
-            IntegrationAction::Identity(action) => self.identity_action(step, action),
-            IntegrationAction::Stream(action) => self.stream_action(step, action),
-            IntegrationAction::Crm(action) => self.crm_action(action),
-            IntegrationAction::Speech(action) => {
-                self.speech.speech_action(&self.common, &mut self.commerce, step, action)
-            }
-            IntegrationAction::Push(action) => {
-                self.push.push_action(&self.common, &self.nodes, &mut self.registrations, step, action)
-            }
-            IntegrationAction::Chat(action) => self.chat_action(step, action),
-            IntegrationAction::Sms(action) => self.sms_action(step, action),
-            IntegrationAction::QualityReport(tenant, report) => {
-                self.publish_phone_report(step, *tenant, report)
-            }
-            IntegrationAction::LineTest(action) => {
-                self.line_tests.line_test_action(&self.common, step, action)
-            }
-            IntegrationAction::ObjectStore(store, action) => {
-                self.object_stores.object_store_action(&self.common, step, store, action)
-            }
-            IntegrationAction::NoteRecovery => {
-                self.archive.recovered_at.get_or_insert(step.position);
-                Ok(Reply::Done)
-            }
-            IntegrationAction::NoteError(counterpart, error) => {
-                self.counterparts.note_error(&self.common, counterpart, error, step.now);
-                Ok(Reply::Done)
-            }
+fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAction) -> Outcome {
+    match action {
+        IntegrationAction::Webhook(action) => state.webhooks.webhook_action(&state.common, step, action),
+        IntegrationAction::Identity(action) => state.identity_action(step, action),
+        IntegrationAction::Stream(action) => state.stream_action(step, action),
+        IntegrationAction::Crm(action) => state.crm_action(action),
+        IntegrationAction::Speech(action) => {
+            state.speech.speech_action(&state.common, &mut state.commerce, step, action)
+        }
+        IntegrationAction::Push(action) => {
+            state.push.push_action(&state.common, &state.nodes, &mut state.registrations, step, action)
+        }
+        IntegrationAction::Chat(action) => state.chat_action(step, action),
+        IntegrationAction::Sms(action) => state.sms_action(step, action),
+        IntegrationAction::QualityReport(tenant, report) => state.publish_phone_report(step, *tenant, report),
+        IntegrationAction::LineTest(action) => state.line_tests.line_test_action(&state.common, step, action),
+        IntegrationAction::ObjectStore(store, action) => {
+            state.object_stores.object_store_action(&state.common, step, store, action)
+        }
+        IntegrationAction::NoteRecovery => {
+            state.archive.recovered_at.get_or_insert(step.position);
+            Ok(Reply::Done)
+        }
+        IntegrationAction::NoteError(counterpart, error) => {
+            state.counterparts.note_error(&state.common, counterpart, error, step.now);
+            Ok(Reply::Done)
         }
     }
 }

@@ -2,10 +2,16 @@
 
 use tandem_encoding::Record;
 
+use super::customer::set_standing;
+use super::signup::sign_up;
 use super::*;
 use crate::apply::Publication;
 use crate::billing::{InvoiceFiles, MonthBill};
 use crate::bounds::CHANGES_MAX;
+use crate::commerce::order::fulfil::{cancel_order, report_delivery};
+use crate::commerce::payment::book::report_payment;
+use crate::commerce::payment::start::{cancel_payment, refund_payment, start_payment};
+use crate::commerce::port::progress::update_port;
 use crate::outcome::{Outcome, Reply};
 
 /// A command about the provider's business.
@@ -194,104 +200,104 @@ impl TenantAction {
 
 impl State {
     pub(crate) fn commerce_action(&mut self, step: &mut ApplyStep<'_>, action: &Action) -> Outcome {
-        let id = self.atomically(step, |state, step| state.act(step, action))?;
+        let id = self.atomically(step, |state, step| act(state, step, action))?;
         Ok(id.map_or(Reply::Done, Reply::Placed))
     }
+}
 
-    fn act(&mut self, step: &mut ApplyStep<'_>, action: &Action) -> Result<Option<u64>, Refusal> {
-        match action {
-            Action::Tenant(tenant, action) => {
-                let name = self.known_tenant(*tenant)?.name.clone();
-                let id = self.act_for(step, *tenant, action)?;
-                let text = action.audit_text(id.unwrap_or_default());
-                step.effects.extend(text.map(|text| Publication::Audit(format!("{text} for tenant {name}"))));
-                return Ok(id);
-            }
-            Action::SignUp(signup) => return self.sign_up(step, signup).map(Some),
-            Action::BillMonths(bills) => bills.iter().try_for_each(|bill| self.bill_month(step, bill))?,
-            Action::Review(tenants) => {
-                tenants.iter().take(CHANGES_MAX).for_each(|tenant| self.review(step, *tenant))
-            }
-            Action::NoteError(work, error) => self.commerce.note_work_error(work, error),
-            Action::Finish(work, version) => {
-                self.commerce.finish_work(&mut self.common, &mut self.numbers, work, *version)
-            }
-            Action::EndAging(number) => {
-                if self.numbers.held_state(number) != Some(NumberState::Aging) {
-                    return Err(Refusal::Conflict("the number is not ageing".to_owned()));
-                }
-                self.numbers.give_up_number(&self.common, &mut self.commerce, number);
-                step.effects.push(Publication::Audit(format!("end the ageing of {number}")));
-            }
+fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Result<Option<u64>, Refusal> {
+    match action {
+        Action::Tenant(tenant, action) => {
+            let name = state.known_tenant(*tenant)?.name.clone();
+            let id = act_for(state, step, *tenant, action)?;
+            let text = action.audit_text(id.unwrap_or_default());
+            step.effects.extend(text.map(|text| Publication::Audit(format!("{text} for tenant {name}"))));
+            return Ok(id);
         }
-        Ok(None)
+        Action::SignUp(signup) => return sign_up(state, step, signup).map(Some),
+        Action::BillMonths(bills) => bills.iter().try_for_each(|bill| state.bill_month(step, bill))?,
+        Action::Review(tenants) => {
+            tenants.iter().take(CHANGES_MAX).for_each(|tenant| state.review(step, *tenant))
+        }
+        Action::NoteError(work, error) => state.commerce.note_work_error(work, error),
+        Action::Finish(work, version) => {
+            state.commerce.finish_work(&mut state.common, &mut state.numbers, work, *version)
+        }
+        Action::EndAging(number) => {
+            if state.numbers.held_state(number) != Some(NumberState::Aging) {
+                return Err(Refusal::Conflict("the number is not ageing".to_owned()));
+            }
+            state.numbers.give_up_number(&state.common, &mut state.commerce, number);
+            step.effects.push(Publication::Audit(format!("end the ageing of {number}")));
+        }
     }
+    Ok(None)
+}
 
-    fn act_for(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        action: &TenantAction,
-    ) -> Result<Option<u64>, Refusal> {
-        match action {
-            TenantAction::PlaceOrder(lines) => return self.place_order(step, tenant, lines, false).map(Some),
-            TenantAction::CancelOrder { order, undo } => self.cancel_order(step, tenant, *order, *undo)?,
-            TenantAction::ReportDelivery { order, item, report } => {
-                self.report_delivery(step, (tenant, *order, *item), report)?;
-            }
-            TenantAction::CreatePort(form) => {
-                return self.commerce.create_port(&self.common, &self.numbers, tenant, form).map(Some);
-            }
-            TenantAction::EditPort(id, form) => {
-                self.commerce.edit_port(&self.common, &self.numbers, tenant, *id, form)?
-            }
-            TenantAction::AddPortDocument(id, document) => {
-                self.commerce.add_port_document(&self.common, tenant, *id, document)?
-            }
-            TenantAction::CommentOnPort(id, comment) => {
-                self.commerce.comment_on_port(&self.common, step, (tenant, *id), comment)?
-            }
-            TenantAction::SubmitPort(id) => self.submit_port(step, tenant, *id)?,
-            TenantAction::CancelPort(id) => self.cancel_port(step, tenant, *id)?,
-            TenantAction::UpdatePort { port, revision, updates } => {
-                self.update_port(step, (tenant, *port, *revision), updates)?;
-            }
-            TenantAction::StartPayment(request) => {
-                return self.start_payment(step, tenant, request).map(Some);
-            }
-            TenantAction::ReportPayment(id, report) => self.report_payment(step, (tenant, *id), report)?,
-            TenantAction::CancelPayment(id) => self.cancel_payment(step, tenant, *id)?,
-            TenantAction::RefundPayment { payment, amount, reason } => {
-                return self.refund_payment(step, (tenant, *payment), *amount, reason).map(Some);
-            }
-            TenantAction::SetPaymentSettings { auto_top_up, pays_manually, default_card } => {
-                self.commerce.set_payment_settings(
-                    &self.common,
-                    step,
-                    tenant,
-                    (*auto_top_up, *pays_manually, default_card),
-                )?;
-            }
-            TenantAction::RemoveCard(id) => self.commerce.remove_card(&self.common, step, tenant, id)?,
-            TenantAction::SetStanding { standing, reason, by_operator } => {
-                self.set_standing(step, tenant, (*standing, reason, *by_operator))?;
-            }
-            TenantAction::SetFrozen { frozen, reason, by_operator } => {
-                freeze::set(self, step, tenant, (*frozen, reason, *by_operator))?;
-            }
-            TenantAction::Take(allowance) => allowance.take(&self.common, &mut self.commerce, tenant)?,
-            TenantAction::LiftProbation => {
-                self.commerce.update_customer(step, tenant, |customer| customer.probation = None)
-            }
-            TenantAction::PostponeDunning(until) => {
-                self.commerce.update_customer(step, tenant, |customer| customer.postponed_until = *until);
-                self.commerce.update_dunning(&self.common, &self.billing, step, tenant);
-            }
-            TenantAction::IssueCreditNote { invoice, amount, reason, files } => {
-                self.issue_credit_note(step, invoice, (*amount, reason), files)?;
-                return Ok(files.number.parse().ok());
-            }
+fn act_for(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    action: &TenantAction,
+) -> Result<Option<u64>, Refusal> {
+    match action {
+        TenantAction::PlaceOrder(lines) => return state.place_order(step, tenant, lines, false).map(Some),
+        TenantAction::CancelOrder { order, undo } => cancel_order(state, step, tenant, *order, *undo)?,
+        TenantAction::ReportDelivery { order, item, report } => {
+            report_delivery(state, step, (tenant, *order, *item), report)?;
         }
-        Ok(None)
+        TenantAction::CreatePort(form) => {
+            return state.commerce.create_port(&state.common, &state.numbers, tenant, form).map(Some);
+        }
+        TenantAction::EditPort(id, form) => {
+            state.commerce.edit_port(&state.common, &state.numbers, tenant, *id, form)?
+        }
+        TenantAction::AddPortDocument(id, document) => {
+            state.commerce.add_port_document(&state.common, tenant, *id, document)?
+        }
+        TenantAction::CommentOnPort(id, comment) => {
+            state.commerce.comment_on_port(&state.common, step, (tenant, *id), comment)?
+        }
+        TenantAction::SubmitPort(id) => state.submit_port(step, tenant, *id)?,
+        TenantAction::CancelPort(id) => state.cancel_port(step, tenant, *id)?,
+        TenantAction::UpdatePort { port, revision, updates } => {
+            update_port(state, step, (tenant, *port, *revision), updates)?;
+        }
+        TenantAction::StartPayment(request) => {
+            return start_payment(state, step, tenant, request).map(Some);
+        }
+        TenantAction::ReportPayment(id, report) => report_payment(state, step, (tenant, *id), report)?,
+        TenantAction::CancelPayment(id) => cancel_payment(state, step, tenant, *id)?,
+        TenantAction::RefundPayment { payment, amount, reason } => {
+            return refund_payment(state, step, (tenant, *payment), *amount, reason).map(Some);
+        }
+        TenantAction::SetPaymentSettings { auto_top_up, pays_manually, default_card } => {
+            state.commerce.set_payment_settings(
+                &state.common,
+                step,
+                tenant,
+                (*auto_top_up, *pays_manually, default_card),
+            )?;
+        }
+        TenantAction::RemoveCard(id) => state.commerce.remove_card(&state.common, step, tenant, id)?,
+        TenantAction::SetStanding { standing, reason, by_operator } => {
+            set_standing(state, step, tenant, (*standing, reason, *by_operator))?;
+        }
+        TenantAction::SetFrozen { frozen, reason, by_operator } => {
+            freeze::set(state, step, tenant, (*frozen, reason, *by_operator))?;
+        }
+        TenantAction::Take(allowance) => allowance.take(&state.common, &mut state.commerce, tenant)?,
+        TenantAction::LiftProbation => {
+            state.commerce.update_customer(step, tenant, |customer| customer.probation = None)
+        }
+        TenantAction::PostponeDunning(until) => {
+            state.commerce.update_customer(step, tenant, |customer| customer.postponed_until = *until);
+            state.commerce.update_dunning(&state.common, &state.billing, step, tenant);
+        }
+        TenantAction::IssueCreditNote { invoice, amount, reason, files } => {
+            state.issue_credit_note(step, invoice, (*amount, reason), files)?;
+            return Ok(files.number.parse().ok());
+        }
     }
+    Ok(None)
 }

@@ -10,6 +10,7 @@ use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, DAY_MS, check_len};
 use crate::calls::CallDirection;
 use crate::commerce::Commerce;
+use crate::commerce::order::fulfil::cancel_order;
 use crate::config::{Addon, Common, ConfigChange, Number};
 use crate::emergency::Emergency;
 use crate::ids::{ClusterTime, TenantId};
@@ -140,57 +141,6 @@ impl Customer {
     }
 }
 
-impl State {
-    /// Sets or lifts the hold of staff.
-    pub(crate) fn set_standing(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        (standing, reason, by_operator): (Standing, &str, bool),
-    ) -> Result<(), Refusal> {
-        check_len("reason", reason, ACTION_MAX)?;
-        if !by_operator && self.commerce.customer(tenant).hold.as_ref().is_some_and(|hold| hold.by_operator) {
-            return Err(Refusal::Conflict(
-                "the provider has set this tenant's standing; ask the provider".into(),
-            ));
-        }
-        if standing == Standing::Terminated {
-            self.end_subscriptions(step, tenant)?;
-        }
-        let hold = Hold { standing, reason: reason.to_owned(), since: step.now, by_operator };
-        self.commerce.update_customer(step, tenant, |customer| {
-            customer.hold = (standing != Standing::Active).then_some(hold)
-        });
-        Ok(())
-    }
-
-    /// Cancels a tenant's pending orders, and ends everything that has a monthly fee.
-    fn end_subscriptions(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) -> Result<(), Refusal> {
-        let mut config = self.known_tenant(tenant)?.clone();
-        if let Some(port) = self.commerce.port_orders(tenant).find(|port| port.is_in_progress()) {
-            return Err(Refusal::Conflict(format!(
-                "port order {} is in progress; finish or cancel it first",
-                port.id
-            )));
-        }
-        let pending = self.commerce.orders_of(tenant).filter(|order| order.state == OrderState::Pending);
-        for id in pending.map(|order| order.id).collect::<Vec<_>>() {
-            self.cancel_order(step, tenant, id, false)?;
-        }
-        let name = config.name.as_str();
-        let dids = self.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+'));
-        let mut changes: Vec<_> = dids.map(|one| ConfigChange::remove::<Number>(name, &one.number)).collect();
-        changes.extend(
-            self.all_of::<Addon>(tenant).map(|one| ConfigChange::remove::<Addon>(name, &one.product)),
-        );
-        config.account.iter_mut().for_each(|terms| terms.plans.clear());
-        changes.push(ConfigChange::tenant(config));
-        self.change_all(step, changes.iter())?;
-        self.commerce.update_customer(step, tenant, |customer| customer.auto_top_up = None);
-        Ok(())
-    }
-}
-
 impl Commerce {
     pub fn customer(&self, tenant: TenantId) -> &Customer {
         self.customers.get(&tenant).unwrap_or(&NEW_CUSTOMER)
@@ -261,4 +211,52 @@ impl Commerce {
             step.commerce_event(tenant, CommerceEvent::Standing(customer.standing()));
         }
     }
+}
+
+/// Sets or lifts the hold of staff.
+pub(crate) fn set_standing(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    (standing, reason, by_operator): (Standing, &str, bool),
+) -> Result<(), Refusal> {
+    check_len("reason", reason, ACTION_MAX)?;
+    if !by_operator && state.commerce.customer(tenant).hold.as_ref().is_some_and(|hold| hold.by_operator) {
+        return Err(Refusal::Conflict(
+            "the provider has set this tenant's standing; ask the provider".into(),
+        ));
+    }
+    if standing == Standing::Terminated {
+        end_subscriptions(state, step, tenant)?;
+    }
+    let hold = Hold { standing, reason: reason.to_owned(), since: step.now, by_operator };
+    state.commerce.update_customer(step, tenant, |customer| {
+        customer.hold = (standing != Standing::Active).then_some(hold)
+    });
+    Ok(())
+}
+
+/// Cancels a tenant's pending orders, and ends everything that has a monthly fee.
+fn end_subscriptions(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) -> Result<(), Refusal> {
+    let mut config = state.known_tenant(tenant)?.clone();
+    if let Some(port) = state.commerce.port_orders(tenant).find(|port| port.is_in_progress()) {
+        return Err(Refusal::Conflict(format!(
+            "port order {} is in progress; finish or cancel it first",
+            port.id
+        )));
+    }
+    let pending = state.commerce.orders_of(tenant).filter(|order| order.state == OrderState::Pending);
+    for id in pending.map(|order| order.id).collect::<Vec<_>>() {
+        cancel_order(state, step, tenant, id, false)?;
+    }
+    let name = config.name.as_str();
+    let dids = state.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+'));
+    let mut changes: Vec<_> = dids.map(|one| ConfigChange::remove::<Number>(name, &one.number)).collect();
+    changes
+        .extend(state.all_of::<Addon>(tenant).map(|one| ConfigChange::remove::<Addon>(name, &one.product)));
+    config.account.iter_mut().for_each(|terms| terms.plans.clear());
+    changes.push(ConfigChange::tenant(config));
+    state.change_all(step, changes.iter())?;
+    state.commerce.update_customer(step, tenant, |customer| customer.auto_top_up = None);
+    Ok(())
 }

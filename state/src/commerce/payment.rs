@@ -1,10 +1,10 @@
 //! Payments by card and bank transfer. A card payment is booked once, when its gateway says that it is paid. The state
 //! holds only the gateway's IDs, never card numbers.
 
-mod automatic;
-mod book;
+pub(super) mod automatic;
+pub(super) mod book;
 pub(crate) mod gateway;
-mod start;
+pub(super) mod start;
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;

@@ -2,7 +2,7 @@
 //! the losing carriers can differ.
 
 mod edit;
-mod progress;
+pub(super) mod progress;
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;

@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use super::OrderState;
 use crate::apply::ApplyStep;
 use crate::commerce::Commerce;
+use crate::commerce::order::fulfil::cancel_order;
+use crate::commerce::payment::automatic::start_due_payment;
 use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
@@ -30,10 +32,10 @@ impl State {
         }
         if let Some(order) = self.commerce.unpaid_order(&self.common, tenant, step.now) {
             // A pending order can always be cancelled.
-            let _ = self.cancel_order(step, tenant, order, false);
+            let _ = cancel_order(self, step, tenant, order, false);
         }
         self.commerce.update_dunning(&self.common, &self.billing, step, tenant);
-        self.start_due_payment(step, tenant);
+        start_due_payment(self, step, tenant);
     }
 }
 

@@ -10,6 +10,7 @@ use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, PARTNERS_MAX, invalid};
 use crate::commerce::Commerce;
+use crate::commerce::payment::start::start_payment;
 use crate::config::credentials::check_url;
 use crate::config::{
     AccountSettings, Brand, Common, ConfigChange, DialRules, Kind, Limits, Plan, Reference, Resource,
@@ -230,38 +231,6 @@ pub struct Signup {
     pub payment: Option<NewPayment>,
 }
 
-impl State {
-    /// Creates a tenant on probation, with its first order and payment. Returns the payment's ID, or 0.
-    pub(crate) fn sign_up(&mut self, step: &mut ApplyStep<'_>, signup: &Signup) -> Result<u64, Refusal> {
-        let page = self.find::<SignupPage>(TenantId::PROVIDER, &signup.page);
-        let page = page.ok_or_else(|| invalid("page", "does not exist"))?.clone();
-        let newest = self.commerce.customers.values().rev().filter(|one| one.signup_page == page.name);
-        let today = newest.take_while(|one| one.signed_up.is_some_and(|at| step.now.since_ms(at) < DAY_MS));
-        if today.count() >= page.daily_limit as usize {
-            return Err(Refusal::LimitReached {
-                name: "sign-ups in a day".to_owned(),
-                limit: page.daily_limit,
-            });
-        }
-        if self.index().by_name.contains_key(&signup.tenant.name) {
-            return Err(Refusal::Exists(format!("tenant {}", signup.tenant.name)));
-        }
-        let first = ConfigChange::tenant(signup.tenant.clone());
-        self.change_all(step, std::iter::once(&first).chain(&signup.changes))?;
-        let (tenant, now, terms) = (self.last_tenant, step.now, page.probation);
-        let until = (terms.days > 0).then(|| now.plus_ms(u64::from(terms.days) * DAY_MS));
-        self.commerce.update_customer(step, tenant, |customer| {
-            (customer.signup_page, customer.signed_up) = (page.name, Some(now));
-            customer.probation =
-                Some(Probation { until, daily_spend: terms.daily_spend, numbers: terms.numbers });
-        });
-        if !signup.lines.is_empty() {
-            self.place_order(step, tenant, &signup.lines, signup.payment.is_some())?;
-        }
-        signup.payment.as_ref().map_or(Ok(0), |payment| self.start_payment(step, tenant, payment))
-    }
-}
-
 impl Common {
     /// The sign-up page for the `Host` header of a request.
     pub fn signup_page_at(&self, host: &str) -> Option<&SignupPage> {
@@ -279,4 +248,31 @@ impl Commerce {
             common.all_of::<SignupPage>(TenantId::PROVIDER).find(|page| page.reseller == *reseller)
         })
     }
+}
+
+/// Creates a tenant on probation, with its first order and payment. Returns the payment's ID, or 0.
+pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Signup) -> Result<u64, Refusal> {
+    let page = state.find::<SignupPage>(TenantId::PROVIDER, &signup.page);
+    let page = page.ok_or_else(|| invalid("page", "does not exist"))?.clone();
+    let newest = state.commerce.customers.values().rev().filter(|one| one.signup_page == page.name);
+    let today = newest.take_while(|one| one.signed_up.is_some_and(|at| step.now.since_ms(at) < DAY_MS));
+    if today.count() >= page.daily_limit as usize {
+        return Err(Refusal::LimitReached { name: "sign-ups in a day".to_owned(), limit: page.daily_limit });
+    }
+    if state.index().by_name.contains_key(&signup.tenant.name) {
+        return Err(Refusal::Exists(format!("tenant {}", signup.tenant.name)));
+    }
+    let first = ConfigChange::tenant(signup.tenant.clone());
+    state.change_all(step, std::iter::once(&first).chain(&signup.changes))?;
+    let (tenant, now, terms) = (state.last_tenant, step.now, page.probation);
+    let until = (terms.days > 0).then(|| now.plus_ms(u64::from(terms.days) * DAY_MS));
+    state.commerce.update_customer(step, tenant, |customer| {
+        (customer.signup_page, customer.signed_up) = (page.name, Some(now));
+        customer.probation =
+            Some(Probation { until, daily_spend: terms.daily_spend, numbers: terms.numbers });
+    });
+    if !signup.lines.is_empty() {
+        state.place_order(step, tenant, &signup.lines, signup.payment.is_some())?;
+    }
+    signup.payment.as_ref().map_or(Ok(0), |payment| start_payment(state, step, tenant, payment))
 }

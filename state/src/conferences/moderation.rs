@@ -65,12 +65,12 @@ impl State {
         match change {
             ConferenceChange::Mute { call, on } => {
                 check_present(call)?;
-                self.mute(step, *call, *on);
+                mute(self, step, *call, *on);
             }
             ConferenceChange::MuteOthers(call) => {
                 check_present(call)?;
                 let others = participants.iter().filter(|other| *other != call);
-                others.for_each(|other| self.mute_unless_moderator(step, *other));
+                others.for_each(|other| mute_unless_moderator(self, step, *other));
             }
             ConferenceChange::WrongPin { is_external } => {
                 self.count_conference_pin_failure(step, tenant, room, *is_external)
@@ -81,7 +81,7 @@ impl State {
                     return Err(invalid("room", "has nobody in it who could lock it"));
                 };
                 for id in participants {
-                    self.update_participant(id, |participant| participant.holds_lock = *on);
+                    update_participant(self, id, |participant| participant.holds_lock = *on);
                 }
                 if let Some(call) = self.calls.active().get(&by) {
                     emit_conference_event(step, call, room, ConferenceEventKind::Locked(*on));
@@ -89,31 +89,6 @@ impl State {
             }
         }
         Ok(Reply::Done)
-    }
-
-    fn mute_unless_moderator(&mut self, step: &mut ApplyStep<'_>, id: CallId) {
-        let participant = self.calls.active().get(&id).and_then(|call| call.participant.as_ref());
-        if participant.is_some_and(|participant| !participant.is_moderator) {
-            self.mute(step, id, true);
-        }
-    }
-
-    /// Mutes or unmutes a participant. Emits no event if nothing changes.
-    fn mute(&mut self, step: &mut ApplyStep<'_>, id: CallId, on: bool) {
-        let call = self.calls.active().get(&id);
-        let participant =
-            call.and_then(|call| call.participant.as_ref()).filter(|participant| participant.muted != on);
-        if let Some((call, participant)) = call.zip(participant) {
-            emit_conference_event(step, call, &participant.room, ConferenceEventKind::Muted(on));
-            self.update_participant(id, |participant| participant.muted = on);
-        }
-    }
-
-    fn update_participant(&mut self, id: CallId, change: impl Fn(&mut ParticipantRecord)) {
-        if let Some(mut call) = self.calls.active().get(&id).cloned() {
-            call.participant.iter_mut().for_each(change);
-            self.put_call(call);
-        }
     }
 }
 
@@ -242,6 +217,31 @@ impl Conferences {
             .participants_of(calls, call.tenant, &call.participant.as_ref()?.room)
             .map(|(other, _)| other.owner);
         others.find(|node| is_good(*node))
+    }
+}
+
+fn mute_unless_moderator(state: &mut State, step: &mut ApplyStep<'_>, id: CallId) {
+    let participant = state.calls.active().get(&id).and_then(|call| call.participant.as_ref());
+    if participant.is_some_and(|participant| !participant.is_moderator) {
+        mute(state, step, id, true);
+    }
+}
+
+/// Mutes or unmutes a participant. Emits no event if nothing changes.
+fn mute(state: &mut State, step: &mut ApplyStep<'_>, id: CallId, on: bool) {
+    let call = state.calls.active().get(&id);
+    let participant =
+        call.and_then(|call| call.participant.as_ref()).filter(|participant| participant.muted != on);
+    if let Some((call, participant)) = call.zip(participant) {
+        emit_conference_event(step, call, &participant.room, ConferenceEventKind::Muted(on));
+        update_participant(state, id, |participant| participant.muted = on);
+    }
+}
+
+fn update_participant(state: &mut State, id: CallId, change: impl Fn(&mut ParticipantRecord)) {
+    if let Some(mut call) = state.calls.active().get(&id).cloned() {
+        call.participant.iter_mut().for_each(change);
+        state.put_call(call);
     }
 }
 

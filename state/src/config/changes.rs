@@ -1,6 +1,6 @@
 //! Applies configuration changes. The changes of one command are atomic, and only effective changes are reported.
 
-use super::holdings::release_holdings;
+use super::holdings::{follow_change, follow_integration, release_holdings, remove_integrations};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{CHANGES_MAX, excerpt, invalid};
 use crate::command::{Origin, Principal};
@@ -37,7 +37,7 @@ macro_rules! by_kind {
                 requested: &AnyResource,
             ) -> Result<Change, Refusal> {
                 match requested {
-                    $(AnyResource::$type(requested) => self.put_one(step, tenant, requested),)*
+                    $(AnyResource::$type(requested) => put_one(self, step, tenant, requested),)*
                 }
             }
 
@@ -49,7 +49,7 @@ macro_rules! by_kind {
                 key: &str,
             ) -> Result<Change, Refusal> {
                 match kind {
-                    $(Kind::$type => self.remove_one::<$type>(step, tenant, key),)*
+                    $(Kind::$type => remove_one::<$type>(self, step, tenant, key),)*
                 }
             }
         }
@@ -86,17 +86,9 @@ impl State {
     pub fn check_changes<'a>(&self, changes: impl Iterator<Item = &'a ConfigChange>) -> Result<(), Refusal> {
         let mut draft = self.clone();
         for change in changes {
-            draft.draft_change(change)?;
+            draft_change(&mut draft, change)?;
         }
         Ok(())
-    }
-
-    /// Makes one change to a copy of the state, outside the Raft log.
-    pub(super) fn draft_change(&mut self, change: &ConfigChange) -> Result<(), Refusal> {
-        let origin = Origin { node: NodeId(0), incarnation: Incarnation(0), seq: 0, low_water: 0 };
-        let (principal, position, now) = (&Principal::Node(origin.node), self.position, self.time);
-        let mut step = ApplyStep { origin: &origin, principal, position, now, effects: Vec::new() };
-        self.change_one(&mut step, change).map(drop)
     }
 
     pub(crate) fn change_all<'a>(
@@ -108,8 +100,8 @@ impl State {
         let mut billed = std::collections::BTreeSet::new();
         for change in changes {
             let before = self.before_change(change);
-            let Some((tenant, verb, name)) = self.change_one(step, change)? else { continue };
-            self.follow_change(step, tenant, before, &mut billed);
+            let Some((tenant, verb, name)) = change_one(self, step, change)? else { continue };
+            follow_change(self, step, tenant, before, &mut billed);
             step.effects.push(Publication::Audit(format!("{verb} {name}")));
             names.push(name);
             touched.push(tenant);
@@ -126,217 +118,6 @@ impl State {
         }
         Ok(Reply::Configured(names))
     }
-
-    fn change_one(&mut self, step: &mut ApplyStep<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
-        if crate::commerce::recipients::withholds(self, step, change) {
-            return Ok(None);
-        }
-        match change {
-            ConfigChange::Put { tenant, resource } => {
-                if let AnyResource::Trunk(trunk) = resource {
-                    self.trunks.reset_trunk_health(&self.common, step, trunk);
-                }
-                self.put_any(step, tenant, resource)
-            }
-            ConfigChange::Remove { tenant, kind, key } => self.remove_any(step, tenant, *kind, key),
-        }
-    }
-
-    fn put_one<T: ResourceTable>(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: &str,
-        submitted: &T,
-    ) -> Result<Change, Refusal> {
-        let name = display_name::<T>(tenant, submitted.key());
-        submitted
-            .check()
-            .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
-        let known = self.owner(if T::IS_TENANT { submitted.key() } else { tenant });
-        if let Some(claim) = submitted.claim()
-            && let Some((owner, key)) = self.index.claims.get(&(T::KIND, claim.to_owned()))
-            && (known.as_ref() != Ok(owner) || key != submitted.key())
-        {
-            return Err(Refusal::Taken {
-                what: format!("{} {claim}", T::CLAIM),
-                owner: name_of(&self.common, *owner),
-            });
-        }
-        let id = if T::IS_TENANT && known.is_err() { new_tenant(&mut self.common)? } else { known? };
-        if id == TenantId::PROVIDER && !T::PROVIDER_OWNED {
-            return Err(Refusal::NoTenant(String::new()));
-        }
-        let fits = submitted.check_owner(id == TenantId::PROVIDER);
-        fits.map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
-        if let Some(Reference { kind, key }) = submitted.refers_to().into_iter().find(|to| !self.has(id, to))
-        {
-            let is_own = kind.owner(id) == id && !tenant.is_empty();
-            let of = if is_own { format!("{tenant}/") } else { String::new() };
-            let missing = format!("{} {of}{}", kind.noun(), excerpt(&key));
-            let by = if self.apply_version < NAMES_REFERRER_SINCE {
-                String::new()
-            } else {
-                format!(", which {name} names")
-            };
-            return Err(Refusal::NoSuch(missing + &by));
-        }
-        if let Some(Reference { kind, key }) = submitted.conflicts_with().filter(|other| self.has(id, other))
-        {
-            return Err(Refusal::Exists(format!("{} {tenant}/{}", kind.noun(), excerpt(&key))));
-        }
-        submitted
-            .check_against_state(self, id)
-            .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
-        let former = self.find::<T>(id, submitted.key());
-        let kept = former.map(|former| {
-            let mut kept = submitted.clone();
-            kept.keep_runtime_fields(former);
-            kept
-        });
-        let submitted = kept.as_ref().unwrap_or(submitted);
-        match former {
-            Some(former) if former == submitted => return Ok(None),
-            Some(_) if T::IS_IMMUTABLE => return Err(Refusal::Exists(name)),
-            None if submitted.is_update_only() => return Err(Refusal::NoSuch(name)),
-            None if T::rows(&self.config).len() >= T::MAX => {
-                let limit = u32::try_from(T::MAX).unwrap_or(u32::MAX);
-                return Err(Refusal::LimitReached { name: format!("{}s", T::NOUN), limit });
-            }
-            Some(_) | None => {}
-        }
-        if former.is_some_and(|former| former.ends_sessions(submitted)) {
-            self.push.forget_browsers(&self.common, id, T::KIND, submitted.key());
-        }
-        let former = self.put_resource(id, submitted.clone());
-        if T::IS_TENANT {
-            self.billing.open_account(&self.common, step, id);
-            self.billing.sync_plan_subscriptions(&self.common, step, id);
-        }
-        self.follow_integration(id, T::KIND, submitted.key());
-        if T::KIND == Kind::VoicemailMessage && former.is_none() {
-            self.announce_voicemail(step, id, submitted.key());
-        }
-        if T::KIND == Kind::Number
-            && former.is_none()
-            && self.apply_version >= 5
-            && submitted.claim().is_some()
-        {
-            self.numbers.added_at.insert(submitted.key().to_owned(), step.position);
-        }
-        if T::KIND == Kind::CdrFeed {
-            self.billing.sync_feed_positions(&self.common, &self.archive);
-        }
-        if former.as_ref().is_some_and(|former| former.ends_registrations(Some(submitted))) {
-            drop_bindings(
-                &self.nodes,
-                &mut self.push,
-                &mut self.registrations,
-                step,
-                id,
-                (!T::IS_TENANT).then_some(submitted.key()),
-            );
-        }
-        if former.is_some_and(|former| former.ends_sessions(submitted)) {
-            let own = Reference { kind: T::KIND, key: submitted.key().to_owned() };
-            self.remove_dependents(step, id, tenant, &own, |kind| kind == Kind::Token)?;
-        }
-        Ok(Some((notified::<T>(id), "put", name)))
-    }
-
-    fn remove_one<T: ResourceTable>(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: &str,
-        key: &str,
-    ) -> Result<Change, Refusal> {
-        if T::IS_TENANT {
-            return self.remove_tenant(step, key);
-        }
-        let (id, name) = (self.owner(tenant)?, display_name::<T>(tenant, key));
-        let Some(known) = self.find::<T>(id, key) else { return Err(Refusal::NoSuch(name)) };
-        if let Some(why) = known.removal_blocker(self, id) {
-            return Err(invalid(name, why));
-        }
-        let own = Reference { kind: T::KIND, key: key.to_owned() };
-        let by = self.referring_to(id, &own).filter(|by| !by.kind.cascades()).take(REFERRERS_SHOWN);
-        let by: Vec<String> = by.map(|by| format!("{} {}", by.kind.noun(), by.key)).collect();
-        if !by.is_empty() {
-            return Err(invalid(name, format!("is referred to by {}", by.join(", "))));
-        }
-        self.remove_dependents(step, id, tenant, &own, |_| true)?;
-        self.push.forget_browsers(&self.common, id, T::KIND, key);
-        if self.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
-            drop_bindings(&self.nodes, &mut self.push, &mut self.registrations, step, id, Some(key));
-        }
-        self.follow_integration(id, T::KIND, key);
-        match T::KIND {
-            Kind::CdrFeed => self.billing.sync_feed_positions(&self.common, &self.archive),
-            Kind::Trunk => self.trunks.remove_trunk_health(key),
-            Kind::Number => drop(self.emergency.addresses.remove(&(id, key.to_owned()))),
-            Kind::Extension => drop(self.queues.agents.remove(&(id, key.to_owned()))),
-            _ => {}
-        }
-        Ok(Some((notified::<T>(id), "remove", name)))
-    }
-
-    /// Removes the resources that refer to `of` and whose kind passes the filter.
-    fn remove_dependents(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: TenantId,
-        tenant: &str,
-        of: &Reference,
-        filter: impl Fn(Kind) -> bool,
-    ) -> Result<(), Refusal> {
-        let dependents: Vec<Reference> =
-            self.referring_to(id, of).filter(|by| filter(by.kind)).cloned().collect();
-        dependents
-            .into_iter()
-            .try_for_each(|Reference { kind, key }| self.remove_any(step, tenant, kind, &key).map(drop))
-    }
-
-    /// Removes a tenant with all its resources.
-    fn remove_tenant(&mut self, step: &mut ApplyStep<'_>, name: &str) -> Result<Change, Refusal> {
-        let id = self.index.by_name.get(name).copied().ok_or_else(|| Refusal::NoTenant(excerpt(name)))?;
-        if self.calls.count_of(id) > 0 {
-            return Err(Refusal::Busy(format!("tenant {name}")));
-        }
-        if let Some(why) = self.billing.unsettled_reason(&self.common, &self.commerce, id) {
-            return Err(invalid(format!("tenant {name}"), why));
-        }
-        if let Some((_, sold)) = self.resold_by(name).next() {
-            return Err(invalid(format!("tenant {name}"), format!("is the reseller of {}", sold.name)));
-        }
-        let belongs_to_tenant = |user: &&User| user.tenant.as_deref() == Some(name);
-        if let Some(user) = self.all_of::<User>(TenantId::PROVIDER).find(belongs_to_tenant) {
-            return Err(invalid(format!("tenant {name}"), format!("is that of reseller {}", user.email)));
-        }
-        // The trunk has the tenant's name, so a later tenant of that name would get the organisation's calls.
-        if let Some((trunk, _)) = self.teams_trunks(id).next() {
-            return Err(invalid(format!("tenant {name}"), format!("is referred to by trunk {}", trunk.name)));
-        }
-        drop_bindings(&self.nodes, &mut self.push, &mut self.registrations, step, id, None);
-        release_holdings(
-            &self.common,
-            &mut self.billing,
-            &mut self.commerce,
-            &mut self.emergency,
-            &mut self.numbers,
-            step,
-            id,
-        );
-        self.remove_all_of(id);
-        self.remove_integrations(id);
-        self.queues.agents = self
-            .queues
-            .agents()
-            .iter()
-            .filter(|((of, _), _)| *of != id)
-            .map(|(row, one)| (row.clone(), one.clone()))
-            .collect();
-        step.event(Some(id), EventKind::TenantRemoved(name.to_owned()));
-        Ok(Some((id, "remove", format!("tenant {name}"))))
-    }
 }
 
 impl Common {
@@ -348,10 +129,222 @@ impl Common {
     }
 }
 
+/// Makes one change to a copy of the state, outside the Raft log.
+pub(super) fn draft_change(state: &mut State, change: &ConfigChange) -> Result<(), Refusal> {
+    let origin = Origin { node: NodeId(0), incarnation: Incarnation(0), seq: 0, low_water: 0 };
+    let (principal, position, now) = (&Principal::Node(origin.node), state.position, state.time);
+    let mut step = ApplyStep { origin: &origin, principal, position, now, effects: Vec::new() };
+    change_one(state, &mut step, change).map(drop)
+}
+
+fn change_one(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
+    if crate::commerce::recipients::withholds(state, step, change) {
+        return Ok(None);
+    }
+    match change {
+        ConfigChange::Put { tenant, resource } => {
+            if let AnyResource::Trunk(trunk) = resource {
+                state.trunks.reset_trunk_health(&state.common, step, trunk);
+            }
+            state.put_any(step, tenant, resource)
+        }
+        ConfigChange::Remove { tenant, kind, key } => state.remove_any(step, tenant, *kind, key),
+    }
+}
+
 fn new_tenant(common: &mut Common) -> Result<TenantId, Refusal> {
     let next = common.last_tenant.0.checked_add(1).ok_or_else(|| invalid("tenants", "ids ran out"))?;
     common.last_tenant = TenantId(next);
     Ok(common.last_tenant)
+}
+
+fn put_one<T: ResourceTable>(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: &str,
+    submitted: &T,
+) -> Result<Change, Refusal> {
+    let name = display_name::<T>(tenant, submitted.key());
+    submitted.check().map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
+    let known = state.owner(if T::IS_TENANT { submitted.key() } else { tenant });
+    if let Some(claim) = submitted.claim()
+        && let Some((owner, key)) = state.index.claims.get(&(T::KIND, claim.to_owned()))
+        && (known.as_ref() != Ok(owner) || key != submitted.key())
+    {
+        return Err(Refusal::Taken {
+            what: format!("{} {claim}", T::CLAIM),
+            owner: name_of(&state.common, *owner),
+        });
+    }
+    let id = if T::IS_TENANT && known.is_err() { new_tenant(&mut state.common)? } else { known? };
+    if id == TenantId::PROVIDER && !T::PROVIDER_OWNED {
+        return Err(Refusal::NoTenant(String::new()));
+    }
+    let fits = submitted.check_owner(id == TenantId::PROVIDER);
+    fits.map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
+    if let Some(Reference { kind, key }) = submitted.refers_to().into_iter().find(|to| !state.has(id, to)) {
+        let is_own = kind.owner(id) == id && !tenant.is_empty();
+        let of = if is_own { format!("{tenant}/") } else { String::new() };
+        let missing = format!("{} {of}{}", kind.noun(), excerpt(&key));
+        let by = if state.apply_version < NAMES_REFERRER_SINCE {
+            String::new()
+        } else {
+            format!(", which {name} names")
+        };
+        return Err(Refusal::NoSuch(missing + &by));
+    }
+    if let Some(Reference { kind, key }) = submitted.conflicts_with().filter(|other| state.has(id, other)) {
+        return Err(Refusal::Exists(format!("{} {tenant}/{}", kind.noun(), excerpt(&key))));
+    }
+    submitted
+        .check_against_state(state, id)
+        .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
+    let former = state.find::<T>(id, submitted.key());
+    let kept = former.map(|former| {
+        let mut kept = submitted.clone();
+        kept.keep_runtime_fields(former);
+        kept
+    });
+    let submitted = kept.as_ref().unwrap_or(submitted);
+    match former {
+        Some(former) if former == submitted => return Ok(None),
+        Some(_) if T::IS_IMMUTABLE => return Err(Refusal::Exists(name)),
+        None if submitted.is_update_only() => return Err(Refusal::NoSuch(name)),
+        None if T::rows(&state.config).len() >= T::MAX => {
+            let limit = u32::try_from(T::MAX).unwrap_or(u32::MAX);
+            return Err(Refusal::LimitReached { name: format!("{}s", T::NOUN), limit });
+        }
+        Some(_) | None => {}
+    }
+    if former.is_some_and(|former| former.ends_sessions(submitted)) {
+        state.push.forget_browsers(&state.common, id, T::KIND, submitted.key());
+    }
+    let former = state.put_resource(id, submitted.clone());
+    if T::IS_TENANT {
+        state.billing.open_account(&state.common, step, id);
+        state.billing.sync_plan_subscriptions(&state.common, step, id);
+    }
+    follow_integration(state, id, T::KIND, submitted.key());
+    if T::KIND == Kind::VoicemailMessage && former.is_none() {
+        state.announce_voicemail(step, id, submitted.key());
+    }
+    if T::KIND == Kind::Number && former.is_none() && state.apply_version >= 5 && submitted.claim().is_some()
+    {
+        state.numbers.added_at.insert(submitted.key().to_owned(), step.position);
+    }
+    if T::KIND == Kind::CdrFeed {
+        state.billing.sync_feed_positions(&state.common, &state.archive);
+    }
+    if former.as_ref().is_some_and(|former| former.ends_registrations(Some(submitted))) {
+        drop_bindings(
+            &state.nodes,
+            &mut state.push,
+            &mut state.registrations,
+            step,
+            id,
+            (!T::IS_TENANT).then_some(submitted.key()),
+        );
+    }
+    if former.is_some_and(|former| former.ends_sessions(submitted)) {
+        let own = Reference { kind: T::KIND, key: submitted.key().to_owned() };
+        remove_dependents(state, step, id, tenant, &own, |kind| kind == Kind::Token)?;
+    }
+    Ok(Some((notified::<T>(id), "put", name)))
+}
+
+fn remove_one<T: ResourceTable>(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: &str,
+    key: &str,
+) -> Result<Change, Refusal> {
+    if T::IS_TENANT {
+        return remove_tenant(state, step, key);
+    }
+    let (id, name) = (state.owner(tenant)?, display_name::<T>(tenant, key));
+    let Some(known) = state.find::<T>(id, key) else { return Err(Refusal::NoSuch(name)) };
+    if let Some(why) = known.removal_blocker(state, id) {
+        return Err(invalid(name, why));
+    }
+    let own = Reference { kind: T::KIND, key: key.to_owned() };
+    let by = state.referring_to(id, &own).filter(|by| !by.kind.cascades()).take(REFERRERS_SHOWN);
+    let by: Vec<String> = by.map(|by| format!("{} {}", by.kind.noun(), by.key)).collect();
+    if !by.is_empty() {
+        return Err(invalid(name, format!("is referred to by {}", by.join(", "))));
+    }
+    remove_dependents(state, step, id, tenant, &own, |_| true)?;
+    state.push.forget_browsers(&state.common, id, T::KIND, key);
+    if state.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
+        drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, Some(key));
+    }
+    follow_integration(state, id, T::KIND, key);
+    match T::KIND {
+        Kind::CdrFeed => state.billing.sync_feed_positions(&state.common, &state.archive),
+        Kind::Trunk => state.trunks.remove_trunk_health(key),
+        Kind::Number => drop(state.emergency.addresses.remove(&(id, key.to_owned()))),
+        Kind::Extension => drop(state.queues.agents.remove(&(id, key.to_owned()))),
+        _ => {}
+    }
+    Ok(Some((notified::<T>(id), "remove", name)))
+}
+
+/// Removes the resources that refer to `of` and whose kind passes the filter.
+fn remove_dependents(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    id: TenantId,
+    tenant: &str,
+    of: &Reference,
+    filter: impl Fn(Kind) -> bool,
+) -> Result<(), Refusal> {
+    let dependents: Vec<Reference> =
+        state.referring_to(id, of).filter(|by| filter(by.kind)).cloned().collect();
+    dependents
+        .into_iter()
+        .try_for_each(|Reference { kind, key }| state.remove_any(step, tenant, kind, &key).map(drop))
+}
+
+/// Removes a tenant with all its resources.
+fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Result<Change, Refusal> {
+    let id = state.index.by_name.get(name).copied().ok_or_else(|| Refusal::NoTenant(excerpt(name)))?;
+    if state.calls.count_of(id) > 0 {
+        return Err(Refusal::Busy(format!("tenant {name}")));
+    }
+    if let Some(why) = state.billing.unsettled_reason(&state.common, &state.commerce, id) {
+        return Err(invalid(format!("tenant {name}"), why));
+    }
+    if let Some((_, sold)) = state.resold_by(name).next() {
+        return Err(invalid(format!("tenant {name}"), format!("is the reseller of {}", sold.name)));
+    }
+    let belongs_to_tenant = |user: &&User| user.tenant.as_deref() == Some(name);
+    if let Some(user) = state.all_of::<User>(TenantId::PROVIDER).find(belongs_to_tenant) {
+        return Err(invalid(format!("tenant {name}"), format!("is that of reseller {}", user.email)));
+    }
+    // The trunk has the tenant's name, so a later tenant of that name would get the organisation's calls.
+    if let Some((trunk, _)) = state.teams_trunks(id).next() {
+        return Err(invalid(format!("tenant {name}"), format!("is referred to by trunk {}", trunk.name)));
+    }
+    drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, None);
+    release_holdings(
+        &state.common,
+        &mut state.billing,
+        &mut state.commerce,
+        &mut state.emergency,
+        &mut state.numbers,
+        step,
+        id,
+    );
+    state.remove_all_of(id);
+    remove_integrations(state, id);
+    state.queues.agents = state
+        .queues
+        .agents()
+        .iter()
+        .filter(|((of, _), _)| *of != id)
+        .map(|(row, one)| (row.clone(), one.clone()))
+        .collect();
+    step.event(Some(id), EventKind::TenantRemoved(name.to_owned()));
+    Ok(Some((id, "remove", format!("tenant {name}"))))
 }
 
 fn name_of(common: &Common, owner: TenantId) -> String {

@@ -25,36 +25,6 @@ pub(super) enum HoldingChange {
     Device(String),
 }
 
-impl State {
-    /// Follows a change that was made, and adds to `billed` the tenants whose fees may differ now.
-    pub(super) fn follow_change(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        change: HoldingChange,
-        billed: &mut BTreeSet<TenantId>,
-    ) {
-        match change {
-            HoldingChange::None => return,
-            HoldingChange::Device(mac) => return self.commerce.redirect_handset(&self.common, &mac),
-            HoldingChange::Plan(key) => {
-                let users = self.referring_to(TenantId::PROVIDER, &Reference { kind: Kind::Plan, key });
-                return billed.extend(users.filter_map(|by| self.index.by_name.get(&by.key)));
-            }
-            HoldingChange::Tenant(Some(former)) if self.reseller(tenant) != Some(former) => {
-                self.billing.stop_meters(&self.common, former, tenant);
-            }
-            HoldingChange::NumberPut(number) => self.numbers.number_assigned(&self.common, tenant, &number),
-            HoldingChange::NumberRemoved(number) => {
-                self.numbers.added_at.remove(&number);
-                self.numbers.number_released(&self.common, step, tenant, &number);
-            }
-            HoldingChange::Tenant(_) | HoldingChange::Quantity => {}
-        }
-        billed.insert(tenant);
-    }
-}
-
 impl Common {
     pub(super) fn before_change(&self, change: &ConfigChange) -> HoldingChange {
         match change {
@@ -88,6 +58,34 @@ impl Common {
     }
 }
 
+/// Follows a change that was made, and adds to `billed` the tenants whose fees may differ now.
+pub(super) fn follow_change(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    change: HoldingChange,
+    billed: &mut BTreeSet<TenantId>,
+) {
+    match change {
+        HoldingChange::None => return,
+        HoldingChange::Device(mac) => return state.commerce.redirect_handset(&state.common, &mac),
+        HoldingChange::Plan(key) => {
+            let users = state.referring_to(TenantId::PROVIDER, &Reference { kind: Kind::Plan, key });
+            return billed.extend(users.filter_map(|by| state.index.by_name.get(&by.key)));
+        }
+        HoldingChange::Tenant(Some(former)) if state.reseller(tenant) != Some(former) => {
+            state.billing.stop_meters(&state.common, former, tenant);
+        }
+        HoldingChange::NumberPut(number) => state.numbers.number_assigned(&state.common, tenant, &number),
+        HoldingChange::NumberRemoved(number) => {
+            state.numbers.added_at.remove(&number);
+            state.numbers.number_released(&state.common, step, tenant, &number);
+        }
+        HoldingChange::Tenant(_) | HoldingChange::Quantity => {}
+    }
+    billed.insert(tenant);
+}
+
 /// Releases the numbers, handsets and records of a tenant that is being removed.
 pub(super) fn release_holdings(
     common: &Common,
@@ -110,33 +108,31 @@ pub(super) fn release_holdings(
     commerce.remove_business(common, billing, step, tenant);
 }
 
-impl State {
-    /// Updates the tables after a resource was created, changed or removed.
-    pub(crate) fn follow_integration(&mut self, owner: TenantId, kind: Kind, key: &str) {
-        self.counterparts.forget_errors(owner, kind, key);
-        self.speech.follow_speech(&self.common, &mut self.commerce, owner, kind, key);
-        self.push.follow_push_service(&self.common, kind, key);
-        match kind {
-            Kind::Webhook => self.webhooks.follow_webhook(&self.common, owner, key),
-            Kind::ObjectStore => self.object_stores.follow_object_store(&self.common, key),
-            Kind::IdentityProvider => self.identities.prune_links(&self.common, owner),
-            Kind::User => self.identities.follow_user(&self.common, owner, key),
-            _ => {}
-        }
-        self.crms.follow_crm(&self.common, owner, kind, key);
-        self.chat.follow_chat(&self.common, owner, kind, key);
+/// Updates the tables after a resource was created, changed or removed.
+pub(crate) fn follow_integration(state: &mut State, owner: TenantId, kind: Kind, key: &str) {
+    state.counterparts.forget_errors(owner, kind, key);
+    state.speech.follow_speech(&state.common, &mut state.commerce, owner, kind, key);
+    state.push.follow_push_service(&state.common, kind, key);
+    match kind {
+        Kind::Webhook => state.webhooks.follow_webhook(&state.common, owner, key),
+        Kind::ObjectStore => state.object_stores.follow_object_store(&state.common, key),
+        Kind::IdentityProvider => state.identities.prune_links(&state.common, owner),
+        Kind::User => state.identities.follow_user(&state.common, owner, key),
+        _ => {}
     }
+    state.crms.follow_crm(&state.common, owner, kind, key);
+    state.chat.follow_chat(&state.common, owner, kind, key);
+}
 
-    /// Removes the rows of a tenant that is being removed.
-    pub(crate) fn remove_integrations(&mut self, tenant: TenantId) {
-        self.counterparts.forget_tenant_errors(tenant);
-        self.speech.remove_transcripts(tenant);
-        self.webhooks.remove_webhook_rows(&self.common, tenant);
-        self.identities.prune_links(&self.common, tenant);
-        self.identities.prune_links(&self.common, TenantId::PROVIDER);
-        self.crms.remove_crm_rows(tenant);
-        self.sms.remove_sms_of(tenant);
-        self.line_tests.remove_line_tests(&|link| link.owner == tenant);
-        self.chat.remove_chat(tenant);
-    }
+/// Removes the rows of a tenant that is being removed.
+pub(crate) fn remove_integrations(state: &mut State, tenant: TenantId) {
+    state.counterparts.forget_tenant_errors(tenant);
+    state.speech.remove_transcripts(tenant);
+    state.webhooks.remove_webhook_rows(&state.common, tenant);
+    state.identities.prune_links(&state.common, tenant);
+    state.identities.prune_links(&state.common, TenantId::PROVIDER);
+    state.crms.remove_crm_rows(tenant);
+    state.sms.remove_sms_of(tenant);
+    state.line_tests.remove_line_tests(&|link| link.owner == tenant);
+    state.chat.remove_chat(tenant);
 }

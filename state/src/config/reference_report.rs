@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use super::changes::draft_change;
 use super::mentions::{self, Expected, Mention, Target};
 use crate::bounds::excerpt;
 use crate::config::*;
@@ -29,7 +30,7 @@ impl<'a> ReferenceReport<'a> {
         let (mut draft, mut affected) = (self.state.clone(), BTreeSet::new());
         for change in changes {
             affected.extend(setup::affected_tenant(change));
-            if let Err(refusal) = draft.draft_change(change) {
+            if let Err(refusal) = draft_change(&mut draft, change) {
                 let report = ReferenceReport { state: &draft, is_for_operator: self.is_for_operator };
                 return Err(report.completed(change, refusal));
             }

@@ -68,7 +68,7 @@ impl State {
         let provider = provider.ok_or_else(|| Refusal::NoSuch(shown.clone()))?;
         let record = match &action.subject {
             Some(subject) => {
-                self.ensure_user(step, &tenant, &provider, action)?;
+                ensure_user(self, step, &tenant, &provider, action)?;
                 self.identities.link_user(*owner, &provider, email, subject)?;
                 format!("link user {email} to {shown}")
             }
@@ -79,33 +79,6 @@ impl State {
         };
         step.effects.push(Publication::Audit(record));
         Ok(Reply::Done)
-    }
-
-    /// Creates the user if there is none and the identity provider may do so.
-    fn ensure_user(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: &str,
-        provider: &IdentityProvider,
-        action: &IdentityAction,
-    ) -> Result<(), Refusal> {
-        let IdentityAction { owner, email, name, .. } = action;
-        if !provider.admits(email) {
-            return Err(invalid("email", "is not in a domain of this identity provider"));
-        }
-        if self.user_in_reach(*owner, email).is_some() {
-            return Ok(());
-        }
-        let is_free = !self.index().claims.contains_key(&(Kind::User, email.clone()));
-        if self.find::<User>(*owner, email).is_some() {
-            return Err(invalid("email", "is not confirmed yet; open your invitation first"));
-        }
-        // A tenant runs its own identity provider, which can therefore assert any address.
-        let role = provider.default_role.filter(|_| is_free && !needs_confirmation(self, *owner));
-        let role =
-            role.ok_or_else(|| invalid("email", "has no user here; ask your administrator for one"))?;
-        let user = User { email: email.clone(), name: name.clone(), role, ..User::default() };
-        self.change_all(step, [ConfigChange::put(tenant, user)].iter()).map(drop)
     }
 }
 
@@ -198,6 +171,32 @@ impl Identities {
             self.unlink_user(owner, scope, &email);
         }
     }
+}
+
+/// Creates the user if there is none and the identity provider may do so.
+fn ensure_user(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: &str,
+    provider: &IdentityProvider,
+    action: &IdentityAction,
+) -> Result<(), Refusal> {
+    let IdentityAction { owner, email, name, .. } = action;
+    if !provider.admits(email) {
+        return Err(invalid("email", "is not in a domain of this identity provider"));
+    }
+    if state.user_in_reach(*owner, email).is_some() {
+        return Ok(());
+    }
+    let is_free = !state.index().claims.contains_key(&(Kind::User, email.clone()));
+    if state.find::<User>(*owner, email).is_some() {
+        return Err(invalid("email", "is not confirmed yet; open your invitation first"));
+    }
+    // A tenant runs its own identity provider, which can therefore assert any address.
+    let role = provider.default_role.filter(|_| is_free && !needs_confirmation(state, *owner));
+    let role = role.ok_or_else(|| invalid("email", "has no user here; ask your administrator for one"))?;
+    let user = User { email: email.clone(), name: name.clone(), role, ..User::default() };
+    state.change_all(step, [ConfigChange::put(tenant, user)].iter()).map(drop)
 }
 
 fn subject_scopes(common: &Common, owner: TenantId) -> Vec<String> {

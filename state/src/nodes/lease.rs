@@ -8,7 +8,7 @@
 //! Times are milliseconds of the boot-time clock, which keeps running while a process is stopped or the host is
 //! suspended.
 
-mod commands;
+pub(super) mod commands;
 mod holder;
 mod timing;
 mod watcher;

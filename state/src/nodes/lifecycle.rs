@@ -8,6 +8,7 @@ use crate::apply::ApplyStep;
 use crate::bounds::{HOST_MAX, NAME_MAX, NODES_MAX, check_non_blank_len, invalid};
 use crate::event::EventKind;
 use crate::ids::*;
+use crate::nodes::lease::commands::on_node_restarted;
 use crate::nodes::{NodeRecord, Nodes};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::{Binding, Flow, Registrations, UnbindReason};
@@ -37,7 +38,7 @@ impl State {
         }
         let is_new_incarnation = known.as_ref().is_none_or(|known| known.incarnation < node.incarnation);
         if is_new_incarnation {
-            self.on_node_restarted(step, node.id);
+            on_node_restarted(self, step, node.id);
         }
         let epoch = self.nodes.records.get(&node.id).map_or(NodeEpoch(1), |known| known.epoch);
         let kept = known.filter(|_| !is_new_incarnation).map(|known| (known.draining, known.drain_reason));
@@ -51,7 +52,7 @@ impl State {
             return Err(invalid("node", "no such node"));
         }
         let at = self.nodes.lost_at(step, node);
-        self.on_node_lost(step, node, at, false, |_| true);
+        on_node_lost(self, step, node, at, false, |_| true);
         // End the calls that still await a takeover: no node can take them.
         self.end_calls(step, node, at);
         self.nodes.remove_addresses(&mut self.registrations, node);
@@ -60,24 +61,6 @@ impl State {
         self.nodes.close_window(node);
         step.event(None, EventKind::NodeRemoved(node));
         Ok(Reply::Done)
-    }
-
-    /// Handles the loss of a node at time `at`: moves its service addresses, moves or ends its calls, and removes its
-    /// bindings whose flow `is_lost`. `exit_confirmed` means that its process is known to have exited.
-    pub(crate) fn on_node_lost(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        node: NodeId,
-        at: ClusterTime,
-        exit_confirmed: bool,
-        is_lost: impl Fn(&Flow) -> bool,
-    ) {
-        self.registrations.shorten_bindings_at(&self.nodes, node, step.now);
-        self.nodes.fail_over_addresses(&mut self.registrations, step, node);
-        let lost = |binding: &Binding| binding.spec.flow.node == node && is_lost(&binding.spec.flow);
-        self.registrations.move_legs_to_other_flows(&self.common, &mut self.calls, &self.nodes, node, &lost);
-        self.fail_over_calls(step, node, at, exit_confirmed);
-        self.nodes.remove_bindings(&mut self.registrations, step, UnbindReason::ConnectionLost, lost);
     }
 }
 
@@ -96,6 +79,24 @@ impl Nodes {
             registrations.drop_binding(self, step, &key, reason);
         }
     }
+}
+
+/// Handles the loss of a node at time `at`: moves its service addresses, moves or ends its calls, and removes its
+/// bindings whose flow `is_lost`. `exit_confirmed` means that its process is known to have exited.
+pub(crate) fn on_node_lost(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    node: NodeId,
+    at: ClusterTime,
+    exit_confirmed: bool,
+    is_lost: impl Fn(&Flow) -> bool,
+) {
+    state.registrations.shorten_bindings_at(&state.nodes, node, step.now);
+    state.nodes.fail_over_addresses(&mut state.registrations, step, node);
+    let lost = |binding: &Binding| binding.spec.flow.node == node && is_lost(&binding.spec.flow);
+    state.registrations.move_legs_to_other_flows(&state.common, &mut state.calls, &state.nodes, node, &lost);
+    state.fail_over_calls(step, node, at, exit_confirmed);
+    state.nodes.remove_bindings(&mut state.registrations, step, UnbindReason::ConnectionLost, lost);
 }
 
 fn check_node(node: &NodeRecord) -> Result<(), Refusal> {

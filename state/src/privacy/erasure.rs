@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tandem_encoding::Record;
 
+use super::holdings::remove_holdings;
 use super::{Digest, Person};
 use crate::apply::{ApplyStep, Publication};
 use crate::archive::{ArchiveRecord, Stream};
@@ -59,7 +60,7 @@ impl State {
         if self.privacy.open_erasures().count() >= ERASURES_MAX as usize {
             return Err(Refusal::LimitReached { name: "open erasures".to_owned(), limit: ERASURES_MAX });
         }
-        let files = self.remove_holdings(step, &person)?;
+        let files = remove_holdings(self, step, &person)?;
         let id = self.privacy.last_erasure().saturating_add(1);
         step.effects.push(Publication::Audit(format!("start erasure {id} in tenant {}", person.tenant_name)));
         let (at, position, person) = (step.now, step.position, Some(person));

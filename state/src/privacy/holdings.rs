@@ -90,30 +90,6 @@ fn without_person(extension: &Extension) -> Extension {
     }
 }
 
-impl State {
-    /// Removes all of the person's rows, or none. Returns the files that they referred to.
-    pub(super) fn remove_holdings(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        person: &Person,
-    ) -> Result<Vec<FileHash>, Refusal> {
-        let before = self.clone();
-        let holdings = before.holdings(person);
-        if let Err(refusal) = self.change_all(step, holdings.changes(&person.tenant_name).iter()) {
-            *self = before.clone();
-            step.effects.clear();
-            return Err(refusal);
-        }
-        // The erasure has one audit record, which names nothing that it removed.
-        step.effects.retain(|effect| !matches!(effect, Publication::Audit(_)));
-        self.drop_sms_of(step, person.tenant, &|number| person.is_in(number));
-        for (key, _) in conversations_with(&before.chat, person) {
-            self.chat.close_conversation(person.tenant, key);
-        }
-        Ok(files_of(&before.speech, person.tenant, &holdings))
-    }
-}
-
 impl Common {
     pub fn holdings(&self, person: &Person) -> Holdings<'_> {
         let tenant = person.tenant;
@@ -162,6 +138,28 @@ pub(super) fn conversations_with<'a>(
     person: &Person,
 ) -> impl Iterator<Item = (&'a ConversationKey, &'a Conversation)> {
     chat.tenant_conversations(person.tenant).filter(move |(key, _)| person.is_side_of(key))
+}
+
+/// Removes all of the person's rows, or none. Returns the files that they referred to.
+pub(super) fn remove_holdings(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    person: &Person,
+) -> Result<Vec<FileHash>, Refusal> {
+    let before = state.clone();
+    let holdings = before.holdings(person);
+    if let Err(refusal) = state.change_all(step, holdings.changes(&person.tenant_name).iter()) {
+        *state = before.clone();
+        step.effects.clear();
+        return Err(refusal);
+    }
+    // The erasure has one audit record, which names nothing that it removed.
+    step.effects.retain(|effect| !matches!(effect, Publication::Audit(_)));
+    state.drop_sms_of(step, person.tenant, &|number| person.is_in(number));
+    for (key, _) in conversations_with(&before.chat, person) {
+        state.chat.close_conversation(person.tenant, key);
+    }
+    Ok(files_of(&before.speech, person.tenant, &holdings))
 }
 
 fn files_of(speech: &Speech, tenant: TenantId, holdings: &Holdings<'_>) -> Vec<FileHash> {

@@ -87,26 +87,10 @@ impl State {
         while let Some((tenant, _, _)) = self.queues.waiting.range(from..).next().map(|(row, _)| row.clone())
         {
             for (_, queue) in self.queues.queues_with_callers(tenant) {
-                self.time_out_callers(step, tenant, &queue);
+                time_out_callers(self, step, tenant, &queue);
             }
             self.distribute_calls(step, tenant);
             from = (TenantId(tenant.0.saturating_add(1)), String::new(), 0);
-        }
-    }
-
-    /// Times out the callers that have reached `longest_wait`, or all callers if the queue was deleted.
-    fn time_out_callers(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, queue: &str) {
-        let longest_ms = self.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
-        // A caller who was called back is ahead of callers that have waited longer, so check them all.
-        let is_late = |queued: &Queued| step.now.since_ms(queued.since) >= longest_ms;
-        let callers =
-            self.queues.callers_of(tenant, queue, None).filter_map(|call| self.calls.active().get(call));
-        let late = callers.filter(|call| call.queued.as_ref().is_some_and(is_late));
-        for mut call in late.cloned().collect::<Vec<Call>>() {
-            if let Some(queued) = call.queued.take() {
-                call.queued = Some(self.queues.turn_away(step, &call, queued, "timeout"));
-                self.put_call(call);
-            }
         }
     }
 
@@ -114,7 +98,7 @@ impl State {
     pub(crate) fn distribute_calls(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         self.place_callbacks(step, tenant);
         for (_, name) in self.queues.queues_with_callers(tenant) {
-            while let Some((mut call, to, ring_ms)) = self.next_offer(tenant, &name)
+            while let Some((mut call, to, ring_ms)) = next_offer(self, tenant, &name)
                 && let Some(queued) = &mut call.queued
             {
                 for agent in &to {
@@ -132,24 +116,6 @@ impl State {
                 self.put_call(call);
             }
         }
-    }
-
-    /// The next caller, the agents to ring, and the ring time. A caller is passed over while no idle agent has the
-    /// required skill.
-    fn next_offer(&self, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
-        let queue = self.find::<Queue>(tenant, name)?;
-        let idle: Vec<&QueueAgent> = self.idle_agents(tenant, queue).collect();
-        if idle.is_empty() {
-            return None;
-        }
-        let callers = self.queues.callers_of(tenant, name, None).take(SKILL_SEARCH_MAX);
-        callers.filter_map(|call| self.calls.active().get(call)).find_map(|call| {
-            let step_state = call.queue_step()?;
-            let skilled =
-                idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
-            let to = self.queues.select_agents(tenant, queue, skilled.collect());
-            (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
-        })
     }
 
     /// The queue's agents that can take a call.
@@ -482,6 +448,40 @@ impl Common {
         let own = Reference { kind: Kind::Extension, key: number.to_owned() };
         self.referring_to(tenant, &own).any(|by| by.kind == Kind::Queue)
     }
+}
+
+/// Times out the callers that have reached `longest_wait`, or all callers if the queue was deleted.
+fn time_out_callers(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId, queue: &str) {
+    let longest_ms = state.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
+    // A caller who was called back is ahead of callers that have waited longer, so check them all.
+    let is_late = |queued: &Queued| step.now.since_ms(queued.since) >= longest_ms;
+    let callers =
+        state.queues.callers_of(tenant, queue, None).filter_map(|call| state.calls.active().get(call));
+    let late = callers.filter(|call| call.queued.as_ref().is_some_and(is_late));
+    for mut call in late.cloned().collect::<Vec<Call>>() {
+        if let Some(queued) = call.queued.take() {
+            call.queued = Some(state.queues.turn_away(step, &call, queued, "timeout"));
+            state.put_call(call);
+        }
+    }
+}
+
+/// The next caller, the agents to ring, and the ring time. A caller is passed over while no idle agent has the
+/// required skill.
+fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
+    let queue = state.find::<Queue>(tenant, name)?;
+    let idle: Vec<&QueueAgent> = state.idle_agents(tenant, queue).collect();
+    if idle.is_empty() {
+        return None;
+    }
+    let callers = state.queues.callers_of(tenant, name, None).take(SKILL_SEARCH_MAX);
+    callers.filter_map(|call| state.calls.active().get(call)).find_map(|call| {
+        let step_state = call.queue_step()?;
+        let skilled =
+            idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
+        let to = state.queues.select_agents(tenant, queue, skilled.collect());
+        (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
+    })
 }
 
 #[cfg(test)]

@@ -2,6 +2,9 @@
 
 use tandem_encoding::Record;
 
+use super::expiry::expire_sms;
+use super::inbound::receive_sms;
+use super::progress::{report_sms, take_receipt};
 use super::{InboundSms, Progress, Receipt};
 use crate::IntegrationAction;
 use crate::apply::ApplyStep;
@@ -96,10 +99,10 @@ impl State {
             SmsAction::Send(NewSms { tenant, did, remote, text, extension }) => {
                 return self.send_sms(step, *tenant, extension, did, remote, text).map(Reply::SmsQueued);
             }
-            SmsAction::Report { id, claim, progress } => self.report_sms(step, *id, *claim, progress)?,
-            SmsAction::Receipt(receipt) => self.take_receipt(step, receipt),
-            SmsAction::Receive(inbound) => self.receive_sms(step, inbound)?,
-            SmsAction::Expire => self.expire_sms(step),
+            SmsAction::Report { id, claim, progress } => report_sms(self, step, *id, *claim, progress)?,
+            SmsAction::Receipt(receipt) => take_receipt(self, step, receipt),
+            SmsAction::Receive(inbound) => receive_sms(self, step, inbound)?,
+            SmsAction::Expire => expire_sms(self, step),
         }
         Ok(Reply::Done)
     }

@@ -1,6 +1,7 @@
 //! Drops the SMS of an erased person that are still under way.
 
 use super::Stage;
+use super::progress::fail_sms;
 use crate::apply::ApplyStep;
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -18,7 +19,7 @@ impl State {
                 continue;
             }
             match sms.stage {
-                Stage::Queued => self.fail_sms(step, *id, sms, "the message was erased"),
+                Stage::Queued => fail_sms(self, step, *id, sms, "the message was erased"),
                 Stage::Sending | Stage::Sent | Stage::Unknown => self.sms.take(*id),
             }
         }

@@ -2,6 +2,8 @@
 
 use imbl::OrdMap;
 
+use super::inbound::flush_fragments;
+use super::progress::fail_sms;
 use super::{FragmentKey, SmsGateway, Stage};
 use crate::apply::ApplyStep;
 use crate::bounds::DAY_MS;
@@ -18,34 +20,6 @@ const SEEN_MS: u64 = 3_600_000;
 const EARLY_RECEIPT_MS: u64 = 600_000;
 /// The rows of each table that one command ends.
 const BATCH_MAX: usize = 1_000;
-
-impl State {
-    pub(super) fn expire_sms(&mut self, step: &mut ApplyStep<'_>) {
-        for id in self.sms.expired_messages(&self.common).take(BATCH_MAX).collect::<Vec<_>>() {
-            self.expire_message(step, id);
-        }
-        for key in self.sms.expired_fragments(&self.common).take(BATCH_MAX).cloned().collect::<Vec<_>>() {
-            // The parts are dropped if the tenant has no room for another conversation.
-            let _ = self.flush_fragments(step, &key);
-        }
-        forget_old(&mut self.sms.seen, step.now, SEEN_MS);
-        forget_old(&mut self.sms.early_receipts, step.now, EARLY_RECEIPT_MS);
-    }
-
-    /// A message without a receipt keeps its last state.
-    fn expire_message(&mut self, step: &mut ApplyStep<'_>, id: MessageId) {
-        let Some(sms) = self.sms.outbound_sms(id) else { return };
-        match sms.stage {
-            Stage::Queued if has_sms_gateway(&self.common, &sms.gateway) => {
-                self.fail_sms(step, id, &sms, "the gateway did not accept the message within 4 hours");
-            }
-            Stage::Queued => self.fail_sms(step, id, &sms, "the gateway was removed"),
-            Stage::Sending => self.sms.lose_sms(&self.chat, step, id, sms, "the gateway's response was lost"),
-            Stage::Sent | Stage::Unknown => {}
-        }
-        self.sms.take(id);
-    }
-}
 
 impl Sms {
     /// Whether [`SmsAction::Expire`](super::SmsAction::Expire) would change something. Scans the SMS tables.
@@ -73,6 +47,32 @@ impl Sms {
 
 fn has_sms_gateway(common: &Common, name: &str) -> bool {
     common.find::<SmsGateway>(TenantId::PROVIDER, name).is_some()
+}
+
+pub(super) fn expire_sms(state: &mut State, step: &mut ApplyStep<'_>) {
+    for id in state.sms.expired_messages(&state.common).take(BATCH_MAX).collect::<Vec<_>>() {
+        expire_message(state, step, id);
+    }
+    for key in state.sms.expired_fragments(&state.common).take(BATCH_MAX).cloned().collect::<Vec<_>>() {
+        // The parts are dropped if the tenant has no room for another conversation.
+        let _ = flush_fragments(state, step, &key);
+    }
+    forget_old(&mut state.sms.seen, step.now, SEEN_MS);
+    forget_old(&mut state.sms.early_receipts, step.now, EARLY_RECEIPT_MS);
+}
+
+/// A message without a receipt keeps its last state.
+fn expire_message(state: &mut State, step: &mut ApplyStep<'_>, id: MessageId) {
+    let Some(sms) = state.sms.outbound_sms(id) else { return };
+    match sms.stage {
+        Stage::Queued if has_sms_gateway(&state.common, &sms.gateway) => {
+            fail_sms(state, step, id, &sms, "the gateway did not accept the message within 4 hours");
+        }
+        Stage::Queued => fail_sms(state, step, id, &sms, "the gateway was removed"),
+        Stage::Sending => state.sms.lose_sms(&state.chat, step, id, sms, "the gateway's response was lost"),
+        Stage::Sent | Stage::Unknown => {}
+    }
+    state.sms.take(id);
 }
 
 fn forget_old<T: Clone>(

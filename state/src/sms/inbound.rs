@@ -64,92 +64,6 @@ pub struct Concatenation {
     pub number: u8,
 }
 
-impl State {
-    pub(super) fn receive_sms(&mut self, step: &mut ApplyStep<'_>, sms: &InboundSms) -> Result<(), Refusal> {
-        check_non_blank_len("from", &sms.remote, PARTY_NUMBER_MAX)?;
-        check_len("fingerprint", &sms.fingerprint, 128)?;
-        let tenant = sms_recipient(&self.common, &self.commerce, &sms.did)
-            .ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
-        if self.sms.is_repeated(sms, step.now) {
-            return Ok(());
-        }
-        // 3GPP TS 23.040 has the receiver ignore a header with impossible numbers.
-        match sms.concatenation.filter(|part| part.total > 1 && (1..=part.total).contains(&part.number)) {
-            Some(part) => self.add_fragment(step, tenant, sms, part),
-            None => {
-                let text = String::from_utf16_lossy(&sms.text);
-                let parts = Segments::of(truncate(&text, TEXT_BYTES_MAX)).count().max(1);
-                self.post_inbound_sms(step, tenant, (&sms.did, &sms.remote), &text, parts)
-            }
-        }
-    }
-
-    fn add_fragment(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        sms: &InboundSms,
-        Concatenation { reference, total, number }: Concatenation,
-    ) -> Result<(), Refusal> {
-        if sms.text.len() > PART_UNITS_MAX {
-            return Err(invalid("text", "is too long for a part"));
-        }
-        let key = FragmentKey { did: sms.did.clone(), remote: sms.remote.clone(), reference, total };
-        let known = self.sms.fragments.get(&key);
-        // Another text in the same place means that the sender has reused the reference.
-        if known.and_then(|known| known.parts.get(&number)).is_some_and(|text| *text != sms.text) {
-            self.flush_fragments(step, &key)?;
-        }
-        self.sms.check_room_for(&key)?;
-        let new = || Fragments { tenant, since: step.now, parts: BTreeMap::new() };
-        let fragments = self.sms.fragments.entry(key.clone()).or_insert_with(new);
-        fragments.parts.insert(number, sms.text.clone());
-        if fragments.parts.len() == usize::from(total) { self.flush_fragments(step, &key) } else { Ok(()) }
-    }
-
-    /// Delivers the parts that have arrived, unless the DID has changed hands.
-    pub(super) fn flush_fragments(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        key: &FragmentKey,
-    ) -> Result<(), Refusal> {
-        let fragments = self.sms.fragments.remove(key);
-        let Some(fragments) =
-            fragments.filter(|one| sms_recipient(&self.common, &self.commerce, &key.did) == Some(one.tenant))
-        else {
-            return Ok(());
-        };
-        let part =
-            |number| fragments.parts.get(&number).cloned().unwrap_or_else(|| GAP.encode_utf16().collect());
-        let text = String::from_utf16_lossy(&(1..=key.total).flat_map(part).collect::<Vec<u16>>());
-        self.post_inbound_sms(step, fragments.tenant, (&key.did, &key.remote), &text, key.total.into())
-    }
-
-    pub(super) fn post_inbound_sms(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        (did, remote): (&str, &str),
-        text: &str,
-        parts: u32,
-    ) -> Result<(), Refusal> {
-        let (conversation, text) = (&ConversationKey::sms(did, remote), truncate(text, TEXT_BYTES_MAX));
-        let details = SmsDetails { parts, state: DeliveryState::Received, ..SmsDetails::default() };
-        let sms = Some(details.clone());
-        let id = self.chat.post_chat(
-            &mut self.common,
-            &self.archive,
-            &self.registrations,
-            step,
-            NewMessage { tenant, conversation, from: "", text, sms, original: None },
-        )?;
-        let event =
-            SmsEvent { id, did: did.to_owned(), remote: remote.to_owned(), text: text.to_owned(), details };
-        step.event(Some(tenant), EventKind::Sms(Box::new(event)));
-        Ok(())
-    }
-}
-
 impl Sms {
     /// Notes an arrival, and tells whether it repeats an earlier one. Within one SMPP session, equal PDUs are separate
     /// messages: a person can write "yes" twice. In the next session, the SMSC repeats one whose response was lost.
@@ -181,4 +95,91 @@ impl Sms {
 pub(super) fn sms_recipient(common: &Common, commerce: &Commerce, did: &str) -> Option<TenantId> {
     let (tenant, number) = common.find_did(did)?;
     (number.sms.is_some() && commerce.customer(tenant).standing() < Standing::Suspended).then_some(tenant)
+}
+
+pub(super) fn receive_sms(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    sms: &InboundSms,
+) -> Result<(), Refusal> {
+    check_non_blank_len("from", &sms.remote, PARTY_NUMBER_MAX)?;
+    check_len("fingerprint", &sms.fingerprint, 128)?;
+    let tenant = sms_recipient(&state.common, &state.commerce, &sms.did)
+        .ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
+    if state.sms.is_repeated(sms, step.now) {
+        return Ok(());
+    }
+    // 3GPP TS 23.040 has the receiver ignore a header with impossible numbers.
+    match sms.concatenation.filter(|part| part.total > 1 && (1..=part.total).contains(&part.number)) {
+        Some(part) => add_fragment(state, step, tenant, sms, part),
+        None => {
+            let text = String::from_utf16_lossy(&sms.text);
+            let parts = Segments::of(truncate(&text, TEXT_BYTES_MAX)).count().max(1);
+            post_inbound_sms(state, step, tenant, (&sms.did, &sms.remote), &text, parts)
+        }
+    }
+}
+
+fn add_fragment(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    sms: &InboundSms,
+    Concatenation { reference, total, number }: Concatenation,
+) -> Result<(), Refusal> {
+    if sms.text.len() > PART_UNITS_MAX {
+        return Err(invalid("text", "is too long for a part"));
+    }
+    let key = FragmentKey { did: sms.did.clone(), remote: sms.remote.clone(), reference, total };
+    let known = state.sms.fragments.get(&key);
+    // Another text in the same place means that the sender has reused the reference.
+    if known.and_then(|known| known.parts.get(&number)).is_some_and(|text| *text != sms.text) {
+        flush_fragments(state, step, &key)?;
+    }
+    state.sms.check_room_for(&key)?;
+    let new = || Fragments { tenant, since: step.now, parts: BTreeMap::new() };
+    let fragments = state.sms.fragments.entry(key.clone()).or_insert_with(new);
+    fragments.parts.insert(number, sms.text.clone());
+    if fragments.parts.len() == usize::from(total) { flush_fragments(state, step, &key) } else { Ok(()) }
+}
+
+/// Delivers the parts that have arrived, unless the DID has changed hands.
+pub(super) fn flush_fragments(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    key: &FragmentKey,
+) -> Result<(), Refusal> {
+    let fragments = state.sms.fragments.remove(key);
+    let Some(fragments) =
+        fragments.filter(|one| sms_recipient(&state.common, &state.commerce, &key.did) == Some(one.tenant))
+    else {
+        return Ok(());
+    };
+    let part = |number| fragments.parts.get(&number).cloned().unwrap_or_else(|| GAP.encode_utf16().collect());
+    let text = String::from_utf16_lossy(&(1..=key.total).flat_map(part).collect::<Vec<u16>>());
+    post_inbound_sms(state, step, fragments.tenant, (&key.did, &key.remote), &text, key.total.into())
+}
+
+pub(super) fn post_inbound_sms(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    (did, remote): (&str, &str),
+    text: &str,
+    parts: u32,
+) -> Result<(), Refusal> {
+    let (conversation, text) = (&ConversationKey::sms(did, remote), truncate(text, TEXT_BYTES_MAX));
+    let details = SmsDetails { parts, state: DeliveryState::Received, ..SmsDetails::default() };
+    let sms = Some(details.clone());
+    let id = state.chat.post_chat(
+        &mut state.common,
+        &state.archive,
+        &state.registrations,
+        step,
+        NewMessage { tenant, conversation, from: "", text, sms, original: None },
+    )?;
+    let event =
+        SmsEvent { id, did: did.to_owned(), remote: remote.to_owned(), text: text.to_owned(), details };
+    step.event(Some(tenant), EventKind::Sms(Box::new(event)));
+    Ok(())
 }

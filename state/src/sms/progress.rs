@@ -64,126 +64,6 @@ pub enum ReceiptResult {
     Failed(#[n(1)] String),
 }
 
-impl State {
-    pub(super) fn report_sms(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: MessageId,
-        claim: u64,
-        progress: &Progress,
-    ) -> Result<(), Refusal> {
-        let is_allowed = |sms: &OutboundSms| match progress {
-            Progress::Claimed => sms.stage == Stage::Queued,
-            Progress::Lost(_) => sms.claim == claim && sms.stage == Stage::Sending,
-            // A former leader can still learn the outcome after its successor has given the message up.
-            _ => sms.claim == claim && matches!(sms.stage, Stage::Sending | Stage::Unknown),
-        };
-        let sms = self.sms.outbound_sms(id).filter(is_allowed);
-        let sms = sms.ok_or_else(|| Refusal::Conflict("the SMS is not in the expected state".to_owned()))?;
-        match progress {
-            Progress::Claimed => self.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms }),
-            Progress::Accepted { reference, is_last } => {
-                self.accept_submission(step, id, sms, reference, *is_last)
-            }
-            Progress::Deferred => {
-                if sms.stage == Stage::Unknown {
-                    publish_sms(&self.chat, step, id, &sms, sms.details(DeliveryState::Queued, ""));
-                }
-                self.sms.put(id, OutboundSms { stage: Stage::Queued, ..sms });
-            }
-            Progress::Refused(why) => self.fail_sms(step, id, &sms, why),
-            Progress::Lost(why) => self.sms.lose_sms(&self.chat, step, id, sms, why),
-        }
-        Ok(())
-    }
-
-    fn accept_submission(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: MessageId,
-        mut sms: OutboundSms,
-        reference: &str,
-        is_last: bool,
-    ) {
-        let reference = truncate(reference, REFERENCE_BYTES_MAX);
-        sms.accepted.push(Submission { reference: reference.to_owned(), is_delivered: false });
-        let is_sent = is_last || sms.accepted.len() >= sms.parts as usize;
-        if is_sent {
-            (sms.stage, sms.text) = (Stage::Sent, String::new());
-            publish_sms(&self.chat, step, id, &sms, sms.details(DeliveryState::Sent, ""));
-        }
-        let tables = &mut self.sms;
-        let early = tables.early_receipts.remove(&(sms.gateway.clone(), reference.to_owned()));
-        tables.put(id, sms);
-        if let Some((_, result)) = early {
-            self.settle_submission(step, id, reference, &result);
-        }
-        // A full table keeps no further message for its receipts.
-        if is_sent && self.sms.outbound.len() > ROWS_MAX {
-            self.sms.take(id);
-        }
-    }
-
-    pub(super) fn take_receipt(&mut self, step: &mut ApplyStep<'_>, receipt: &Receipt) {
-        let (gateway, reference) = (&receipt.gateway, truncate(&receipt.reference, REFERENCE_BYTES_MAX));
-        if let Some((id, remote)) = &receipt.message
-            && let Some(sms) = self.sms.outbound_sms(*id)
-            && matches!(sms.stage, Stage::Sending | Stage::Unknown)
-            && (&sms.gateway, &sms.remote) == (gateway, remote)
-        {
-            self.accept_submission(step, *id, sms, reference, true);
-        }
-        let tables = &mut self.sms;
-        let next = tables.references.range((gateway.clone(), reference.to_owned(), FIRST_ID)..).next();
-        let known = next.filter(|((of, known, _), ())| of == gateway && known == reference);
-        match known.map(|((.., id), ())| *id) {
-            Some(id) => self.settle_submission(step, id, reference, &receipt.result),
-            None if receipt.result == ReceiptResult::Pending || tables.early_receipts.len() >= ROWS_MAX => {}
-            None => {
-                let result = match &receipt.result {
-                    ReceiptResult::Failed(why) => {
-                        ReceiptResult::Failed(truncate(why, ERROR_BYTES_MAX).to_owned())
-                    }
-                    other => other.clone(),
-                };
-                tables.early_receipts.insert((gateway.clone(), reference.to_owned()), (step.now, result));
-            }
-        }
-    }
-
-    /// A message is delivered when all its parts are, and fails with any of them.
-    fn settle_submission(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        id: MessageId,
-        reference: &str,
-        result: &ReceiptResult,
-    ) {
-        let Some(mut sms) = self.sms.outbound_sms(id) else { return };
-        match result {
-            ReceiptResult::Pending => {}
-            ReceiptResult::Failed(why) => self.fail_sms(step, id, &sms, why),
-            ReceiptResult::Delivered => {
-                let same = sms.accepted.iter_mut().filter(|one| one.reference == reference);
-                same.for_each(|one| one.is_delivered = true);
-                if sms.stage == Stage::Sent && sms.accepted.iter().all(|one| one.is_delivered) {
-                    self.sms.take(id);
-                    publish_sms(&self.chat, step, id, &sms, sms.details(DeliveryState::Delivered, ""));
-                } else {
-                    self.sms.put(id, sms);
-                }
-            }
-        }
-    }
-
-    pub(super) fn fail_sms(&mut self, step: &mut ApplyStep<'_>, id: MessageId, sms: &OutboundSms, why: &str) {
-        self.sms.take(id);
-        let bookings = refund_sms(&self.common, &mut self.billing, step, id, sms);
-        let details = sms.details(DeliveryState::Failed, truncate(why, ERROR_BYTES_MAX));
-        publish_sms(&self.chat, step, id, sms, SmsDetails { bookings, ..details });
-    }
-}
-
 impl Sms {
     pub(super) fn outbound_sms(&self, id: MessageId) -> Option<OutboundSms> {
         self.outbound.get(&id).map(|sms| OutboundSms::clone(sms))
@@ -206,6 +86,130 @@ impl Sms {
         );
         self.put(id, OutboundSms { stage: Stage::Unknown, ..sms });
     }
+}
+
+pub(super) fn report_sms(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    id: MessageId,
+    claim: u64,
+    progress: &Progress,
+) -> Result<(), Refusal> {
+    let is_allowed = |sms: &OutboundSms| match progress {
+        Progress::Claimed => sms.stage == Stage::Queued,
+        Progress::Lost(_) => sms.claim == claim && sms.stage == Stage::Sending,
+        // A former leader can still learn the outcome after its successor has given the message up.
+        _ => sms.claim == claim && matches!(sms.stage, Stage::Sending | Stage::Unknown),
+    };
+    let sms = state.sms.outbound_sms(id).filter(is_allowed);
+    let sms = sms.ok_or_else(|| Refusal::Conflict("the SMS is not in the expected state".to_owned()))?;
+    match progress {
+        Progress::Claimed => state.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms }),
+        Progress::Accepted { reference, is_last } => {
+            accept_submission(state, step, id, sms, reference, *is_last)
+        }
+        Progress::Deferred => {
+            if sms.stage == Stage::Unknown {
+                publish_sms(&state.chat, step, id, &sms, sms.details(DeliveryState::Queued, ""));
+            }
+            state.sms.put(id, OutboundSms { stage: Stage::Queued, ..sms });
+        }
+        Progress::Refused(why) => fail_sms(state, step, id, &sms, why),
+        Progress::Lost(why) => state.sms.lose_sms(&state.chat, step, id, sms, why),
+    }
+    Ok(())
+}
+
+fn accept_submission(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    id: MessageId,
+    mut sms: OutboundSms,
+    reference: &str,
+    is_last: bool,
+) {
+    let reference = truncate(reference, REFERENCE_BYTES_MAX);
+    sms.accepted.push(Submission { reference: reference.to_owned(), is_delivered: false });
+    let is_sent = is_last || sms.accepted.len() >= sms.parts as usize;
+    if is_sent {
+        (sms.stage, sms.text) = (Stage::Sent, String::new());
+        publish_sms(&state.chat, step, id, &sms, sms.details(DeliveryState::Sent, ""));
+    }
+    let tables = &mut state.sms;
+    let early = tables.early_receipts.remove(&(sms.gateway.clone(), reference.to_owned()));
+    tables.put(id, sms);
+    if let Some((_, result)) = early {
+        settle_submission(state, step, id, reference, &result);
+    }
+    // A full table keeps no further message for its receipts.
+    if is_sent && state.sms.outbound.len() > ROWS_MAX {
+        state.sms.take(id);
+    }
+}
+
+pub(super) fn take_receipt(state: &mut State, step: &mut ApplyStep<'_>, receipt: &Receipt) {
+    let (gateway, reference) = (&receipt.gateway, truncate(&receipt.reference, REFERENCE_BYTES_MAX));
+    if let Some((id, remote)) = &receipt.message
+        && let Some(sms) = state.sms.outbound_sms(*id)
+        && matches!(sms.stage, Stage::Sending | Stage::Unknown)
+        && (&sms.gateway, &sms.remote) == (gateway, remote)
+    {
+        accept_submission(state, step, *id, sms, reference, true);
+    }
+    let tables = &mut state.sms;
+    let next = tables.references.range((gateway.clone(), reference.to_owned(), FIRST_ID)..).next();
+    let known = next.filter(|((of, known, _), ())| of == gateway && known == reference);
+    match known.map(|((.., id), ())| *id) {
+        Some(id) => settle_submission(state, step, id, reference, &receipt.result),
+        None if receipt.result == ReceiptResult::Pending || tables.early_receipts.len() >= ROWS_MAX => {}
+        None => {
+            let result = match &receipt.result {
+                ReceiptResult::Failed(why) => {
+                    ReceiptResult::Failed(truncate(why, ERROR_BYTES_MAX).to_owned())
+                }
+                other => other.clone(),
+            };
+            tables.early_receipts.insert((gateway.clone(), reference.to_owned()), (step.now, result));
+        }
+    }
+}
+
+/// A message is delivered when all its parts are, and fails with any of them.
+fn settle_submission(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    id: MessageId,
+    reference: &str,
+    result: &ReceiptResult,
+) {
+    let Some(mut sms) = state.sms.outbound_sms(id) else { return };
+    match result {
+        ReceiptResult::Pending => {}
+        ReceiptResult::Failed(why) => fail_sms(state, step, id, &sms, why),
+        ReceiptResult::Delivered => {
+            let same = sms.accepted.iter_mut().filter(|one| one.reference == reference);
+            same.for_each(|one| one.is_delivered = true);
+            if sms.stage == Stage::Sent && sms.accepted.iter().all(|one| one.is_delivered) {
+                state.sms.take(id);
+                publish_sms(&state.chat, step, id, &sms, sms.details(DeliveryState::Delivered, ""));
+            } else {
+                state.sms.put(id, sms);
+            }
+        }
+    }
+}
+
+pub(super) fn fail_sms(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    id: MessageId,
+    sms: &OutboundSms,
+    why: &str,
+) {
+    state.sms.take(id);
+    let bookings = refund_sms(&state.common, &mut state.billing, step, id, sms);
+    let details = sms.details(DeliveryState::Failed, truncate(why, ERROR_BYTES_MAX));
+    publish_sms(&state.chat, step, id, sms, SmsDetails { bookings, ..details });
 }
 
 /// Archives and announces a new state. The tenant's event does not show its reseller's price.

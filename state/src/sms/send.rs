@@ -1,7 +1,7 @@
 //! Accepts an outbound message: checks its sender, limits and price, and queues it or delivers it within the cluster.
 
 use super::gateway::sms_gateway_for;
-use super::inbound::sms_recipient;
+use super::inbound::{post_inbound_sms, sms_recipient};
 use super::price::{charge_sms, sms_charges};
 use super::segments::Segments;
 use super::{
@@ -54,59 +54,9 @@ impl State {
             self.sms.count_sms_parts(&self.common, &self.commerce, &sms)?;
         }
         match recipient {
-            Some(_) => self.deliver_sms_here(step, &sms),
-            None => self.queue_sms(step, sms),
+            Some(_) => deliver_sms_here(self, step, &sms),
+            None => queue_sms(self, step, sms),
         }
-    }
-
-    fn deliver_sms_here(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        sms: &OutboundSms,
-    ) -> Result<MessageId, Refusal> {
-        let recipient = sms_recipient(&self.common, &self.commerce, &sms.remote)
-            .ok_or_else(|| invalid("to", "cannot receive SMS"))?;
-        let id = self.record_sms(step, sms, DeliveryState::Delivered)?;
-        let posted = self.post_inbound_sms(step, recipient, (&sms.remote, &sms.did), &sms.text, sms.parts);
-        posted.map(|()| id).map_err(|_| invalid("to", "cannot receive SMS at present"))
-    }
-
-    fn queue_sms(&mut self, step: &mut ApplyStep<'_>, mut sms: OutboundSms) -> Result<MessageId, Refusal> {
-        let gateway = sms_gateway_for(&self.common, &self.numbers, &sms.did, &sms.remote);
-        let unreachable = || invalid("to", "is reached by no SMS gateway from this DID; ask your provider");
-        sms.gateway = gateway.ok_or_else(unreachable)?.name.clone();
-        let tables = &self.sms;
-        let own = tables.queued(&sms.gateway, sms.tenant).take_while(|(tenant, _)| *tenant == sms.tenant);
-        if own.count() >= QUEUED_PER_TENANT_MAX as usize || tables.queue.len() >= ROWS_MAX {
-            return Err(Refusal::LimitReached {
-                name: "queued SMS".to_owned(),
-                limit: QUEUED_PER_TENANT_MAX,
-            });
-        }
-        let id = self.record_sms(step, &sms, DeliveryState::Queued)?;
-        self.sms.put(id, sms);
-        Ok(id)
-    }
-
-    /// Archives, charges and announces a new outbound message.
-    fn record_sms(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        sms: &OutboundSms,
-        delivery: DeliveryState,
-    ) -> Result<MessageId, Refusal> {
-        let message = NewMessage {
-            tenant: sms.tenant,
-            conversation: &ConversationKey::sms(&sms.did, &sms.remote),
-            from: &sms.extension,
-            text: &sms.text,
-            sms: Some(SmsDetails { bookings: sms.charges.clone(), ..sms.details(delivery, "") }),
-            original: None,
-        };
-        let id = self.chat.post_chat(&mut self.common, &self.archive, &self.registrations, step, message)?;
-        charge_sms(&self.common, &mut self.billing, step, id, sms);
-        sms.announce(step, id, sms.details(delivery, ""));
-        Ok(id)
     }
 }
 
@@ -193,6 +143,57 @@ fn check_sms_destination(
         return Err(invalid("to", "is abroad, and a new account can send only within its country"));
     }
     Ok(())
+}
+
+fn deliver_sms_here(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    sms: &OutboundSms,
+) -> Result<MessageId, Refusal> {
+    let recipient = sms_recipient(&state.common, &state.commerce, &sms.remote)
+        .ok_or_else(|| invalid("to", "cannot receive SMS"))?;
+    let id = record_sms(state, step, sms, DeliveryState::Delivered)?;
+    let posted = post_inbound_sms(state, step, recipient, (&sms.remote, &sms.did), &sms.text, sms.parts);
+    posted.map(|()| id).map_err(|_| invalid("to", "cannot receive SMS at present"))
+}
+
+fn queue_sms(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    mut sms: OutboundSms,
+) -> Result<MessageId, Refusal> {
+    let gateway = sms_gateway_for(&state.common, &state.numbers, &sms.did, &sms.remote);
+    let unreachable = || invalid("to", "is reached by no SMS gateway from this DID; ask your provider");
+    sms.gateway = gateway.ok_or_else(unreachable)?.name.clone();
+    let tables = &state.sms;
+    let own = tables.queued(&sms.gateway, sms.tenant).take_while(|(tenant, _)| *tenant == sms.tenant);
+    if own.count() >= QUEUED_PER_TENANT_MAX as usize || tables.queue.len() >= ROWS_MAX {
+        return Err(Refusal::LimitReached { name: "queued SMS".to_owned(), limit: QUEUED_PER_TENANT_MAX });
+    }
+    let id = record_sms(state, step, &sms, DeliveryState::Queued)?;
+    state.sms.put(id, sms);
+    Ok(id)
+}
+
+/// Archives, charges and announces a new outbound message.
+fn record_sms(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    sms: &OutboundSms,
+    delivery: DeliveryState,
+) -> Result<MessageId, Refusal> {
+    let message = NewMessage {
+        tenant: sms.tenant,
+        conversation: &ConversationKey::sms(&sms.did, &sms.remote),
+        from: &sms.extension,
+        text: &sms.text,
+        sms: Some(SmsDetails { bookings: sms.charges.clone(), ..sms.details(delivery, "") }),
+        original: None,
+    };
+    let id = state.chat.post_chat(&mut state.common, &state.archive, &state.registrations, step, message)?;
+    charge_sms(&state.common, &mut state.billing, step, id, sms);
+    sms.announce(step, id, sms.details(delivery, ""));
+    Ok(id)
 }
 
 impl OutboundSms {

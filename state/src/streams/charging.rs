@@ -4,6 +4,7 @@
 
 use std::ops::RangeInclusive;
 
+use super::lifecycle::refuse_stream;
 use super::{STREAMS_MAX, StreamKey};
 use crate::apply::ApplyStep;
 use crate::billing::money::{Money, Tariff};
@@ -49,61 +50,6 @@ impl StreamKey {
 }
 
 impl State {
-    /// Adds the stream's attempt with its first reservation.
-    pub(super) fn begin_stream_charge(&mut self, key: StreamKey, now: ClusterTime) -> Result<(), Refusal> {
-        let tenant = self.calls.active().get(&key.call).ok_or(Refusal::NoCall)?.tenant;
-        let Some((charge, stream)) = stream_charge(&self.common, tenant).zip(self.streams.active.get(&key))
-        else {
-            return Ok(());
-        };
-        let to = Party { number: STREAM_NUMBER.to_owned(), name: stream.settings.host().to_owned() };
-        let attempt = Attempt {
-            number: key.attempt(),
-            to: truncate_party(&to),
-            start: now,
-            answer: Some(now),
-            end: None,
-            quality: None,
-            trunk: String::new(),
-            by: None,
-            charge: Some(charge),
-            carriers: Vec::new(),
-        };
-        self.reserve_for_stream(key, &attempt)
-    }
-
-    /// Stores the attempt with as long a further reservation as the funds cover.
-    fn reserve_for_stream(&mut self, key: StreamKey, attempt: &Attempt) -> Result<(), Refusal> {
-        let former = self.calls.active().get(&key.call).ok_or(Refusal::NoCall)?;
-        let extended = |seconds: u32| {
-            let (mut call, mut attempt) = (former.clone(), attempt.clone());
-            attempt
-                .charge
-                .iter_mut()
-                .for_each(|charge| charge.paid_s = charge.paid_s.saturating_add(seconds));
-            call.attempts.insert(attempt.number, attempt);
-            self.billing.check_credit(&self.common, &self.commerce, former, &mut call).map(|()| call)
-        };
-        let mut result: Result<Call, Refusal> = Err(Refusal::NoCredit);
-        for seconds in INTERVALS_S {
-            result = result.or_else(|_| extended(seconds));
-        }
-        self.put_call(result?);
-        Ok(())
-    }
-
-    /// Ends the stream's attempt. A stream that never connected costs nothing, and has no CDR.
-    pub(super) fn end_stream_charge(&mut self, key: StreamKey, was_connected: bool, now: ClusterTime) {
-        let charged =
-            self.calls.active().get(&key.call).filter(|call| call.attempts.contains_key(&key.attempt()));
-        let Some(mut call) = charged.cloned() else { return };
-        if let Some(attempt) = call.attempts.remove(&key.attempt()).filter(|_| was_connected) {
-            let end = Some(AttemptEnd { at: now, cause: Cause::NormalClearing });
-            call.attempts.insert(attempt.number, Attempt { end, ..attempt });
-        }
-        self.put_call(call);
-    }
-
     /// Runs on each tick: extends the reservations that end soon, and ends the streams whose paid time is over.
     pub(crate) fn extend_stream_charges(&mut self, step: &mut ApplyStep<'_>) {
         let due = |key: &StreamKey| {
@@ -115,8 +61,8 @@ impl State {
         };
         let due: Vec<_> = self.streams.active.keys().filter_map(due).collect();
         for (key, attempt, is_over) in due {
-            if let (Err(refusal), true) = (self.reserve_for_stream(key, &attempt), is_over) {
-                self.refuse_stream(step, key, &refusal);
+            if let (Err(refusal), true) = (reserve_for_stream(self, key, &attempt), is_over) {
+                refuse_stream(self, step, key, &refusal);
             }
         }
     }
@@ -157,4 +103,60 @@ fn stream_charge(common: &Common, tenant: TenantId) -> Option<Charge> {
     let has_price = |charge: &Charge| charge.tariff.per_minute > Money(0);
     let is_paid = has_price(&charge) || charge.reseller_charges().any(|level| has_price(&level.charge));
     is_paid.then_some(charge)
+}
+
+/// Adds the stream's attempt with its first reservation.
+pub(super) fn begin_stream_charge(
+    state: &mut State,
+    key: StreamKey,
+    now: ClusterTime,
+) -> Result<(), Refusal> {
+    let tenant = state.calls.active().get(&key.call).ok_or(Refusal::NoCall)?.tenant;
+    let Some((charge, stream)) = stream_charge(&state.common, tenant).zip(state.streams.active.get(&key))
+    else {
+        return Ok(());
+    };
+    let to = Party { number: STREAM_NUMBER.to_owned(), name: stream.settings.host().to_owned() };
+    let attempt = Attempt {
+        number: key.attempt(),
+        to: truncate_party(&to),
+        start: now,
+        answer: Some(now),
+        end: None,
+        quality: None,
+        trunk: String::new(),
+        by: None,
+        charge: Some(charge),
+        carriers: Vec::new(),
+    };
+    reserve_for_stream(state, key, &attempt)
+}
+
+/// Stores the attempt with as long a further reservation as the funds cover.
+fn reserve_for_stream(state: &mut State, key: StreamKey, attempt: &Attempt) -> Result<(), Refusal> {
+    let former = state.calls.active().get(&key.call).ok_or(Refusal::NoCall)?;
+    let extended = |seconds: u32| {
+        let (mut call, mut attempt) = (former.clone(), attempt.clone());
+        attempt.charge.iter_mut().for_each(|charge| charge.paid_s = charge.paid_s.saturating_add(seconds));
+        call.attempts.insert(attempt.number, attempt);
+        state.billing.check_credit(&state.common, &state.commerce, former, &mut call).map(|()| call)
+    };
+    let mut result: Result<Call, Refusal> = Err(Refusal::NoCredit);
+    for seconds in INTERVALS_S {
+        result = result.or_else(|_| extended(seconds));
+    }
+    state.put_call(result?);
+    Ok(())
+}
+
+/// Ends the stream's attempt. A stream that never connected costs nothing, and has no CDR.
+pub(super) fn end_stream_charge(state: &mut State, key: StreamKey, was_connected: bool, now: ClusterTime) {
+    let charged =
+        state.calls.active().get(&key.call).filter(|call| call.attempts.contains_key(&key.attempt()));
+    let Some(mut call) = charged.cloned() else { return };
+    if let Some(attempt) = call.attempts.remove(&key.attempt()).filter(|_| was_connected) {
+        let end = Some(AttemptEnd { at: now, cause: Cause::NormalClearing });
+        call.attempts.insert(attempt.number, Attempt { end, ..attempt });
+    }
+    state.put_call(call);
 }

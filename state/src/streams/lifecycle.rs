@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tandem_callflow::{StepState, Stream};
 
+use super::charging::{begin_stream_charge, end_stream_charge};
 use super::{
     CallStream, LISTENERS_MAX, STREAMS_MAX, StreamAction, StreamCause, StreamEnd, StreamEvent,
     StreamEventKind, StreamKey,
@@ -35,7 +36,7 @@ impl Call {
 impl State {
     pub(crate) fn stream_action(&mut self, step: &mut ApplyStep<'_>, action: &StreamAction) -> Outcome {
         match action {
-            StreamAction::Fork(call, settings) => self.fork(step, *call, settings),
+            StreamAction::Fork(call, settings) => fork(self, step, *call, settings),
             StreamAction::Stop { key, epoch, cause, error } => {
                 match epoch {
                     Some(epoch) => self.calls.owned_call(step, key.call, *epoch).map(|_| ())?,
@@ -43,7 +44,7 @@ impl State {
                         step.effects.push(Publication::Audit(format!("stop a stream of call {}", key.call)))
                     }
                 }
-                self.end_stream(step, *key, *cause, error);
+                end_stream(self, step, *key, *cause, error);
                 Ok(Reply::Done)
             }
             StreamAction::Resumed(key, epoch) => {
@@ -57,29 +58,6 @@ impl State {
         }
     }
 
-    fn fork(&mut self, step: &mut ApplyStep<'_>, id: CallId, settings: &Stream) -> Outcome {
-        let tenant = self.calls.active().get(&id).ok_or(Refusal::NoCall)?.tenant;
-        let settings = Stream { listen_only: true, ..settings.clone() };
-        settings.validate().map_err(|(field, why)| invalid(field, why))?;
-        if !settings.token.is_empty() && self.find::<StreamToken>(tenant, &settings.token).is_none() {
-            return Err(invalid("token", format!("{:?} is no stream token", excerpt(&settings.token))));
-        }
-        let steps = [(String::new(), settings.clone().into())].into();
-        if self.missing_paid_feature(tenant, &Callflow { steps, ..Callflow::default() }).is_some() {
-            return Err(Refusal::PaymentRequired("the tenant's plans do not include `stream`".into()));
-        }
-        let action = format!("stream call {id} to {}", settings.host());
-        let key = self.streams.open_stream(&self.calls, id, settings, Position::default())?;
-        step.effects.push(Publication::Audit(action));
-        if let Err(refusal) = self.start_stream(step, key) {
-            // A refusal is not rolled back, and the call's next checkpoint would start the stream.
-            self.streams.active.remove(&key);
-            step.effects.pop();
-            return Err(Refusal::PaymentRequired(credit_error(&refusal).into()));
-        }
-        Ok(Reply::Placed(key.number.into()))
-    }
-
     /// Makes a call's streams match its step and its answer. `former` is its position before the change.
     pub(crate) fn sync_streams(&mut self, step: &mut ApplyStep<'_>, id: CallId, former: Option<Position>) {
         let Some(call) = self.calls.active().get(&id) else { return };
@@ -90,78 +68,14 @@ impl State {
             open.map(|(key, one)| (key, one.settings.listen_only, one.start.is_none())).collect();
         for (key, is_fork, is_queued) in open {
             if has_moved && !is_fork {
-                self.end_stream(step, key, StreamCause::Completed, "");
+                end_stream(self, step, key, StreamCause::Completed, "");
             } else if is_queued && is_answered {
-                self.start_or_refuse(step, key);
+                start_or_refuse(self, step, key);
             }
         }
         if let Some(position) = position.filter(|_| has_moved) {
-            self.open_for_step(step, id, position);
+            open_for_step(self, step, id, position);
         }
-    }
-
-    /// A step that gets no stream fails by its own timer.
-    fn open_for_step(&mut self, step: &mut ApplyStep<'_>, id: CallId, position: Position) {
-        let Some(tenant) = self.calls.active().get(&id).map(|call| call.tenant) else { return };
-        let flow = self.find::<Callflow>(tenant, &position.0);
-        let Some(settings) = flow.and_then(|flow| flow.steps.get(&position.1)?.as_stream()).cloned() else {
-            return;
-        };
-        let counterpart = Counterpart::of::<Callflow>(tenant, &position.0);
-        match self.streams.open_stream(&self.calls, id, settings, position) {
-            Ok(key) => self.start_or_refuse(step, key),
-            Err(refusal) => {
-                self.counterparts.note_error(&self.common, &counterpart, &refusal.to_string(), step.now)
-            }
-        }
-    }
-
-    fn start_or_refuse(&mut self, step: &mut ApplyStep<'_>, key: StreamKey) {
-        if let Err(refusal) = self.start_stream(step, key) {
-            self.refuse_stream(step, key, &refusal);
-        }
-    }
-
-    /// Starts the stream if its call is answered, and otherwise announces that it waits.
-    fn start_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey) -> Result<(), Refusal> {
-        let call = self.calls.active().get(&key.call).ok_or(Refusal::NoCall)?;
-        let epoch = call.epoch;
-        if call.answer.is_none() {
-            self.streams.emit_stream_event(&self.calls, step, key, StreamEventKind::Queued);
-            return Ok(());
-        }
-        self.begin_stream_charge(key, step.now)?;
-        if let Some(stream) = self.streams.open_stream_mut(key) {
-            (stream.start, stream.epoch) = (Some(step.now), epoch);
-        }
-        self.streams.emit_stream_event(&self.calls, step, key, StreamEventKind::Started);
-        Ok(())
-    }
-
-    /// Ends a stream that the account cannot pay for, and tells its call flow why.
-    pub(super) fn refuse_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, refusal: &Refusal) {
-        let error = credit_error(refusal);
-        let tenant = self.calls.active().get(&key.call).map(|call| call.tenant);
-        if let Some((tenant, stream)) = tenant.zip(self.streams.active.get(&key).cloned()) {
-            self.counterparts.note_error(
-                &self.common,
-                &Counterpart::of::<Callflow>(tenant, &stream.flow),
-                error,
-                step.now,
-            );
-        }
-        self.end_stream(step, key, StreamCause::Refused, error);
-    }
-
-    fn end_stream(&mut self, step: &mut ApplyStep<'_>, key: StreamKey, cause: StreamCause, error: &str) {
-        let Some(stream) = self.streams.open_stream_mut(key) else { return };
-        stream.end =
-            Some(StreamEnd { at: step.now, cause, error: CounterpartError::stored(error).to_owned() });
-        let was_connected = cause != StreamCause::Unreachable || stream.resumed.is_some();
-        let epoch = stream.epoch;
-        let has_moved = self.calls.active().get(&key.call).is_some_and(|call| call.epoch != epoch);
-        self.end_stream_charge(key, was_connected || has_moved, step.now);
-        self.streams.emit_stream_event(&self.calls, step, key, StreamEventKind::Stopped(cause));
     }
 }
 
@@ -236,6 +150,92 @@ impl Common {
             None => Ok(()),
         }
     }
+}
+
+fn fork(state: &mut State, step: &mut ApplyStep<'_>, id: CallId, settings: &Stream) -> Outcome {
+    let tenant = state.calls.active().get(&id).ok_or(Refusal::NoCall)?.tenant;
+    let settings = Stream { listen_only: true, ..settings.clone() };
+    settings.validate().map_err(|(field, why)| invalid(field, why))?;
+    if !settings.token.is_empty() && state.find::<StreamToken>(tenant, &settings.token).is_none() {
+        return Err(invalid("token", format!("{:?} is no stream token", excerpt(&settings.token))));
+    }
+    let steps = [(String::new(), settings.clone().into())].into();
+    if state.missing_paid_feature(tenant, &Callflow { steps, ..Callflow::default() }).is_some() {
+        return Err(Refusal::PaymentRequired("the tenant's plans do not include `stream`".into()));
+    }
+    let action = format!("stream call {id} to {}", settings.host());
+    let key = state.streams.open_stream(&state.calls, id, settings, Position::default())?;
+    step.effects.push(Publication::Audit(action));
+    if let Err(refusal) = start_stream(state, step, key) {
+        // A refusal is not rolled back, and the call's next checkpoint would start the stream.
+        state.streams.active.remove(&key);
+        step.effects.pop();
+        return Err(Refusal::PaymentRequired(credit_error(&refusal).into()));
+    }
+    Ok(Reply::Placed(key.number.into()))
+}
+
+/// A step that gets no stream fails by its own timer.
+fn open_for_step(state: &mut State, step: &mut ApplyStep<'_>, id: CallId, position: Position) {
+    let Some(tenant) = state.calls.active().get(&id).map(|call| call.tenant) else { return };
+    let flow = state.find::<Callflow>(tenant, &position.0);
+    let Some(settings) = flow.and_then(|flow| flow.steps.get(&position.1)?.as_stream()).cloned() else {
+        return;
+    };
+    let counterpart = Counterpart::of::<Callflow>(tenant, &position.0);
+    match state.streams.open_stream(&state.calls, id, settings, position) {
+        Ok(key) => start_or_refuse(state, step, key),
+        Err(refusal) => {
+            state.counterparts.note_error(&state.common, &counterpart, &refusal.to_string(), step.now)
+        }
+    }
+}
+
+fn start_or_refuse(state: &mut State, step: &mut ApplyStep<'_>, key: StreamKey) {
+    if let Err(refusal) = start_stream(state, step, key) {
+        refuse_stream(state, step, key, &refusal);
+    }
+}
+
+/// Starts the stream if its call is answered, and otherwise announces that it waits.
+fn start_stream(state: &mut State, step: &mut ApplyStep<'_>, key: StreamKey) -> Result<(), Refusal> {
+    let call = state.calls.active().get(&key.call).ok_or(Refusal::NoCall)?;
+    let epoch = call.epoch;
+    if call.answer.is_none() {
+        state.streams.emit_stream_event(&state.calls, step, key, StreamEventKind::Queued);
+        return Ok(());
+    }
+    begin_stream_charge(state, key, step.now)?;
+    if let Some(stream) = state.streams.open_stream_mut(key) {
+        (stream.start, stream.epoch) = (Some(step.now), epoch);
+    }
+    state.streams.emit_stream_event(&state.calls, step, key, StreamEventKind::Started);
+    Ok(())
+}
+
+/// Ends a stream that the account cannot pay for, and tells its call flow why.
+pub(super) fn refuse_stream(state: &mut State, step: &mut ApplyStep<'_>, key: StreamKey, refusal: &Refusal) {
+    let error = credit_error(refusal);
+    let tenant = state.calls.active().get(&key.call).map(|call| call.tenant);
+    if let Some((tenant, stream)) = tenant.zip(state.streams.active.get(&key).cloned()) {
+        state.counterparts.note_error(
+            &state.common,
+            &Counterpart::of::<Callflow>(tenant, &stream.flow),
+            error,
+            step.now,
+        );
+    }
+    end_stream(state, step, key, StreamCause::Refused, error);
+}
+
+fn end_stream(state: &mut State, step: &mut ApplyStep<'_>, key: StreamKey, cause: StreamCause, error: &str) {
+    let Some(stream) = state.streams.open_stream_mut(key) else { return };
+    stream.end = Some(StreamEnd { at: step.now, cause, error: CounterpartError::stored(error).to_owned() });
+    let was_connected = cause != StreamCause::Unreachable || stream.resumed.is_some();
+    let epoch = stream.epoch;
+    let has_moved = state.calls.active().get(&key.call).is_some_and(|call| call.epoch != epoch);
+    end_stream_charge(state, key, was_connected || has_moved, step.now);
+    state.streams.emit_stream_event(&state.calls, step, key, StreamEventKind::Stopped(cause));
 }
 
 fn credit_error(refusal: &Refusal) -> &'static str {

@@ -13,220 +13,6 @@ use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
-impl State {
-    /// Completes a pending order whose items are all delivered, or has its numbers bought.
-    pub(super) fn advance_order(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) {
-        let Some(order) = self.commerce.order(tenant, id).filter(|one| one.holds_credit()).cloned() else {
-            return;
-        };
-        if order.awaits_supplier() {
-            return self.commerce.queue_work(&self.common, Work::Order(tenant, id));
-        }
-        match self.atomically(step, |state, step| state.deliver_items(step, tenant, &order)) {
-            Ok(()) => {
-                book_setup_fees(&self.common, &mut self.billing, step, tenant, &order, |_, fee| {
-                    fee.negated()
-                });
-                self.commerce.close_order(&self.common, step, tenant, order, OrderState::Completed);
-            }
-            Err(refusal) => self.commerce.abandon_order(
-                &mut self.common,
-                &mut self.numbers,
-                step,
-                tenant,
-                order,
-                Some(&refusal.to_string()),
-            ),
-        }
-    }
-
-    /// Starts the orders that waited for a payment, as far as the credit allows.
-    pub(crate) fn resume_orders(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let waiting: Vec<Order> = self
-            .commerce
-            .orders_of(tenant)
-            .filter(|one| one.awaits_payment_until.is_some())
-            .cloned()
-            .collect();
-        for order in waiting {
-            if self
-                .commerce
-                .check_may_order(&self.common, &self.billing, tenant)
-                .and_then(|()| self.commerce.reserve_money(&self.common, &self.billing, tenant, &order))
-                .is_ok()
-            {
-                let id = order.id;
-                self.commerce
-                    .orders
-                    .insert((tenant, id), Arc::new(Order { awaits_payment_until: None, ..order }));
-                self.advance_order(step, tenant, id);
-            }
-        }
-    }
-
-    /// Adds the items to the tenant's configuration.
-    pub(super) fn deliver_items(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        order: &Order,
-    ) -> Result<(), Refusal> {
-        let config = self.known_tenant(tenant)?.clone();
-        let mut changes = Vec::new();
-        for OrderItem { line, kind, .. } in &order.items {
-            let name = config.name.as_str();
-            changes.push(match kind {
-                ItemKind::Plan => {
-                    let mut config = config.clone();
-                    let is_kept = |plan: &String| {
-                        self.find::<Plan>(TenantId::PROVIDER, plan).is_some_and(|p| !p.public)
-                    };
-                    let terms = config.account.get_or_insert_default();
-                    terms.plans.retain(is_kept);
-                    terms.plans.push(line.plan.clone());
-                    ConfigChange::tenant(config)
-                }
-                ItemKind::Number => {
-                    self.numbers
-                        .hold_number(&self.common, &line.number, NumberState::InService, tenant)
-                        .until = None;
-                    let to = line.to.clone().ok_or_else(|| invalid("to", "is missing"))?;
-                    let (product, emergency_address) =
-                        (Some(line.product.clone()), line.emergency_address.clone());
-                    ConfigChange::put(
-                        name,
-                        Number { number: line.number.clone(), to, product, emergency_address, sms: None },
-                    )
-                }
-                ItemKind::Hardware => {
-                    ConfigChange::put(name, line.devices.first().cloned().unwrap_or_default())
-                }
-                ItemKind::Addon => {
-                    ConfigChange::put(name, Addon { product: line.product.clone(), order: order.id })
-                }
-            });
-        }
-        self.change_all(step, changes.iter()).map(drop)
-    }
-
-    /// Cancels a pending order. With `undo`, it also takes back a completed order's items and refunds its fees.
-    pub(crate) fn cancel_order(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        id: u64,
-        undo: bool,
-    ) -> Result<(), Refusal> {
-        let order = self.commerce.known_order(tenant, id)?;
-        match order.state {
-            OrderState::Pending => {
-                self.commerce.abandon_order(&mut self.common, &mut self.numbers, step, tenant, order, None)
-            }
-            OrderState::Completed if undo => self.undo_order(step, tenant, order)?,
-            OrderState::Completed => {
-                let why = "the order is already completed; release its numbers or cancel its add-ons instead";
-                return Err(Refusal::Conflict(why.to_owned()));
-            }
-            OrderState::Failed | OrderState::Cancelled => {}
-        }
-        Ok(())
-    }
-
-    /// Takes back a completed order. A payer whose invoice for it was credited in full already has its refund.
-    fn undo_order(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        order: Order,
-    ) -> Result<(), Refusal> {
-        self.take_back_items(step, tenant, &order)?;
-        let charged = order.finished.filter(|_| self.apply_version >= 4);
-        let is_owed = |payer: &TenantId| charged.is_none_or(|at| !self.is_credited_in_full(*payer, at));
-        let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
-        book_setup_fees(&self.common, &mut self.billing, step, tenant, &order, |payer, fee| {
-            if owed.contains(&payer) { fee } else { Money(0) }
-        });
-        self.commerce.close_order(&self.common, step, tenant, order, OrderState::Cancelled);
-        for payer in owed {
-            self.use_refund(step, payer);
-        }
-        Ok(())
-    }
-
-    fn take_back_items(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        order: &Order,
-    ) -> Result<(), Refusal> {
-        let (name, mut changes) = (self.tenant_name(tenant), Vec::new());
-        for OrderItem { line, mac, .. } in &order.items {
-            let is_held = self.numbers.held().get(&line.number).is_some_and(|held| held.order == order.id);
-            if is_held && self.find::<Number>(tenant, &line.number).is_some() {
-                changes.push(ConfigChange::remove::<Number>(&name, &line.number));
-            }
-            if self.find::<Addon>(tenant, &line.product).is_some_and(|addon| addon.order == order.id) {
-                changes.push(ConfigChange::remove::<Addon>(&name, &line.product));
-            }
-            changes
-                .extend(self.find::<Device>(tenant, mac).map(|_| ConfigChange::remove::<Device>(&name, mac)));
-        }
-        self.change_all(step, changes.iter())?;
-        for item in &order.items {
-            self.update_handset(&item.mac, |one| {
-                one.order = one.order.filter(|by| *by != (tenant, order.id))
-            });
-        }
-        Ok(())
-    }
-
-    /// Records a job's news about the item with this index. News about an item that is settled changes nothing.
-    pub(crate) fn report_delivery(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        (tenant, id, index): (TenantId, u64, u32),
-        report: &DeliveryReport,
-    ) -> Result<(), Refusal> {
-        let mut order = self.commerce.known_order(tenant, id)?;
-        let is_pending = order.holds_credit();
-        let item = order.items.get_mut(index as usize).ok_or_else(|| invalid("item", "does not exist"))?;
-        let is_open = item.delivery <= Delivery::Sent;
-        match report {
-            DeliveryReport::Sending if is_pending && is_open => {
-                (item.delivery, item.sent) = (Delivery::Sent, item.sent.or(Some(step.now)));
-            }
-            DeliveryReport::Sending => return Err(Refusal::Conflict("the item must not be sent".to_owned())),
-            _ if !is_open => return Ok(()),
-            DeliveryReport::Pending(note) => truncate(note, ACTION_MAX).clone_into(&mut item.note),
-            DeliveryReport::Delivered(reference) => {
-                (item.delivery, item.note) = (Delivery::Delivered, String::new());
-                let held = self.numbers.held.get_mut(&item.line.number);
-                held.into_iter()
-                    .for_each(|held| truncate(reference, ACTION_MAX).clone_into(&mut held.supplier_ref));
-            }
-            DeliveryReport::Failed(_) => item.delivery = Delivery::Failed,
-        }
-        let item = item.clone();
-        self.commerce.store_order(tenant, order.clone());
-        match (order.state, report) {
-            (OrderState::Pending, DeliveryReport::Failed(why)) => {
-                self.commerce.abandon_order(
-                    &mut self.common,
-                    &mut self.numbers,
-                    step,
-                    tenant,
-                    order,
-                    Some(&format!("{}: {why}", item.line.number)),
-                );
-            }
-            (OrderState::Pending, DeliveryReport::Delivered(_)) => self.advance_order(step, tenant, id),
-            (OrderState::Pending, _) => {}
-            _ => self.commerce.give_back(&mut self.common, &mut self.numbers, tenant, id, &item),
-        }
-        Ok(())
-    }
-}
-
 impl Commerce {
     fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
         self.order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("order {id}")))
@@ -308,6 +94,94 @@ impl Commerce {
     }
 }
 
+/// Completes a pending order whose items are all delivered, or has its numbers bought.
+pub(super) fn advance_order(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) {
+    let Some(order) = state.commerce.order(tenant, id).filter(|one| one.holds_credit()).cloned() else {
+        return;
+    };
+    if order.awaits_supplier() {
+        return state.commerce.queue_work(&state.common, Work::Order(tenant, id));
+    }
+    match state.atomically(step, |state, step| deliver_items(state, step, tenant, &order)) {
+        Ok(()) => {
+            book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |_, fee| fee.negated());
+            state.commerce.close_order(&state.common, step, tenant, order, OrderState::Completed);
+        }
+        Err(refusal) => state.commerce.abandon_order(
+            &mut state.common,
+            &mut state.numbers,
+            step,
+            tenant,
+            order,
+            Some(&refusal.to_string()),
+        ),
+    }
+}
+
+/// Starts the orders that waited for a payment, as far as the credit allows.
+pub(crate) fn resume_orders(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    let waiting: Vec<Order> =
+        state.commerce.orders_of(tenant).filter(|one| one.awaits_payment_until.is_some()).cloned().collect();
+    for order in waiting {
+        if state
+            .commerce
+            .check_may_order(&state.common, &state.billing, tenant)
+            .and_then(|()| state.commerce.reserve_money(&state.common, &state.billing, tenant, &order))
+            .is_ok()
+        {
+            let id = order.id;
+            state
+                .commerce
+                .orders
+                .insert((tenant, id), Arc::new(Order { awaits_payment_until: None, ..order }));
+            advance_order(state, step, tenant, id);
+        }
+    }
+}
+
+/// Adds the items to the tenant's configuration.
+pub(super) fn deliver_items(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    order: &Order,
+) -> Result<(), Refusal> {
+    let config = state.known_tenant(tenant)?.clone();
+    let mut changes = Vec::new();
+    for OrderItem { line, kind, .. } in &order.items {
+        let name = config.name.as_str();
+        changes.push(match kind {
+            ItemKind::Plan => {
+                let mut config = config.clone();
+                let is_kept =
+                    |plan: &String| state.find::<Plan>(TenantId::PROVIDER, plan).is_some_and(|p| !p.public);
+                let terms = config.account.get_or_insert_default();
+                terms.plans.retain(is_kept);
+                terms.plans.push(line.plan.clone());
+                ConfigChange::tenant(config)
+            }
+            ItemKind::Number => {
+                state
+                    .numbers
+                    .hold_number(&state.common, &line.number, NumberState::InService, tenant)
+                    .until = None;
+                let to = line.to.clone().ok_or_else(|| invalid("to", "is missing"))?;
+                let (product, emergency_address) =
+                    (Some(line.product.clone()), line.emergency_address.clone());
+                ConfigChange::put(
+                    name,
+                    Number { number: line.number.clone(), to, product, emergency_address, sms: None },
+                )
+            }
+            ItemKind::Hardware => ConfigChange::put(name, line.devices.first().cloned().unwrap_or_default()),
+            ItemKind::Addon => {
+                ConfigChange::put(name, Addon { product: line.product.clone(), order: order.id })
+            }
+        });
+    }
+    state.change_all(step, changes.iter()).map(drop)
+}
+
 /// Books one ledger entry for each item and payer. `signed` turns a payer's fee into the entry's amount.
 fn book_setup_fees(
     common: &Common,
@@ -324,4 +198,118 @@ fn book_setup_fees(
         let fees = (signed(tenant, item.setup), resold);
         billing.book_one_time_fee(common, step, tenant, fees, &format!("{subject}, order {}", order.id));
     }
+}
+
+/// Cancels a pending order. With `undo`, it also takes back a completed order's items and refunds its fees.
+pub(crate) fn cancel_order(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    id: u64,
+    undo: bool,
+) -> Result<(), Refusal> {
+    let order = state.commerce.known_order(tenant, id)?;
+    match order.state {
+        OrderState::Pending => {
+            state.commerce.abandon_order(&mut state.common, &mut state.numbers, step, tenant, order, None)
+        }
+        OrderState::Completed if undo => undo_order(state, step, tenant, order)?,
+        OrderState::Completed => {
+            let why = "the order is already completed; release its numbers or cancel its add-ons instead";
+            return Err(Refusal::Conflict(why.to_owned()));
+        }
+        OrderState::Failed | OrderState::Cancelled => {}
+    }
+    Ok(())
+}
+
+/// Takes back a completed order. A payer whose invoice for it was credited in full already has its refund.
+fn undo_order(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    order: Order,
+) -> Result<(), Refusal> {
+    take_back_items(state, step, tenant, &order)?;
+    let charged = order.finished.filter(|_| state.apply_version >= 4);
+    let is_owed = |payer: &TenantId| charged.is_none_or(|at| !state.is_credited_in_full(*payer, at));
+    let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
+    book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |payer, fee| {
+        if owed.contains(&payer) { fee } else { Money(0) }
+    });
+    state.commerce.close_order(&state.common, step, tenant, order, OrderState::Cancelled);
+    for payer in owed {
+        state.use_refund(step, payer);
+    }
+    Ok(())
+}
+
+fn take_back_items(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    order: &Order,
+) -> Result<(), Refusal> {
+    let (name, mut changes) = (state.tenant_name(tenant), Vec::new());
+    for OrderItem { line, mac, .. } in &order.items {
+        let is_held = state.numbers.held().get(&line.number).is_some_and(|held| held.order == order.id);
+        if is_held && state.find::<Number>(tenant, &line.number).is_some() {
+            changes.push(ConfigChange::remove::<Number>(&name, &line.number));
+        }
+        if state.find::<Addon>(tenant, &line.product).is_some_and(|addon| addon.order == order.id) {
+            changes.push(ConfigChange::remove::<Addon>(&name, &line.product));
+        }
+        changes.extend(state.find::<Device>(tenant, mac).map(|_| ConfigChange::remove::<Device>(&name, mac)));
+    }
+    state.change_all(step, changes.iter())?;
+    for item in &order.items {
+        state.update_handset(&item.mac, |one| one.order = one.order.filter(|by| *by != (tenant, order.id)));
+    }
+    Ok(())
+}
+
+/// Records a job's news about the item with this index. News about an item that is settled changes nothing.
+pub(crate) fn report_delivery(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    (tenant, id, index): (TenantId, u64, u32),
+    report: &DeliveryReport,
+) -> Result<(), Refusal> {
+    let mut order = state.commerce.known_order(tenant, id)?;
+    let is_pending = order.holds_credit();
+    let item = order.items.get_mut(index as usize).ok_or_else(|| invalid("item", "does not exist"))?;
+    let is_open = item.delivery <= Delivery::Sent;
+    match report {
+        DeliveryReport::Sending if is_pending && is_open => {
+            (item.delivery, item.sent) = (Delivery::Sent, item.sent.or(Some(step.now)));
+        }
+        DeliveryReport::Sending => return Err(Refusal::Conflict("the item must not be sent".to_owned())),
+        _ if !is_open => return Ok(()),
+        DeliveryReport::Pending(note) => truncate(note, ACTION_MAX).clone_into(&mut item.note),
+        DeliveryReport::Delivered(reference) => {
+            (item.delivery, item.note) = (Delivery::Delivered, String::new());
+            let held = state.numbers.held.get_mut(&item.line.number);
+            held.into_iter()
+                .for_each(|held| truncate(reference, ACTION_MAX).clone_into(&mut held.supplier_ref));
+        }
+        DeliveryReport::Failed(_) => item.delivery = Delivery::Failed,
+    }
+    let item = item.clone();
+    state.commerce.store_order(tenant, order.clone());
+    match (order.state, report) {
+        (OrderState::Pending, DeliveryReport::Failed(why)) => {
+            state.commerce.abandon_order(
+                &mut state.common,
+                &mut state.numbers,
+                step,
+                tenant,
+                order,
+                Some(&format!("{}: {why}", item.line.number)),
+            );
+        }
+        (OrderState::Pending, DeliveryReport::Delivered(_)) => advance_order(state, step, tenant, id),
+        (OrderState::Pending, _) => {}
+        _ => state.commerce.give_back(&mut state.common, &mut state.numbers, tenant, id, &item),
+    }
+    Ok(())
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::fulfil::{advance_order, deliver_items};
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
@@ -59,7 +60,7 @@ impl State {
         }
         // The delivery must be possible now, so that a wrong destination is refused before a number is bought.
         let mut trial = ApplyStep { effects: Vec::new(), ..*step };
-        self.clone().deliver_items(&mut trial, tenant, &order)?;
+        deliver_items(&mut self.clone(), &mut trial, tenant, &order)?;
         let work = self.commerce.work.clone();
         make_room(&mut self.commerce.orders, tenant, |old| {
             old.state != OrderState::Pending
@@ -67,7 +68,7 @@ impl State {
         });
         step.commerce_event(tenant, CommerceEvent::Order { id, state: order.state });
         self.commerce.orders.insert((tenant, id), Arc::new(order));
-        self.advance_order(step, tenant, id);
+        advance_order(self, step, tenant, id);
         Ok(id)
     }
 }

@@ -1,5 +1,6 @@
 //! Automatic payments from a saved card: the collection of invoices, and top-ups.
 
+use super::start::create_payment;
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
@@ -10,21 +11,6 @@ use crate::tables::State;
 
 /// The attempts to collect one invoice.
 const COLLECTIONS_MAX: u32 = 4;
-
-impl State {
-    pub(crate) fn start_due_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        let Some(request) = self.commerce.due_payment(&self.common, &self.billing, tenant, step.now) else {
-            return;
-        };
-        if let Some(unpaid) = self.billing.receivables.get_mut(&(tenant, request.invoice.clone())) {
-            unpaid.attempts = unpaid.attempts.saturating_add(1);
-        }
-        if self.create_payment(step, tenant, request, true).is_err() {
-            let until = step.now.plus_ms(DAY_MS);
-            self.commerce.update_customer(step, tenant, |customer| customer.paused_until = Some(until));
-        }
-    }
-}
 
 impl Commerce {
     /// The saved card from which a new invoice is collected, if any.
@@ -80,5 +66,18 @@ impl Commerce {
                 top_up.map(|settings| (request(settings.amount, ""), settings.daily_limit))?;
             (charged.plus(next.amount) <= limit).then_some(next)
         })
+    }
+}
+
+pub(crate) fn start_due_payment(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    let Some(request) = state.commerce.due_payment(&state.common, &state.billing, tenant, step.now) else {
+        return;
+    };
+    if let Some(unpaid) = state.billing.receivables.get_mut(&(tenant, request.invoice.clone())) {
+        unpaid.attempts = unpaid.attempts.saturating_add(1);
+    }
+    if create_payment(state, step, tenant, request, true).is_err() {
+        let until = step.now.plus_ms(DAY_MS);
+        state.commerce.update_customer(step, tenant, |customer| customer.paused_until = Some(until));
     }
 }

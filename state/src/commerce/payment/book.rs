@@ -7,6 +7,7 @@ use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::EntryKind;
 use crate::bounds::{ACTION_MAX, DAY_MS, URL_MAX, check_len, truncate};
+use crate::commerce::order::fulfil::resume_orders;
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::Common;
 use crate::outcome::Refusal;
@@ -91,98 +92,6 @@ impl Payment {
 }
 
 impl State {
-    pub(crate) fn report_payment(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        (tenant, id): (TenantId, u64),
-        report: &GatewayReport,
-    ) -> Result<(), Refusal> {
-        let former = self.commerce.known_payment(tenant, id)?;
-        let mut payment = former.clone();
-        payment.merge(report)?;
-        for reference in [&payment.session, &payment.intent].into_iter().filter(|one| !one.is_empty()) {
-            let owner = *self.commerce.payment_references.entry(reference.clone()).or_insert((tenant, id));
-            if owner != (tenant, id) {
-                return Err(Refusal::Conflict(format!("{reference} belongs to another payment")));
-            }
-        }
-        if self.commerce.customer(tenant).gateway == payment.gateway {
-            self.commerce.remember_card(&self.common, step, tenant, &mut payment, report)?;
-        }
-        let has_failed = payment.state == PaymentState::Failed && former.state == PaymentState::Pending;
-        let is_disputed = payment.disputed() > former.disputed();
-        if is_disputed || (has_failed && payment.is_automatic) {
-            // After a chargeback or a demand for authentication, only the customer can switch charging on again.
-            let wait_ms = if is_disputed || report.needs_customer { u64::MAX } else { RETRY_MS };
-            let until = step.now.plus_ms(wait_ms);
-            self.commerce.update_customer(step, tenant, |customer| {
-                customer.paused_until = customer.paused_until.max(Some(until))
-            });
-        }
-        if has_failed && payment.is_automatic {
-            self.commerce.queue_mail(&self.common, tenant, Topic::PaymentFailed(id));
-        }
-        if report.recheck || (payment.awaits_gateway() && !former.awaits_gateway()) {
-            self.commerce.queue_work(&self.common, Work::Payment(tenant, id));
-        }
-        self.store_payment(step, tenant, payment);
-        Ok(())
-    }
-
-    /// Stores a payment, and books the change in its effect on the balance.
-    pub(super) fn store_payment(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId, mut payment: Payment) {
-        let (id, stage, amount) = (payment.id, payment.state, payment.request.amount);
-        let former = self.commerce.payment(tenant, id).map(|former| (former.state, former.credit()));
-        let is_changed = former.is_none_or(|(former, _)| former != stage);
-        if stage != PaymentState::Pending {
-            (payment.checkout_url, payment.is_cancelling) = (String::new(), false);
-            payment.finished = if is_changed { Some(step.now) } else { payment.finished };
-        }
-        let payment = Arc::new(payment);
-        self.commerce.payments.insert((tenant, id), Arc::clone(&payment));
-        let mut credited = former.map_or(Money(0), |(_, credit)| credit);
-        if is_changed {
-            step.commerce_event(tenant, CommerceEvent::Payment { id, state: stage, amount });
-        }
-        if is_changed && stage == PaymentState::Succeeded && amount > Money(0) {
-            let reason = match payment.request.method {
-                PaymentMethod::BankTransfer => format!("bank transfer {id} {}", payment.request.reference),
-                _ => format!("card payment {id}"),
-            };
-            self.billing.book(&self.common, step, tenant, EntryKind::TopUp, amount, reason.trim_end());
-            self.commerce.queue_mail(&self.common, tenant, Topic::PaymentReceived(id));
-            self.use_credit(step, tenant, &payment.request.invoice, amount);
-            credited = amount;
-        }
-        self.book_reversal(step, tenant, &payment, payment.credit().minus(credited));
-    }
-
-    /// Books a refund or chargeback, or with a positive `change` its undoing.
-    fn book_reversal(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        payment: &Payment,
-        change: Money,
-    ) {
-        if change.is_zero() {
-            return;
-        }
-        let cause = if payment.disputes.is_empty() { "refund" } else { "dispute" };
-        let reason =
-            format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
-        self.billing.book(&self.common, step, tenant, EntryKind::PaymentReversal, change, &reason);
-        step.commerce_event(
-            tenant,
-            CommerceEvent::PaymentReversed { id: payment.id, amount: change.negated() },
-        );
-        if change > Money(0) {
-            self.use_credit(step, tenant, &payment.request.invoice, change);
-        } else {
-            self.billing.reopen_invoices(&self.common, tenant, change.negated());
-        }
-    }
-
     /// Uses new credit: it pays the unpaid invoices, which lifts dunning, and starts the orders that waited for it.
     pub(crate) fn use_credit(
         &mut self,
@@ -192,7 +101,7 @@ impl State {
         amount: Money,
     ) {
         self.billing.settle_invoices(&self.common, &mut self.commerce, step, tenant, invoice, amount);
-        self.resume_orders(step, tenant);
+        resume_orders(self, step, tenant);
     }
 }
 
@@ -228,5 +137,99 @@ impl Commerce {
         }
         self.update_customer(step, tenant, |customer| (customer.cards, customer.paused_until) = (kept, None));
         Ok(())
+    }
+}
+
+pub(crate) fn report_payment(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    (tenant, id): (TenantId, u64),
+    report: &GatewayReport,
+) -> Result<(), Refusal> {
+    let former = state.commerce.known_payment(tenant, id)?;
+    let mut payment = former.clone();
+    payment.merge(report)?;
+    for reference in [&payment.session, &payment.intent].into_iter().filter(|one| !one.is_empty()) {
+        let owner = *state.commerce.payment_references.entry(reference.clone()).or_insert((tenant, id));
+        if owner != (tenant, id) {
+            return Err(Refusal::Conflict(format!("{reference} belongs to another payment")));
+        }
+    }
+    if state.commerce.customer(tenant).gateway == payment.gateway {
+        state.commerce.remember_card(&state.common, step, tenant, &mut payment, report)?;
+    }
+    let has_failed = payment.state == PaymentState::Failed && former.state == PaymentState::Pending;
+    let is_disputed = payment.disputed() > former.disputed();
+    if is_disputed || (has_failed && payment.is_automatic) {
+        // After a chargeback or a demand for authentication, only the customer can switch charging on again.
+        let wait_ms = if is_disputed || report.needs_customer { u64::MAX } else { RETRY_MS };
+        let until = step.now.plus_ms(wait_ms);
+        state.commerce.update_customer(step, tenant, |customer| {
+            customer.paused_until = customer.paused_until.max(Some(until))
+        });
+    }
+    if has_failed && payment.is_automatic {
+        state.commerce.queue_mail(&state.common, tenant, Topic::PaymentFailed(id));
+    }
+    if report.recheck || (payment.awaits_gateway() && !former.awaits_gateway()) {
+        state.commerce.queue_work(&state.common, Work::Payment(tenant, id));
+    }
+    store_payment(state, step, tenant, payment);
+    Ok(())
+}
+
+/// Stores a payment, and books the change in its effect on the balance.
+pub(super) fn store_payment(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    mut payment: Payment,
+) {
+    let (id, stage, amount) = (payment.id, payment.state, payment.request.amount);
+    let former = state.commerce.payment(tenant, id).map(|former| (former.state, former.credit()));
+    let is_changed = former.is_none_or(|(former, _)| former != stage);
+    if stage != PaymentState::Pending {
+        (payment.checkout_url, payment.is_cancelling) = (String::new(), false);
+        payment.finished = if is_changed { Some(step.now) } else { payment.finished };
+    }
+    let payment = Arc::new(payment);
+    state.commerce.payments.insert((tenant, id), Arc::clone(&payment));
+    let mut credited = former.map_or(Money(0), |(_, credit)| credit);
+    if is_changed {
+        step.commerce_event(tenant, CommerceEvent::Payment { id, state: stage, amount });
+    }
+    if is_changed && stage == PaymentState::Succeeded && amount > Money(0) {
+        let reason = match payment.request.method {
+            PaymentMethod::BankTransfer => format!("bank transfer {id} {}", payment.request.reference),
+            _ => format!("card payment {id}"),
+        };
+        state.billing.book(&state.common, step, tenant, EntryKind::TopUp, amount, reason.trim_end());
+        state.commerce.queue_mail(&state.common, tenant, Topic::PaymentReceived(id));
+        state.use_credit(step, tenant, &payment.request.invoice, amount);
+        credited = amount;
+    }
+    book_reversal(state, step, tenant, &payment, payment.credit().minus(credited));
+}
+
+/// Books a refund or chargeback, or with a positive `change` its undoing.
+fn book_reversal(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    payment: &Payment,
+    change: Money,
+) {
+    if change.is_zero() {
+        return;
+    }
+    let cause = if payment.disputes.is_empty() { "refund" } else { "dispute" };
+    let reason =
+        format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
+    state.billing.book(&state.common, step, tenant, EntryKind::PaymentReversal, change, &reason);
+    step.commerce_event(tenant, CommerceEvent::PaymentReversed { id: payment.id, amount: change.negated() });
+    if change > Money(0) {
+        state.use_credit(step, tenant, &payment.request.invoice, change);
+    } else {
+        state.billing.reopen_invoices(&state.common, tenant, change.negated());
     }
 }

@@ -1,5 +1,6 @@
 //! Starts payments and refunds, and changes a tenant's payment settings.
 
+use super::book::store_payment;
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
@@ -23,119 +24,6 @@ fn check_amount(field: &str, amount: Money, currency: &str) -> Result<(), Refusa
         return Err(invalid(field, format!("has more decimal places than {currency}")));
     }
     Ok(())
-}
-
-impl State {
-    /// Records a payment and returns its ID. A bank transfer is booked at once.
-    pub(crate) fn start_payment(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        request: &NewPayment,
-    ) -> Result<u64, Refusal> {
-        self.create_payment(step, tenant, request.clone(), false)
-    }
-
-    pub(super) fn create_payment(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        mut request: NewPayment,
-        is_automatic: bool,
-    ) -> Result<u64, Refusal> {
-        let currency = self.known_tenant(tenant)?.currency.clone();
-        self.commerce.check_payment(&self.common, &self.billing, tenant, &request, &currency)?;
-        let is_transfer = request.method == PaymentMethod::BankTransfer;
-        let gateway = if is_transfer {
-            String::new()
-        } else {
-            self.commerce.prepare_card_payment(&self.common, step, tenant, &mut request)?
-        };
-        self.commerce.remove_old_payments(tenant);
-        let id = self.commerce.next_commerce_id(&self.common);
-        let [session, checkout_url, intent, failure, saved_card] = Default::default();
-        let payment = Payment {
-            id,
-            request,
-            state: PaymentState::Pending,
-            currency,
-            gateway,
-            is_automatic,
-            created: step.now,
-            finished: None,
-            session,
-            checkout_url,
-            intent,
-            failure,
-            is_cancelling: false,
-            refunds: Vec::new(),
-            reported_refunds: Money(0),
-            disputes: Vec::new(),
-            saved_card,
-        };
-        if is_transfer {
-            self.store_payment(step, tenant, Payment { state: PaymentState::Succeeded, ..payment });
-        } else {
-            self.store_payment(step, tenant, payment);
-            self.commerce.queue_work(&self.common, Work::Payment(tenant, id));
-        }
-        Ok(id)
-    }
-
-    /// Has the gateway close a payment page that is still open.
-    pub(crate) fn cancel_payment(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        id: u64,
-    ) -> Result<(), Refusal> {
-        let payment = self.commerce.known_payment(tenant, id)?;
-        match payment.state {
-            PaymentState::Pending if payment.request.method != PaymentMethod::SavedCard => {
-                self.store_payment(step, tenant, Payment { is_cancelling: true, ..payment });
-                self.commerce.queue_work(&self.common, Work::Payment(tenant, id));
-                Ok(())
-            }
-            PaymentState::Failed | PaymentState::Cancelled => Ok(()),
-            _ => Err(Refusal::Conflict("the payment has been sent, and can only be refunded".to_owned())),
-        }
-    }
-
-    /// Requests a refund and returns its ID. That of a bank transfer is booked at once.
-    pub(crate) fn refund_payment(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        (tenant, id): (TenantId, u64),
-        amount: Money,
-        reason: &str,
-    ) -> Result<u64, Refusal> {
-        let mut payment = self.commerce.known_payment(tenant, id)?;
-        check_amount("amount", amount, &payment.currency)?;
-        check_non_blank_len("reason", reason, ACTION_MAX)?;
-        if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
-            return Err(invalid(
-                "amount",
-                format!("is more than the {} that can be refunded", payment.refundable()),
-            ));
-        }
-        let refund = self.commerce.next_commerce_id(&self.common);
-        let (reference, stage) = match payment.request.method {
-            PaymentMethod::BankTransfer => (refund.to_string(), PaymentState::Succeeded),
-            _ => (String::new(), PaymentState::Pending),
-        };
-        payment.refunds.push(Refund {
-            id: refund,
-            reference,
-            amount,
-            state: stage,
-            reason: reason.to_owned(),
-        });
-        if payment.awaits_gateway() {
-            self.commerce.queue_work(&self.common, Work::Payment(tenant, id));
-        }
-        self.store_payment(step, tenant, payment);
-        Ok(refund)
-    }
 }
 
 impl Commerce {
@@ -281,10 +169,115 @@ impl Commerce {
     }
 }
 
+/// Records a payment and returns its ID. A bank transfer is booked at once.
+pub(crate) fn start_payment(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    request: &NewPayment,
+) -> Result<u64, Refusal> {
+    create_payment(state, step, tenant, request.clone(), false)
+}
+
+pub(super) fn create_payment(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    mut request: NewPayment,
+    is_automatic: bool,
+) -> Result<u64, Refusal> {
+    let currency = state.known_tenant(tenant)?.currency.clone();
+    state.commerce.check_payment(&state.common, &state.billing, tenant, &request, &currency)?;
+    let is_transfer = request.method == PaymentMethod::BankTransfer;
+    let gateway = if is_transfer {
+        String::new()
+    } else {
+        state.commerce.prepare_card_payment(&state.common, step, tenant, &mut request)?
+    };
+    state.commerce.remove_old_payments(tenant);
+    let id = state.commerce.next_commerce_id(&state.common);
+    let [session, checkout_url, intent, failure, saved_card] = Default::default();
+    let payment = Payment {
+        id,
+        request,
+        state: PaymentState::Pending,
+        currency,
+        gateway,
+        is_automatic,
+        created: step.now,
+        finished: None,
+        session,
+        checkout_url,
+        intent,
+        failure,
+        is_cancelling: false,
+        refunds: Vec::new(),
+        reported_refunds: Money(0),
+        disputes: Vec::new(),
+        saved_card,
+    };
+    if is_transfer {
+        store_payment(state, step, tenant, Payment { state: PaymentState::Succeeded, ..payment });
+    } else {
+        store_payment(state, step, tenant, payment);
+        state.commerce.queue_work(&state.common, Work::Payment(tenant, id));
+    }
+    Ok(id)
+}
+
 /// A bank transfer's reference without case and spacing.
 fn comparable_reference(common: &Common, reference: &str) -> String {
     if common.apply_version < 4 {
         return reference.to_owned();
     }
     reference.split_whitespace().collect::<String>().to_lowercase()
+}
+
+/// Has the gateway close a payment page that is still open.
+pub(crate) fn cancel_payment(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    id: u64,
+) -> Result<(), Refusal> {
+    let payment = state.commerce.known_payment(tenant, id)?;
+    match payment.state {
+        PaymentState::Pending if payment.request.method != PaymentMethod::SavedCard => {
+            store_payment(state, step, tenant, Payment { is_cancelling: true, ..payment });
+            state.commerce.queue_work(&state.common, Work::Payment(tenant, id));
+            Ok(())
+        }
+        PaymentState::Failed | PaymentState::Cancelled => Ok(()),
+        _ => Err(Refusal::Conflict("the payment has been sent, and can only be refunded".to_owned())),
+    }
+}
+
+/// Requests a refund and returns its ID. That of a bank transfer is booked at once.
+pub(crate) fn refund_payment(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    (tenant, id): (TenantId, u64),
+    amount: Money,
+    reason: &str,
+) -> Result<u64, Refusal> {
+    let mut payment = state.commerce.known_payment(tenant, id)?;
+    check_amount("amount", amount, &payment.currency)?;
+    check_non_blank_len("reason", reason, ACTION_MAX)?;
+    if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
+        return Err(invalid(
+            "amount",
+            format!("is more than the {} that can be refunded", payment.refundable()),
+        ));
+    }
+    let refund = state.commerce.next_commerce_id(&state.common);
+    let (reference, stage) = match payment.request.method {
+        PaymentMethod::BankTransfer => (refund.to_string(), PaymentState::Succeeded),
+        _ => (String::new(), PaymentState::Pending),
+    };
+    payment.refunds.push(Refund { id: refund, reference, amount, state: stage, reason: reason.to_owned() });
+    if payment.awaits_gateway() {
+        state.commerce.queue_work(&state.common, Work::Payment(tenant, id));
+    }
+    store_payment(state, step, tenant, payment);
+    Ok(refund)
 }

@@ -51,7 +51,7 @@ impl State {
             due.into_iter().map(|one| update_to(one, PortState::Submitted)).collect();
         port.revision = port.revision.saturating_add(1);
         self.commerce.tell_supplier(&self.common, tenant, &port, Topic::PortRequest(id));
-        self.apply_port_updates(step, tenant, port, &updates)
+        apply_port_updates(self, step, tenant, port, &updates)
     }
 
     /// Cancels the numbers that have not moved. A supplier with an API must confirm it first.
@@ -73,144 +73,7 @@ impl State {
         }
         let updates: Vec<PortUpdate> =
             port.numbers.iter().map(|one| update_to(one, PortState::Cancelled)).collect();
-        self.apply_port_updates(step, tenant, port, &updates)
-    }
-
-    /// Records news from staff, or from the job about the submission `revision`. News about an older one is ignored.
-    pub(crate) fn update_port(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        (tenant, id, revision): (TenantId, u64, Option<u32>),
-        updates: &[PortUpdate],
-    ) -> Result<(), Refusal> {
-        let mut port = self.commerce.known_port(tenant, id)?;
-        if port.revision == 0 {
-            return Err(Refusal::Conflict("the port order has not been submitted".to_owned()));
-        }
-        if revision.is_some_and(|revision| revision != port.revision) {
-            return Ok(());
-        }
-        port.sent_revision = revision.unwrap_or(port.sent_revision);
-        self.apply_port_updates(step, tenant, port, updates)
-    }
-
-    fn apply_port_updates(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        mut port: PortOrder,
-        updates: &[PortUpdate],
-    ) -> Result<(), Refusal> {
-        let mut news = BTreeSet::new();
-        for update in updates {
-            let known = port.numbers.iter_mut().find(|one| one.number == update.number);
-            let unknown = || {
-                invalid("numbers", format!("has {}, which is not in the port order", excerpt(&update.number)))
-            };
-            let known = known.ok_or_else(unknown)?;
-            let former = known.clone();
-            if former.state >= PortState::Completed {
-                continue;
-            }
-            known.merge(update)?;
-            if (former.state, former.foc, &former.reason) != (known.state, known.foc, &known.reason) {
-                news.insert(known.state);
-            }
-            if former.state != known.state
-                && (former.state, known.state) != (PortState::Draft, PortState::Cancelled)
-            {
-                match port.direction {
-                    PortDirection::In => self.follow_port_in(step, tenant, port.id, known)?,
-                    PortDirection::Out => self.follow_port_out(step, tenant, known)?,
-                }
-            }
-        }
-        for stage in news {
-            step.commerce_event(tenant, CommerceEvent::Port { id: port.id, state: stage });
-            if port.revision > 0 {
-                self.commerce.queue_mail(&self.common, tenant, Topic::PortChanged(port.id, stage));
-            }
-        }
-        if port.state() >= PortState::Completed {
-            (port.is_cancelling, port.holder.pin) = Default::default();
-            self.commerce.work.remove(&Work::Port(tenant, port.id));
-        }
-        self.commerce.store_port(&self.common, tenant, port);
-        Ok(())
-    }
-
-    /// Routes the number once its FOC date is confirmed, and bills it once it has moved.
-    fn follow_port_in(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        id: u64,
-        one: &PortNumber,
-    ) -> Result<(), Refusal> {
-        let (config, number) = (self.known_tenant(tenant)?.clone(), one.number.as_str());
-        let mut did = self
-            .find::<Number>(tenant, number)
-            .cloned()
-            .unwrap_or_else(|| new_ported_did(&self.common, tenant, one));
-        match one.state {
-            PortState::Scheduled => {}
-            PortState::Completed => {
-                self.numbers.hold_number(&self.common, number, NumberState::InService, tenant);
-                let product = self.number_product(&config.currency, number).cloned();
-                if let Some(product) = product.filter(|_| self.pays_in(tenant, &config.currency)) {
-                    let resold = self.reseller(tenant).map(|by| (by, product.wholesale().porting.negated()));
-                    let fees = (self.price(tenant, &product).porting.negated(), resold);
-                    self.billing.book_one_time_fee(
-                        &self.common,
-                        step,
-                        tenant,
-                        fees,
-                        &format!("Porting of {number}, port order {id}"),
-                    );
-                    did.product = Some(product.name);
-                }
-            }
-            PortState::Rejected | PortState::Cancelled => {
-                return self.remove_ported_number(step, tenant, number);
-            }
-            PortState::Draft | PortState::ActionRequired | PortState::Submitted => return Ok(()),
-        }
-        self.change_all(step, [ConfigChange::put(config.name, did)].iter()).map(drop)
-    }
-
-    fn follow_port_out(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        one: &PortNumber,
-    ) -> Result<(), Refusal> {
-        match one.state {
-            PortState::Completed => return self.remove_ported_number(step, tenant, &one.number),
-            PortState::Rejected | PortState::Cancelled => {
-                self.numbers.hold_number(&self.common, &one.number, NumberState::InService, tenant);
-            }
-            PortState::Draft | PortState::ActionRequired | PortState::Submitted | PortState::Scheduled => {}
-        }
-        Ok(())
-    }
-
-    /// Removes a number that another provider has. It does not age, and a range does not offer it again.
-    fn remove_ported_number(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        number: &str,
-    ) -> Result<(), Refusal> {
-        let gone =
-            HeldNumber { state: NumberState::PortedOut, tenant, since: step.now, ..HeldNumber::default() };
-        self.numbers.held.insert(number.to_owned(), gone);
-        if self.find::<Number>(tenant, number).is_some() {
-            self.change_all(step, [ConfigChange::remove::<Number>(self.tenant_name(tenant), number)].iter())?;
-        }
-        if self.range_of(number).is_none() {
-            self.numbers.held.remove(number);
-        }
-        Ok(())
+        apply_port_updates(self, step, tenant, port, &updates)
     }
 }
 
@@ -260,6 +123,107 @@ impl Commerce {
     }
 }
 
+/// Records news from staff, or from the job about the submission `revision`. News about an older one is ignored.
+pub(crate) fn update_port(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    (tenant, id, revision): (TenantId, u64, Option<u32>),
+    updates: &[PortUpdate],
+) -> Result<(), Refusal> {
+    let mut port = state.commerce.known_port(tenant, id)?;
+    if port.revision == 0 {
+        return Err(Refusal::Conflict("the port order has not been submitted".to_owned()));
+    }
+    if revision.is_some_and(|revision| revision != port.revision) {
+        return Ok(());
+    }
+    port.sent_revision = revision.unwrap_or(port.sent_revision);
+    apply_port_updates(state, step, tenant, port, updates)
+}
+
+fn apply_port_updates(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    mut port: PortOrder,
+    updates: &[PortUpdate],
+) -> Result<(), Refusal> {
+    let mut news = BTreeSet::new();
+    for update in updates {
+        let known = port.numbers.iter_mut().find(|one| one.number == update.number);
+        let unknown =
+            || invalid("numbers", format!("has {}, which is not in the port order", excerpt(&update.number)));
+        let known = known.ok_or_else(unknown)?;
+        let former = known.clone();
+        if former.state >= PortState::Completed {
+            continue;
+        }
+        known.merge(update)?;
+        if (former.state, former.foc, &former.reason) != (known.state, known.foc, &known.reason) {
+            news.insert(known.state);
+        }
+        if former.state != known.state
+            && (former.state, known.state) != (PortState::Draft, PortState::Cancelled)
+        {
+            match port.direction {
+                PortDirection::In => follow_port_in(state, step, tenant, port.id, known)?,
+                PortDirection::Out => follow_port_out(state, step, tenant, known)?,
+            }
+        }
+    }
+    for stage in news {
+        step.commerce_event(tenant, CommerceEvent::Port { id: port.id, state: stage });
+        if port.revision > 0 {
+            state.commerce.queue_mail(&state.common, tenant, Topic::PortChanged(port.id, stage));
+        }
+    }
+    if port.state() >= PortState::Completed {
+        (port.is_cancelling, port.holder.pin) = Default::default();
+        state.commerce.work.remove(&Work::Port(tenant, port.id));
+    }
+    state.commerce.store_port(&state.common, tenant, port);
+    Ok(())
+}
+
+/// Routes the number once its FOC date is confirmed, and bills it once it has moved.
+fn follow_port_in(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    id: u64,
+    one: &PortNumber,
+) -> Result<(), Refusal> {
+    let (config, number) = (state.known_tenant(tenant)?.clone(), one.number.as_str());
+    let mut did = state
+        .find::<Number>(tenant, number)
+        .cloned()
+        .unwrap_or_else(|| new_ported_did(&state.common, tenant, one));
+    match one.state {
+        PortState::Scheduled => {}
+        PortState::Completed => {
+            state.numbers.hold_number(&state.common, number, NumberState::InService, tenant);
+            let product = state.number_product(&config.currency, number).cloned();
+            if let Some(product) = product.filter(|_| state.pays_in(tenant, &config.currency)) {
+                let resold = state.reseller(tenant).map(|by| (by, product.wholesale().porting.negated()));
+                let fees = (state.price(tenant, &product).porting.negated(), resold);
+                state.billing.book_one_time_fee(
+                    &state.common,
+                    step,
+                    tenant,
+                    fees,
+                    &format!("Porting of {number}, port order {id}"),
+                );
+                did.product = Some(product.name);
+            }
+        }
+        PortState::Rejected | PortState::Cancelled => {
+            return remove_ported_number(state, step, tenant, number);
+        }
+        PortState::Draft | PortState::ActionRequired | PortState::Submitted => return Ok(()),
+    }
+    state.change_all(step, [ConfigChange::put(config.name, did)].iter()).map(drop)
+}
+
 /// If its destination was deleted meanwhile, the number rings at the tenant's first extension.
 fn new_ported_did(common: &Common, tenant: TenantId, one: &PortNumber) -> Number {
     let first = || {
@@ -267,6 +231,40 @@ fn new_ported_did(common: &Common, tenant: TenantId, one: &PortNumber) -> Number
     };
     let to = one.to.clone().filter(|_| common.check_destination(tenant, one).is_ok()).or_else(first);
     Number { number: one.number.clone(), to: to.unwrap_or_default(), ..Number::default() }
+}
+
+fn follow_port_out(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    one: &PortNumber,
+) -> Result<(), Refusal> {
+    match one.state {
+        PortState::Completed => return remove_ported_number(state, step, tenant, &one.number),
+        PortState::Rejected | PortState::Cancelled => {
+            state.numbers.hold_number(&state.common, &one.number, NumberState::InService, tenant);
+        }
+        PortState::Draft | PortState::ActionRequired | PortState::Submitted | PortState::Scheduled => {}
+    }
+    Ok(())
+}
+
+/// Removes a number that another provider has. It does not age, and a range does not offer it again.
+fn remove_ported_number(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    number: &str,
+) -> Result<(), Refusal> {
+    let gone = HeldNumber { state: NumberState::PortedOut, tenant, since: step.now, ..HeldNumber::default() };
+    state.numbers.held.insert(number.to_owned(), gone);
+    if state.find::<Number>(tenant, number).is_some() {
+        state.change_all(step, [ConfigChange::remove::<Number>(state.tenant_name(tenant), number)].iter())?;
+    }
+    if state.range_of(number).is_none() {
+        state.numbers.held.remove(number);
+    }
+    Ok(())
 }
 
 impl PortNumber {

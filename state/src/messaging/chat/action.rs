@@ -118,7 +118,7 @@ impl ApplyStep<'_> {
 impl State {
     pub(crate) fn chat_action(&mut self, step: &mut ApplyStep<'_>, action: &ChatAction) -> Outcome {
         match action {
-            ChatAction::Send(send) => return self.send_chat(step, send),
+            ChatAction::Send(send) => return send_chat(self, step, send),
             ChatAction::Read { tenant, extension, conversation, number } => {
                 self.chat.mark_read(step, *tenant, extension, conversation, *number);
             }
@@ -128,28 +128,6 @@ impl State {
             }
         }
         Ok(Reply::Done)
-    }
-
-    fn send_chat(&mut self, step: &mut ApplyStep<'_>, send: &SendChat) -> Outcome {
-        let SendChat { tenant, from, conversation, text, original } = send;
-        self.chat.check_chat_sender(&self.common, step, *tenant, from, conversation, text)?;
-        if let Some(PhoneBody { content_type, body }) = original {
-            check_len("content_type", content_type, 128)?;
-            check_len("body", body, TEXT_BYTES_MAX)?;
-        }
-        let id = if let ConversationKey::Sms { did, remote } = conversation {
-            self.send_sms(step, *tenant, from, did, remote, text)?
-        } else {
-            let original = original.as_ref();
-            self.chat.post_chat(
-                &mut self.common,
-                &self.archive,
-                &self.registrations,
-                step,
-                NewMessage { tenant: *tenant, conversation, from, text, sms: None, original },
-            )?
-        };
-        Ok(Reply::Placed(id.number))
     }
 }
 
@@ -211,4 +189,26 @@ impl Chat {
             step.chat_event(tenant, ChatEvent { kind: ChatEventKind::Read, conversation, number, extension });
         }
     }
+}
+
+fn send_chat(state: &mut State, step: &mut ApplyStep<'_>, send: &SendChat) -> Outcome {
+    let SendChat { tenant, from, conversation, text, original } = send;
+    state.chat.check_chat_sender(&state.common, step, *tenant, from, conversation, text)?;
+    if let Some(PhoneBody { content_type, body }) = original {
+        check_len("content_type", content_type, 128)?;
+        check_len("body", body, TEXT_BYTES_MAX)?;
+    }
+    let id = if let ConversationKey::Sms { did, remote } = conversation {
+        state.send_sms(step, *tenant, from, did, remote, text)?
+    } else {
+        let original = original.as_ref();
+        state.chat.post_chat(
+            &mut state.common,
+            &state.archive,
+            &state.registrations,
+            step,
+            NewMessage { tenant: *tenant, conversation, from, text, sms: None, original },
+        )?
+    };
+    Ok(Reply::Placed(id.number))
 }

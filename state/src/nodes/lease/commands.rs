@@ -8,6 +8,7 @@ use crate::apply::ApplyStep;
 use crate::bounds::{LEASE_MS_MAX, invalid};
 use crate::event::EventKind;
 use crate::ids::*;
+use crate::nodes::lifecycle::on_node_lost;
 use crate::nodes::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, Nodes};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::registrations::Flow;
@@ -35,19 +36,9 @@ impl State {
         let lease = LeaseRecord { is_active: true, last_renewal, attempt, renewed, lease_ms, mark };
         self.nodes.leases.insert(node.id, lease);
         if !former.is_active {
-            self.on_lease_acquired(step, node, &former);
+            on_lease_acquired(self, step, node, &former);
         }
         Ok(Reply::Done)
-    }
-
-    /// Handles a newly acquired lease. A node in epoch 1 has never lost one, so it emits no `node.returned`.
-    fn on_lease_acquired(&mut self, step: &mut ApplyStep<'_>, node: NodeRecord, former: &LeaseRecord) {
-        step.event(None, EventKind::NodeUp(Box::new(node.clone())));
-        if node.epoch > NodeEpoch(1) {
-            let is_restarted = former.last_renewal == 0;
-            step.event(None, EventKind::NodeReturned(Box::new(node.clone()), is_restarted));
-        }
-        self.take_over_waiting_calls(step, &node, former);
     }
 
     pub(crate) fn expire_lease(
@@ -62,7 +53,7 @@ impl State {
         if lease.last_renewal != last_renewal {
             return Err(Refusal::LeaseRenewed { last_renewal: lease.last_renewal });
         }
-        self.lease_ended(step, node, LeaseEnd::Expired);
+        lease_ended(self, step, node, LeaseEnd::Expired);
         Ok(Reply::Done)
     }
 
@@ -79,33 +70,8 @@ impl State {
             return Err(Refusal::StaleIncarnation);
         }
         let why = if step.origin.node == node { LeaseEnd::Goodbye } else { LeaseEnd::Died };
-        self.lease_ended(step, node, why);
+        lease_ended(self, step, node, why);
         Ok(Reply::Done)
-    }
-
-    /// Handles a new process of the node: ends the former process's lease, and resets the attempt counter.
-    pub(crate) fn on_node_restarted(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
-        if self.nodes.lease_of(node).is_active {
-            self.lease_ended(step, node, LeaseEnd::Restarted);
-        }
-        // Keep the time at which the former process was lost, for its calls that await a takeover.
-        let LeaseRecord { renewed, lease_ms, mark, .. } = self.nodes.lease_of(node);
-        self.nodes.leases.insert(node, LeaseRecord { renewed, lease_ms, mark, ..LeaseRecord::default() });
-    }
-
-    /// Ends a lease and raises the epoch, so that anything the node proposed under that lease is refused.
-    fn lease_ended(&mut self, step: &mut ApplyStep<'_>, node: NodeId, why: LeaseEnd) {
-        let at = self.nodes.lost_at(step, node);
-        let Some(record) = self.nodes.records.get_mut(&node) else { return };
-        if why == LeaseEnd::Expired {
-            step.event(None, EventKind::NodeFenced(Box::new(record.clone()), why));
-        }
-        record.epoch = NodeEpoch(record.epoch.0.saturating_add(1));
-        step.event(None, EventKind::NodeDown(Box::new(record.clone()), why));
-        if let Some(lease) = self.nodes.leases.get_mut(&node) {
-            lease.is_active = false;
-        }
-        self.on_node_lost(step, node, at, why != LeaseEnd::Expired, Flow::is_connection);
     }
 }
 
@@ -127,6 +93,41 @@ impl Nodes {
         }
         self.leases.get(&node).copied().filter(|lease| lease.is_active).ok_or(Refusal::NoLease { epoch })
     }
+}
+
+/// Handles a newly acquired lease. A node in epoch 1 has never lost one, so it emits no `node.returned`.
+fn on_lease_acquired(state: &mut State, step: &mut ApplyStep<'_>, node: NodeRecord, former: &LeaseRecord) {
+    step.event(None, EventKind::NodeUp(Box::new(node.clone())));
+    if node.epoch > NodeEpoch(1) {
+        let is_restarted = former.last_renewal == 0;
+        step.event(None, EventKind::NodeReturned(Box::new(node.clone()), is_restarted));
+    }
+    state.take_over_waiting_calls(step, &node, former);
+}
+
+/// Handles a new process of the node: ends the former process's lease, and resets the attempt counter.
+pub(crate) fn on_node_restarted(state: &mut State, step: &mut ApplyStep<'_>, node: NodeId) {
+    if state.nodes.lease_of(node).is_active {
+        lease_ended(state, step, node, LeaseEnd::Restarted);
+    }
+    // Keep the time at which the former process was lost, for its calls that await a takeover.
+    let LeaseRecord { renewed, lease_ms, mark, .. } = state.nodes.lease_of(node);
+    state.nodes.leases.insert(node, LeaseRecord { renewed, lease_ms, mark, ..LeaseRecord::default() });
+}
+
+/// Ends a lease and raises the epoch, so that anything the node proposed under that lease is refused.
+fn lease_ended(state: &mut State, step: &mut ApplyStep<'_>, node: NodeId, why: LeaseEnd) {
+    let at = state.nodes.lost_at(step, node);
+    let Some(record) = state.nodes.records.get_mut(&node) else { return };
+    if why == LeaseEnd::Expired {
+        step.event(None, EventKind::NodeFenced(Box::new(record.clone()), why));
+    }
+    record.epoch = NodeEpoch(record.epoch.0.saturating_add(1));
+    step.event(None, EventKind::NodeDown(Box::new(record.clone()), why));
+    if let Some(lease) = state.nodes.leases.get_mut(&node) {
+        lease.is_active = false;
+    }
+    on_node_lost(state, step, node, at, why != LeaseEnd::Expired, Flow::is_connection);
 }
 
 /// Merges a reported disk mark into the stored one. Term and position never decrease.
