@@ -52,7 +52,7 @@ async fn every_write_with_a_token_refuses_the_key_of_another_request() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_action_on_the_cluster_happens_once_and_its_repetition_gets_the_same_response() {
     let node = Node::start().await;
-    let audited = || node.cluster.view().archive.heads().get(&Stream::Audit).map_or(0, |head| head.count);
+    let audited = || node.cluster.view().archive.count(Stream::Audit);
     let body = json!({});
     for path in ["/v1/cluster/invite", "/v1/cluster/key", "/v1/cluster/nodes/n1/lead"] {
         let before = audited();

@@ -7,9 +7,11 @@ pub(crate) mod publish;
 use sha2::{Digest, Sha256};
 use tandem_encoding::{Record, encode};
 
+use crate::config::{Common, Kind};
 use crate::ids::*;
 use crate::messaging::chat::ChatRecord;
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 
 subject_tables! {
@@ -17,7 +19,7 @@ subject_tables! {
     pub struct Archive {
         stored {
             /// The heads of the streams.
-            8 heads: OrdMap<Stream, StreamHead>,
+            8 heads: OrdMap<Stream, StreamHead> => Owner::Provider,
         }
         head {
             /// The log position of the first restore or forced quorum. The lost cluster may have used later positions, and
@@ -25,6 +27,34 @@ subject_tables! {
             recovered_at: Option<u64>,
         }
     }
+}
+
+impl Archive {
+    pub fn head(&self, stream: Stream) -> StreamHead {
+        self.heads.get(&stream).copied().unwrap_or_default()
+    }
+
+    /// The number of records that a stream has ever had, which is the sequence number of its next one.
+    pub fn count(&self, stream: Stream) -> u64 {
+        self.head(stream).count
+    }
+
+    /// Marks a restore or a forced quorum, unless there has been one before.
+    pub fn note_recovery(&mut self, position: u64) {
+        self.recovered_at.get_or_insert(position);
+    }
+}
+
+impl Subject for Archive {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// A stream of the archive.

@@ -29,9 +29,11 @@ use imbl::OrdMap;
 
 use crate::billing::money::Money;
 use crate::calls::{Call, Initiator};
-use crate::config::{Common, Plan, Product, RateTable, Resource};
+use crate::config::{Common, Kind, Plan, Product, RateTable, Resource};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use tandem_encoding::Record;
 
 pub use account::{
     Account, CallerCounters, ClosedMonth, Correction, EntryKind, Exposure, FraudBlock, FraudReason,
@@ -49,15 +51,15 @@ subject_tables! {
     pub struct Billing {
         stored {
             /// The accounts of the tenants that are charged for calls.
-            12 accounts: OrdMap<TenantId, Account>,
+            12 accounts: OrdMap<TenantId, Account> => Owner::Key(|tenant| tenant),
             /// The cost of all tenants' calls together, by currency. Spend caps apply to it.
-            15 provider_spend: OrdMap<String, Spend>,
+            15 provider_spend: OrdMap<String, Spend> => Owner::Provider,
             /// The sequence number of the next CDR to deliver, by CDR feed.
-            13 feed_positions: OrdMap<String, u64>,
+            13 feed_positions: OrdMap<String, u64> => Owner::Provider,
             /// The recurring fees of the running month, other than those of the tenants' own plans.
-            19 meters: OrdMap<MeterKey, Meter>,
+            19 meters: OrdMap<MeterKey, Meter> => Owner::Key(|tenant| (tenant, TenantId(0), FeeItem::FIRST)),
             /// The unpaid invoices, by tenant and invoice number.
-            20 receivables: OrdMap<(TenantId, String), Receivable>,
+            20 receivables: OrdMap<(TenantId, String), Receivable> => Owner::Key(|tenant| (tenant, String::new())),
         }
         derived {
             /// The credit reserved for active calls, by tenant, paying number and initiator.
@@ -68,6 +70,33 @@ subject_tables! {
         head {
             /// The first CDR that the latest restore wrote for the calls that were active in its backup, and their number.
             restored_cdrs: Option<(u64, u64)>,
+        }
+    }
+}
+
+impl Subject for Billing {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
+        match kind {
+            Kind::Tenant => self.unsettled_reason(state, &state.commerce, owner),
+            Kind::Plan => state.find::<Plan>(owner, key)?.removal_blocker(state),
+            _ => None,
+        }
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        if by_ms >= 0 {
+            return;
+        }
+        for tenant in self.accounts.keys().copied().collect::<Vec<_>>() {
+            let Some(account) = self.accounts.get_mut(&tenant) else { continue };
+            account.callers.shift_times(by_ms);
+            account.forwarded.shift_times(by_ms);
+            // The day is opened again, and keeps its spend.
+            account.day.ends = ClusterTime(0);
         }
     }
 }
@@ -112,6 +141,16 @@ impl Common {
 }
 
 impl Billing {
+    /// After time was set back to `now`, lets each account's next invoice cover the calls from `next_cdr` on.
+    pub(crate) fn bill_early_usage(&mut self, now: ClusterTime, next_cdr: u64) {
+        for tenant in self.accounts.keys().copied().collect::<Vec<_>>() {
+            self.accounts
+                .get_mut(&tenant)
+                .into_iter()
+                .for_each(|account| account.bill_early_usage(now, next_cdr));
+        }
+    }
+
     pub fn reserved_by(&self, tenant: TenantId) -> Reserved {
         self.reserved.get(&tenant).copied().unwrap_or_default()
     }

@@ -24,10 +24,11 @@ pub(crate) mod scheduler;
 use imbl::OrdMap;
 
 use crate::bounds::EXTENSION_CALLS;
-use crate::config::{Common, Pbx};
+use crate::config::{Common, Kind, Pbx};
 use crate::ids::{CallId, LegId, TenantId};
 use crate::privacy::Person;
-use crate::tables::{SharedRows, TextKey, subject_tables};
+use crate::tables::{Owner, ResourceChange, SharedRows, State, Subject, TextKey, subject_tables};
+use tandem_encoding::Record;
 
 pub use after_restore::hold_scheduled_calls;
 pub use attempt::{Attempt, AttemptEnd, Cause, Cdr, Quality, RefusedCall, StreamQuality};
@@ -50,9 +51,9 @@ subject_tables! {
     /// The replicated call tables. Rows are shared and keys are inline, because every call copies tree nodes of each table.
     pub struct Calls {
         stored {
-            4 active: SharedRows<CallId, Call>,
+            4 active: SharedRows<CallId, Call> => Owner::Row(|call| Some(call.tenant)),
             /// The legs of the active calls.
-            5 legs: SharedRows<LegId, LegRecord>,
+            5 legs: SharedRows<LegId, LegRecord> => Owner::Call,
         }
         derived {
             /// Callers' legs by the Call-ID of their INVITEs.
@@ -66,6 +67,21 @@ subject_tables! {
             /// The number of active calls of each tenant.
             per_tenant: OrdMap<TenantId, u32>,
         }
+    }
+}
+
+impl Subject for Calls {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.active.0.shift_times(by_ms);
+        self.legs.0.shift_times(by_ms);
     }
 }
 

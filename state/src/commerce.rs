@@ -28,10 +28,12 @@ use crate::apply::ApplyStep;
 use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{RECORDS_KEPT, invalid};
-use crate::config::{Common, Tenant, ValidationError};
+use crate::config::{Common, Kind, PaymentGateway, Product, Tenant, ValidationError};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
-use crate::tables::{State, subject_tables};
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use tandem_encoding::Record;
 
 pub use crate::numbers::inventory::{
     HeldNumber, InventoryEntry, InventoryQuery, InventoryTotals, NumberState,
@@ -61,21 +63,39 @@ subject_tables! {
     /// The replicated tables of commerce.
     pub struct Commerce {
         stored {
-            23 orders: Records<Order>,
+            23 orders: Records<Order> => Owner::Key(|tenant| (tenant, 0)),
             /// The credit that pending orders have reserved, by payer.
-            24 holds: OrdMap<TenantId, Money>,
-            25 ports: Records<PortOrder>,
-            26 payments: Records<Payment>,
+            24 holds: OrdMap<TenantId, Money> => Owner::Key(|tenant| tenant),
+            25 ports: Records<PortOrder> => Owner::Key(|tenant| (tenant, 0)),
+            26 payments: Records<Payment> => Owner::Key(|tenant| (tenant, 0)),
             /// The payments by their gateways' IDs.
-            27 payment_references: OrdMap<String, (TenantId, u64)>,
-            28 customers: OrdMap<TenantId, Customer>,
+            27 payment_references: OrdMap<String, (TenantId, u64)> => Owner::Row(|(tenant, _)| Some(*tenant)),
+            28 customers: OrdMap<TenantId, Customer> => Owner::Key(|tenant| tenant),
             /// The outbox.
-            29 work: OrdMap<Work, WorkStatus>,
+            29 work: OrdMap<Work, WorkStatus> => Owner::Provider,
         }
         head {
             /// The last ID of an order, port order, payment or task.
             last_id: u64,
         }
+    }
+}
+
+impl Subject for Commerce {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
+        match kind {
+            Kind::Product => state.find::<Product>(owner, key)?.removal_blocker(state),
+            Kind::PaymentGateway => state.find::<PaymentGateway>(owner, key)?.removal_blocker(state),
+            _ => None,
+        }
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.work.shift_times(by_ms);
     }
 }
 
@@ -93,11 +113,6 @@ fn make_room<T>(
     rows().nth(RECORDS_KEPT - 1)?;
     let oldest = *rows().find(|(_, one)| is_finished(one))?.0;
     table.remove(&oldest)
-}
-
-fn remove_rows<T>(table: &mut Records<T>, tenant: TenantId) -> Vec<Arc<T>> {
-    let keys: Vec<_> = table.range((tenant, 0)..=(tenant, u64::MAX)).map(|(key, _)| *key).collect();
-    keys.iter().filter_map(|key| table.remove(key)).collect()
 }
 
 fn field_refusal(ValidationError { field, why }: ValidationError) -> Refusal {
@@ -120,6 +135,16 @@ impl State {
 }
 
 impl Commerce {
+    /// Detaches the cards of a tenant that is being removed, and drops what other tables have on its payments.
+    pub(crate) fn end_business(&mut self, common: &Common, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        let cards: Vec<String> = self.customer(tenant).cards.iter().map(|card| card.id.clone()).collect();
+        cards.iter().for_each(|card| drop(self.remove_card(common, step, tenant, card)));
+        for payment in rows_of(&self.payments.clone(), tenant) {
+            self.work.remove(&Work::Payment(tenant, payment.id));
+            self.forget_references(payment);
+        }
+    }
+
     /// A new ID. It follows the clock, so that a cluster that is restored from a backup does not reuse one that a
     /// supplier or gateway has already seen.
     fn next_commerce_id(&mut self, common: &Common) -> u64 {
@@ -138,35 +163,6 @@ impl Commerce {
         let open = open.or_else(|| payment().map(|one| format!("payment {}", one.id)));
         let resold = || self.holds.get(&tenant).map(|_| "order of a customer".to_owned());
         open.or_else(resold).map(|open| format!("has the unfinished {open}: wait for it, or cancel it"))
-    }
-
-    /// Removes the records of a tenant that is being removed.
-    pub(crate) fn remove_business(
-        &mut self,
-        common: &Common,
-        billing: &mut Billing,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-    ) {
-        let cards: Vec<String> = self.customer(tenant).cards.iter().map(|card| card.id.clone()).collect();
-        cards.iter().for_each(|card| drop(self.remove_card(common, step, tenant, card)));
-        self.customers.remove(&tenant);
-        remove_rows(&mut self.orders, tenant);
-        remove_rows(&mut self.ports, tenant);
-        for payment in remove_rows(&mut self.payments, tenant) {
-            self.work.remove(&Work::Payment(tenant, payment.id));
-            self.forget_references(&payment);
-        }
-        let unpaid: Vec<String> =
-            billing.receivables_of(tenant).map(|(number, _)| number.to_owned()).collect();
-        for number in unpaid {
-            billing.receivables.remove(&(tenant, number));
-        }
-        common
-            .reseller(tenant)
-            .into_iter()
-            .for_each(|reseller| billing.stop_meters(common, reseller, tenant));
-        billing.remove_meters(tenant);
     }
 }
 

@@ -7,8 +7,10 @@ pub(crate) mod room;
 use imbl::OrdMap;
 
 use crate::calls::Call;
+use crate::config::{Common, Kind};
 use crate::ids::{CallId, ClusterTime, TenantId};
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{ResourceChange, State, Subject, subject_tables};
 
 pub use participant::{ConferenceChange, ParticipantRecord};
 
@@ -20,6 +22,18 @@ subject_tables! {
             participants: OrdMap<(TenantId, String, ClusterTime, CallId), ()>,
         }
     }
+}
+
+impl Subject for Conferences {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 impl Conferences {

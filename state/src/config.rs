@@ -12,6 +12,7 @@ mod index;
 mod mentions;
 mod reference_report;
 pub(crate) mod resource;
+mod shift;
 pub mod submitted;
 
 use tandem_encoding::Record;

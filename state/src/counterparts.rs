@@ -6,7 +6,8 @@ use tandem_encoding::Record;
 use crate::bounds::truncate;
 use crate::config::{Common, Kind, LiveField, Reference, ResourceTable};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::{State, subject_tables};
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 
 subject_tables! {
@@ -14,8 +15,24 @@ subject_tables! {
     pub struct Counterparts {
         stored {
             /// The counterparts whose last exchange failed.
-            30 errors: OrdMap<Counterpart, CounterpartError>,
+            30 errors: OrdMap<Counterpart, CounterpartError> => Owner::Key(|tenant| Counterpart::first(tenant)),
         }
+    }
+}
+
+impl Subject for Counterparts {
+    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+        self.forget_errors(change.owner, change.kind, change.key);
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.errors.shift_times(by_ms);
     }
 }
 
@@ -35,6 +52,11 @@ pub struct Counterpart {
 }
 
 impl Counterpart {
+    /// The tenant's smallest value, for range scans.
+    fn first(tenant: TenantId) -> Counterpart {
+        Counterpart { tenant, kind: Kind::FIRST, key: String::new() }
+    }
+
     pub fn of<T: ResourceTable>(tenant: TenantId, key: &str) -> Counterpart {
         Counterpart { tenant, kind: T::KIND, key: key.to_owned() }
     }
@@ -88,8 +110,7 @@ impl Counterparts {
         &self,
         tenant: TenantId,
     ) -> impl Iterator<Item = (&Counterpart, &CounterpartError)> {
-        let first = Counterpart { tenant, kind: Kind::FIRST, key: String::new() };
-        self.errors.range(first..).take_while(move |(of, _)| of.tenant == tenant)
+        self.errors.range(Counterpart::first(tenant)..).take_while(move |(of, _)| of.tenant == tenant)
     }
 
     pub(crate) fn note_error(
@@ -123,11 +144,6 @@ impl Counterparts {
                 |of: &&Counterpart| of.kind == kind && of.key == key && kind.owner(of.tenant) == owner;
             rows.extend(self.errors.keys().filter(is_served).cloned());
         }
-        rows.iter().for_each(|row| drop(self.errors.remove(row)));
-    }
-
-    pub(crate) fn forget_tenant_errors(&mut self, tenant: TenantId) {
-        let rows: Vec<Counterpart> = self.counterpart_errors(tenant).map(|(of, _)| of.clone()).collect();
         rows.iter().for_each(|row| drop(self.errors.remove(row)));
     }
 }

@@ -19,7 +19,8 @@ use crate::command::Command;
 use crate::config::{Common, Kind};
 use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::{State, subject_tables};
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use connection::Crm;
 pub use contact::{CONTACTS_PER_TENANT_MAX, Contact, ContactNumber, NUMBERS_PER_CONTACT_MAX, PhoneLabel};
@@ -32,15 +33,36 @@ subject_tables! {
     pub struct Crms {
         stored {
             /// The CDRs that wait to be logged, by tenant and CRM. A CRM that is up to date has no row.
-            38 cursors: OrdMap<(TenantId, String), LogCursor>,
+            38 cursors: OrdMap<(TenantId, String), LogCursor> => Owner::Key(|tenant| (tenant, String::new())),
             /// The last live event that a CRM has received for a call that is not logged yet.
-            39 announced: OrdMap<(TenantId, String, CallId), CallStage>,
+            39 announced: OrdMap<(TenantId, String, CallId), CallStage>
+                => Owner::Key(|tenant| (tenant, String::new(), CallId(0))),
         }
         derived {
             /// Each tenant's contacts by number.
             books: OrdMap<TenantId, contact::NumberIndex>,
         }
     }
+}
+
+impl Subject for Crms {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        let ResourceChange { owner, kind, key, .. } = change;
+        match kind {
+            Kind::Contact => self.index_contact(common, owner, key),
+            Kind::Crm if !common.logs_calls_to(owner, key) => self.end_crm_log(owner, key),
+            Kind::Tenant if change.removes(kind) => drop(self.books.remove(&owner)),
+            _ => {}
+        }
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// A command about a CRM.
@@ -91,29 +113,6 @@ impl State {
                 self.crms.note_announced(&self.common, &self.calls, (*tenant, crm.clone(), *call), *stage)
             }
             CrmAction::NameCaller(call, name) => name_caller(self, *call, truncate(name, DISPLAY_NAME_MAX)),
-        }
-    }
-}
-
-impl Crms {
-    pub(crate) fn follow_crm(&mut self, common: &Common, tenant: TenantId, kind: Kind, key: &str) {
-        match kind {
-            Kind::Contact => self.index_contact(common, tenant, key),
-            Kind::Crm if !common.logs_calls_to(tenant, key) => self.end_crm_log(tenant, key),
-            _ => {}
-        }
-    }
-
-    pub(crate) fn remove_crm_rows(&mut self, tenant: TenantId) {
-        let Crms { cursors, announced, books } = self;
-        books.remove(&tenant);
-        let waiting: Vec<_> = cursors.keys().filter(|(of, _)| *of == tenant).cloned().collect();
-        for row in waiting {
-            cursors.remove(&row);
-        }
-        let calls: Vec<_> = announced.keys().filter(|(of, ..)| *of == tenant).cloned().collect();
-        for row in calls {
-            announced.remove(&row);
         }
     }
 }

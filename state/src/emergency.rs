@@ -9,9 +9,12 @@ pub mod setup;
 mod tests;
 mod whereabouts;
 
-use crate::ids::TenantId;
-use crate::tables::subject_tables;
+use crate::config::{Common, Kind};
+use crate::ids::{CallId, TenantId};
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
+use tandem_encoding::Record;
 
 pub use calls::{EmergencyCall, EmergencyEvent, RecentCalls};
 pub use whereabouts::{CallingPhone, LocatedBy, Whereabouts};
@@ -20,10 +23,32 @@ subject_tables! {
     /// The replicated tables of emergency calls.
     pub struct Emergency {
         stored {
-            80 calls: RecentCalls,
+            80 calls: RecentCalls => Owner::Key(|tenant| (tenant, CallId(0))),
             /// The registration of each DID's address, by tenant and DID.
-            84 addresses: OrdMap<(TenantId, String), registration::AddressRegistration>,
+            84 addresses: OrdMap<(TenantId, String), registration::AddressRegistration>
+                => Owner::Key(|tenant| (tenant, String::new())),
         }
+    }
+}
+
+impl Subject for Emergency {
+    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+        if change.removes(Kind::Number) {
+            self.addresses.remove(&(change.owner, change.key.to_owned()));
+        }
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    /// A PSAP can call back for an hour, so the calls stay until they expire.
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        // The hour of a callback must not grow. It ends if the time has really passed.
+        self.calls.0.shift_times(by_ms.min(0));
+        self.addresses.shift_times(by_ms.min(0));
     }
 }
 

@@ -13,10 +13,11 @@ use crate::billing::address::check_line;
 use crate::bounds::{HOST_MAX, URI_MAX, excerpt};
 use crate::config::credentials::{check_url, keep_secret};
 use crate::config::{
-    Common, LiveField, Resource, ResourceEnv, Secret, UserRole, ValidationError, check_name,
+    Common, Kind, LiveField, Resource, ResourceEnv, Secret, UserRole, ValidationError, check_name,
 };
 use crate::ids::TenantId;
-use crate::tables::{State, subject_tables};
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 
 pub use links::{IdentityAction, IdentityKey, LinkEnd};
@@ -26,9 +27,33 @@ subject_tables! {
     pub struct Identities {
         stored {
             /// The links between users and their accounts at identity providers.
-            33 links: OrdMap<IdentityKey, String>,
+            33 links: OrdMap<IdentityKey, String>
+                => Owner::Key(|tenant| (tenant, String::new(), LinkEnd::User(String::new()))),
         }
     }
+}
+
+impl Subject for Identities {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        let ResourceChange { owner, kind, key, .. } = change;
+        match kind {
+            Kind::IdentityProvider => self.prune_links(common, owner),
+            Kind::User => self.follow_user(common, owner, key),
+            Kind::Tenant if change.removes(kind) => {
+                self.prune_links(common, owner);
+                self.prune_links(common, TenantId::PROVIDER);
+            }
+            _ => {}
+        }
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 const PROVIDERS_MAX: usize = 100_000;

@@ -13,10 +13,11 @@ use crate::IntegrationAction;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, DISPLAY_NAME_MAX, check_non_blank_len, invalid};
 use crate::command::Command;
-use crate::config::Common;
+use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use run::{Direction, Run, Sample};
 
@@ -25,9 +26,21 @@ subject_tables! {
     pub struct LineTests {
         stored {
             /// The test links, with their results.
-            72 by_id: OrdMap<String, Arc<LineTest>>,
+            72 by_id: OrdMap<String, Arc<LineTest>> => Owner::Row(|link| Some(link.owner)),
         }
     }
+}
+
+impl Subject for LineTests {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// The most calls that a link can try.
@@ -206,7 +219,7 @@ impl LineTests {
         link.map(Arc::make_mut).ok_or_else(no_link)
     }
 
-    pub(crate) fn remove_line_tests(&mut self, is_obsolete: &dyn Fn(&LineTest) -> bool) {
+    fn remove_line_tests(&mut self, is_obsolete: &dyn Fn(&LineTest) -> bool) {
         let links = &mut self.by_id;
         let ids: Vec<String> =
             links.iter().filter(|(_, link)| is_obsolete(link)).map(|(id, _)| id.clone()).collect();

@@ -17,9 +17,11 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::command::Principal;
-use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId};
+use crate::config::{Common, Kind};
+use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId, TenantId};
 use crate::outcome::Outcome;
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use record::{
     DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, PhoneAccess, Role, ServiceAddress, is_node_name,
@@ -30,15 +32,15 @@ subject_tables! {
     pub struct Nodes {
         stored {
             /// Members and former members that still have calls or bindings.
-            1 records: OrdMap<NodeId, NodeRecord>,
+            1 records: OrdMap<NodeId, NodeRecord> => Owner::Provider,
             /// One record for each node.
-            2 leases: OrdMap<NodeId, LeaseRecord>,
+            2 leases: OrdMap<NodeId, LeaseRecord> => Owner::Provider,
             /// Floating SIP addresses, which move to another node when their holder fails.
-            9 service_addresses: OrdMap<IpAddr, ServiceAddress>,
+            9 service_addresses: OrdMap<IpAddr, ServiceAddress> => Owner::Provider,
             /// Recent outcomes per node, so that a retried command applies only once.
-            6 windows: OrdMap<NodeId, DedupWindow>,
+            6 windows: OrdMap<NodeId, DedupWindow> => Owner::Provider,
             /// Idempotency keys, kept for 24 h for API clients and for ten minutes for nodes.
-            7 idempotency: OrdMap<(Principal, String), CachedOutcome>,
+            7 idempotency: OrdMap<(Principal, String), CachedOutcome> => Owner::Provider,
         }
         derived {
             /// Idempotency keys by expiry, for `Tick`.
@@ -53,6 +55,21 @@ subject_tables! {
             /// The active cluster key; `None` means the one that `init` generated. Keys themselves are never in the state.
             cluster_key: Option<KeyId>,
         }
+    }
+}
+
+impl Subject for Nodes {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.leases.shift_times(by_ms);
+        self.idempotency.shift_times(by_ms);
     }
 }
 

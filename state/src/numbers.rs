@@ -9,9 +9,10 @@ pub(crate) mod inventory;
 pub(crate) mod range;
 pub(crate) mod supplier;
 
-use crate::config::{Common, Kind, Number};
+use crate::config::{Common, Kind, Number, NumberSupplier, Resource};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Effect, Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 
 subject_tables! {
@@ -19,13 +20,40 @@ subject_tables! {
     pub struct Numbers {
         stored {
             /// The numbers that were ordered, ported or released.
-            21 held: OrdMap<String, inventory::HeldNumber>,
+            21 held: OrdMap<String, inventory::HeldNumber> => Owner::Provider,
             /// The ends of ageing periods. A row whose number has changed since is ignored.
-            22 aging: OrdMap<(ClusterTime, String), ()>,
+            22 aging: OrdMap<(ClusterTime, String), ()> => Owner::Provider,
             /// The log position at which each DID was added.
-            81 added_at: OrdMap<String, u64>,
+            81 added_at: OrdMap<String, u64> => Owner::Provider,
         }
     }
+}
+
+impl Subject for Numbers {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        let is_did =
+            || common.find::<Number>(change.owner, change.key).is_some_and(|one| one.claim().is_some());
+        if change.removes(Kind::Number) {
+            self.added_at.remove(change.key);
+        } else if (change.kind, change.effect) == (Kind::Number, Effect::Created)
+            && common.apply_version >= 5
+            && is_did()
+        {
+            self.added_at.insert(change.key.to_owned(), common.position);
+        }
+    }
+
+    fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
+        match kind {
+            Kind::Number => state.find::<Number>(owner, key)?.removal_blocker(state),
+            Kind::NumberSupplier => state.find::<NumberSupplier>(owner, key)?.removal_blocker(state),
+            _ => None,
+        }
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 impl Common {

@@ -11,10 +11,11 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::Counterpart;
-use crate::config::Common;
+use crate::config::{Common, Kind};
 use crate::counterparts::Counterparts;
 use crate::ids::{ClusterTime, FileHash, TenantId};
-use crate::tables::{State, subject_tables};
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use action::{ObjectId, ObjectStoreAction};
 pub use store::{FilePolicy, ObjectStore};
@@ -24,11 +25,27 @@ subject_tables! {
     pub struct ObjectStores {
         stored {
             /// The files that have an object in a bucket.
-            65 moved_files: MovedFiles,
+            65 moved_files: MovedFiles => Owner::Provider,
             /// The totals and backups of each object store, by its name.
-            66 contents: OrdMap<String, Arc<StoreContents>>,
+            66 contents: OrdMap<String, Arc<StoreContents>> => Owner::Provider,
         }
     }
+}
+
+impl Subject for ObjectStores {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        if change.kind == Kind::ObjectStore {
+            self.follow_object_store(common, change.key);
+        }
+    }
+
+    fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
+        state.find::<ObjectStore>(owner, key).filter(|_| kind == Kind::ObjectStore)?.removal_blocker(state)
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// The files that have, or may have, an object in a bucket.

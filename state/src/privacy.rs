@@ -22,9 +22,10 @@ use crate::archive::Stream;
 use crate::billing::money::Money;
 use crate::calls::Cdr;
 use crate::command::Command;
+use crate::config::{Common, Kind};
 use crate::ids::TenantId;
 use crate::outcome::Outcome;
-use crate::tables::{State, subject_tables};
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use erasure::Erasure;
 pub use expiry::{Expiry, Floor};
@@ -40,12 +41,24 @@ subject_tables! {
     pub struct Privacy {
         stored {
             /// The open erasures and the latest completed ones, by ID.
-            61 erasures: OrdMap<u64, Arc<Erasure>>,
-            62 streams: OrdMap<Stream, StreamEdits>,
+            61 erasures: OrdMap<u64, Arc<Erasure>> => Owner::Provider,
+            62 streams: OrdMap<Stream, StreamEdits> => Owner::Provider,
             /// The cost of the expired CDRs, by payer. Reconciliation starts from these sums.
-            63 expired_costs: OrdMap<TenantId, Money>,
+            63 expired_costs: OrdMap<TenantId, Money> => Owner::Provider,
         }
     }
+}
+
+impl Subject for Privacy {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// The effect of retention and erasure on one stream.

@@ -15,9 +15,10 @@ use crate::config::{Common, Kind, User};
 use crate::ids::{ClusterTime, Revision, TenantId};
 use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
+use crate::privacy::Person;
 use crate::registrations::bind::check_binding;
 use crate::registrations::{Binding, BindingKey, BindingRow, NewBinding, Registrations, UnbindReason};
-use crate::tables::subject_tables;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 
 pub use service::{PushKeys, PushKind, PushService};
@@ -27,9 +28,24 @@ subject_tables! {
     pub struct Push {
         stored {
             /// The phones that a push notification can wake, by the keys of their bindings.
-            46 bindings: OrdMap<BindingRow, PushBinding>,
+            46 bindings: OrdMap<BindingRow, PushBinding>
+                => Owner::Key(|tenant| (tenant, String::new(), BindingKey::FIRST)),
         }
     }
+}
+
+impl Subject for Push {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        self.follow_push_service(common, change.kind, change.key);
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// A push binding lasts this long after its last committed REGISTER, because a sleeping phone cannot refresh it.
@@ -131,7 +147,7 @@ impl Push {
         tenant: TenantId,
         number: Option<&str>,
     ) -> impl Iterator<Item = &PushBinding> {
-        let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
+        let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::FIRST);
         let rows = self.bindings.range(first..);
         let rows =
             rows.take_while(move |(row, _)| row.0 == tenant && number.is_none_or(|number| row.1 == number));

@@ -8,9 +8,11 @@ pub(crate) mod statistics;
 use imbl::OrdMap;
 
 use crate::calls::Call;
-use crate::config::{Common, ScheduledCall};
+use crate::config::{Common, Kind, ScheduledCall};
 use crate::ids::{CallId, ClusterTime, TenantId};
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use tandem_encoding::Record;
 
 pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
 
@@ -19,9 +21,10 @@ subject_tables! {
     pub struct Queues {
         stored {
             /// Agent status, by tenant and extension.
-            16 agents: OrdMap<(TenantId, String), Agent>,
+            16 agents: OrdMap<(TenantId, String), Agent> => Owner::Key(|tenant| (tenant, String::new())),
             /// Hourly queue and agent statistics, by tenant and start of the hour.
-            17 statistics: OrdMap<(TenantId, ClusterTime, StatsSubject), QueueStats>,
+            17 statistics: OrdMap<(TenantId, ClusterTime, StatsSubject), QueueStats>
+                => Owner::Key(|tenant| (tenant, ClusterTime(0), StatsSubject::FIRST)),
         }
         derived {
             /// Waiting callers that are not currently offered to an agent, by tenant, queue and position.
@@ -33,6 +36,24 @@ subject_tables! {
             /// The last position assigned in any queue. Positions are never reused.
             last_position: u64,
         }
+    }
+}
+
+impl Subject for Queues {
+    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+        if change.removes(Kind::Extension) {
+            self.agents.remove(&(change.owner, change.key.to_owned()));
+        }
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.agents.shift_times(by_ms);
     }
 }
 

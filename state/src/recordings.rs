@@ -7,8 +7,10 @@ pub(crate) mod status;
 use imbl::OrdMap;
 
 use crate::calls::Call;
+use crate::config::{Common, Kind};
 use crate::ids::{CallId, TenantId};
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use status::RecordingStatus;
 
@@ -17,13 +19,25 @@ subject_tables! {
     pub struct Recordings {
         stored {
             /// Recorded milliseconds, by tenant and day since the Unix epoch.
-            18 daily_ms: OrdMap<(TenantId, u64), u64>,
+            18 daily_ms: OrdMap<(TenantId, u64), u64> => Owner::Key(|tenant| (tenant, 0)),
         }
         derived {
             /// The calls that are being recorded.
             active: OrdMap<(TenantId, CallId), ()>,
         }
     }
+}
+
+impl Subject for Recordings {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 impl Recordings {

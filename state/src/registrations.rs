@@ -12,9 +12,12 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 
+use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::nodes::Nodes;
-use crate::tables::{Counts, SharedRows, subject_tables};
+use crate::privacy::Person;
+use crate::tables::{Counts, Owner, ResourceChange, SharedRows, State, Subject, subject_tables};
+use tandem_encoding::Record;
 
 pub use binding::{Binding, BindingKey, Flow, NewBinding, PhoneStatus, Transport, UnbindReason};
 pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
@@ -24,11 +27,12 @@ subject_tables! {
     pub struct Registrations {
         stored {
             /// By tenant, extension and key.
-            3 bindings: SharedRows<BindingRow, Binding>,
+            3 bindings: SharedRows<BindingRow, Binding>
+                => Owner::Key(|tenant| (tenant, String::new(), BindingKey::FIRST)),
             /// Recent failed authentications, by source address and user.
-            10 failures: OrdMap<AuthFailureKey, AuthFailure>,
+            10 failures: OrdMap<AuthFailureKey, AuthFailure> => Owner::Row(|failure| failure.report.tenant),
             /// Hosts with recent failed logins, including banned hosts.
-            11 failing_hosts: OrdMap<IpAddr, FailingHost>,
+            11 failing_hosts: OrdMap<IpAddr, FailingHost> => Owner::Provider,
         }
         derived {
             /// Bindings by coarse expiry, for `Tick`.
@@ -38,6 +42,22 @@ subject_tables! {
             /// The number of bindings of each tenant.
             per_tenant: OrdMap<TenantId, u32>,
         }
+    }
+}
+
+impl Subject for Registrations {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.bindings.0.shift_times(by_ms);
+        self.failures.shift_times(by_ms);
+        self.failing_hosts.shift_times(by_ms);
     }
 }
 
@@ -63,7 +83,7 @@ impl Registrations {
 
     /// The bindings of an extension, in key order.
     pub fn bindings_of(&self, tenant: TenantId, number: &str) -> impl Iterator<Item = &Binding> {
-        let from = (tenant, number.to_owned(), BindingKey::Instance(String::new(), 0));
+        let from = (tenant, number.to_owned(), BindingKey::FIRST);
         self.bindings
             .range(from..)
             .take_while(move |((t, n, _), _)| *t == tenant && n == number)

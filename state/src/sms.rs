@@ -25,9 +25,11 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::billing::money::Money;
+use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::{DeliveryState, MessageId, SmsDetails};
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use action::{NewSms, SmsAction, SmsEvent};
 pub use gateway::{ReceiptIds, SmsGateway, SmsGatewayKind};
@@ -50,15 +52,15 @@ subject_tables! {
     pub struct Sms {
         stored {
             /// The outbound messages that have no final state yet.
-            43 outbound: OrdMap<MessageId, Arc<OutboundSms>>,
+            43 outbound: OrdMap<MessageId, Arc<OutboundSms>> => Owner::Row(|sms| Some(sms.tenant)),
             /// The parts of incomplete inbound messages.
-            44 fragments: OrdMap<FragmentKey, Fragments>,
+            44 fragments: OrdMap<FragmentKey, Fragments> => Owner::Row(|fragments| Some(fragments.tenant)),
             /// The parts that each tenant has sent: the UTC day, counted from the Unix epoch, and that day's parts.
-            45 daily_parts: OrdMap<TenantId, (u64, u32)>,
+            45 daily_parts: OrdMap<TenantId, (u64, u32)> => Owner::Key(|tenant| tenant),
             /// Recent inbound messages and parts, by gateway and fingerprint: their time and session.
-            53 seen: OrdMap<(String, String), (ClusterTime, u64)>,
+            53 seen: OrdMap<(String, String), (ClusterTime, u64)> => Owner::Provider,
             /// Receipts that have overtaken the commit of their message's reference, by gateway and reference.
-            54 early_receipts: OrdMap<(String, String), (ClusterTime, ReceiptResult)>,
+            54 early_receipts: OrdMap<(String, String), (ClusterTime, ReceiptResult)> => Owner::Provider,
         }
         derived {
             /// The messages that are queued or being sent, by gateway, tenant and age.
@@ -67,6 +69,30 @@ subject_tables! {
             references: OrdMap<(String, String, MessageId), ()>,
         }
     }
+}
+
+impl Subject for Sms {
+    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+        if change.removes(Kind::Tenant) {
+            let own = self.outbound.iter().filter(|(_, sms)| sms.tenant == change.owner);
+            own.map(|(id, _)| *id).collect::<Vec<_>>().into_iter().for_each(|id| self.take(id));
+        }
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    /// Outbound messages can need a refund, so [`Sms::drop_sms_of`] removes those.
+    fn erase(&mut self, _: &Common, person: &Person) {
+        for (key, fragments) in &self.fragments.clone() {
+            if fragments.tenant == person.tenant && person.is_in(&key.remote) {
+                self.fragments.remove(key);
+            }
+        }
+    }
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// A message's gateway, tenant, time of creation and ID.
@@ -214,13 +240,5 @@ impl Sms {
         for (id, sms) in &self.outbound.clone() {
             self.index(*id, sms);
         }
-    }
-}
-
-impl Sms {
-    pub(crate) fn remove_sms_of(&mut self, tenant: TenantId) {
-        let own = self.outbound.iter().filter(|(_, sms)| sms.tenant == tenant);
-        own.map(|(id, _)| *id).collect::<Vec<_>>().into_iter().for_each(|id| self.take(id));
-        self.daily_parts.remove(&tenant);
     }
 }

@@ -12,7 +12,7 @@ use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 
 use crate::config::Resources;
 use crate::ids::*;
-use crate::tables::{State, Table, Tables};
+use crate::tables::{State, Table};
 
 const MAGIC: &[u8; 8] = b"TANDEMST";
 const LAYOUT: u16 = 1;
@@ -149,7 +149,7 @@ fn write_body(state: &State, to: &mut dyn Write) -> std::io::Result<()> {
         recovered_at: state.archive.recovered_at(),
     };
     rows.write(|row| head.put(row))?;
-    let mut tables: Vec<_> = state.subjects().flat_map(Tables::tables).collect();
+    let mut tables: Vec<_> = state.subjects().flat_map(|subject| subject.tables()).collect();
     let place = |number| FIRST_TABLES.iter().position(|first| *first == number).unwrap_or(usize::MAX);
     tables.sort_by_cached_key(|(number, _)| (place(*number), *number));
     tables.into_iter().try_for_each(|(number, table)| table.write_rows(number, &mut rows))?;

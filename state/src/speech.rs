@@ -7,7 +7,10 @@ mod system_prompt;
 mod tests;
 mod transcripts;
 
-use crate::tables::subject_tables;
+use crate::config::{Common, Kind};
+use crate::ids::TenantId;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 
 pub use service::SpeechService;
@@ -21,9 +24,23 @@ subject_tables! {
     pub struct Speech {
         stored {
             /// The transcripts of voicemail messages and recordings.
-            36 transcripts: Transcripts,
+            36 transcripts: Transcripts => Owner::Key(|tenant| AudioKey::first(tenant)),
             /// The audio that waits for its transcript.
-            37 pending: OrdMap<AudioKey, PendingTranscript>,
+            37 pending: OrdMap<AudioKey, PendingTranscript> => Owner::Key(|tenant| AudioKey::first(tenant)),
         }
     }
+}
+
+impl Subject for Speech {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        self.follow_speech(common, change);
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }

@@ -14,9 +14,11 @@ use tandem_callflow::Stream;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use crate::config::{Common, Kind};
 use crate::event::CallInfo;
-use crate::ids::{CallEpoch, CallId, ClusterTime};
-use crate::tables::subject_tables;
+use crate::ids::{CallEpoch, CallId, ClusterTime, TenantId};
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 use std::sync::Arc;
 
@@ -27,8 +29,22 @@ subject_tables! {
     pub struct AudioStreams {
         stored {
             /// The audio streams of active calls.
-            34 active: OrdMap<StreamKey, Arc<CallStream>>,
+            34 active: OrdMap<StreamKey, Arc<CallStream>> => Owner::Call,
         }
+    }
+}
+
+impl Subject for AudioStreams {
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.active.shift_times(by_ms);
     }
 }
 

@@ -4,15 +4,17 @@
 mod declaration;
 mod derived;
 mod shared_rows;
+mod subject;
 mod text_key;
 
 use std::ops::{Deref, DerefMut};
 
 use crate::config::Common;
 
-pub(crate) use declaration::{Table, Tables, subject_tables};
+pub(crate) use declaration::{Map, Owner, Table, Tables, remove_rows_of, subject_tables};
 pub(crate) use derived::Counts;
 pub use shared_rows::SharedRows;
+pub(crate) use subject::{Effect, ResourceChange, Subject};
 pub use text_key::TextKey;
 
 /// The state machine version of a new cluster.
@@ -31,8 +33,8 @@ macro_rules! subjects {
         }
 
         impl State {
-            pub(crate) fn subjects(&self) -> impl Iterator<Item = &dyn Tables> {
-                [$(&self.$field as &dyn Tables),*].into_iter()
+            pub(crate) fn subjects(&self) -> impl Iterator<Item = &dyn Subject> {
+                [$(&self.$field as &dyn Subject),*].into_iter()
             }
 
             /// The name of a derived table that differs between the two states.
@@ -40,8 +42,8 @@ macro_rules! subjects {
                 None$(.or_else(|| self.$field.other_derived_table(&other.$field)))*
             }
 
-            pub(crate) fn subjects_mut(&mut self) -> (&mut Common, impl Iterator<Item = &mut dyn Tables>) {
-                (&mut self.common, [$(&mut self.$field as &mut dyn Tables),*].into_iter())
+            pub(crate) fn subjects_mut(&mut self) -> (&mut Common, impl Iterator<Item = &mut dyn Subject>) {
+                (&mut self.common, [$(&mut self.$field as &mut dyn Subject),*].into_iter())
             }
         }
     };

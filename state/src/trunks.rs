@@ -8,8 +8,11 @@ pub(crate) mod trunk;
 
 use imbl::OrdMap;
 
-use crate::config::Trunk;
-use crate::tables::{Counts, subject_tables};
+use crate::config::{Common, Kind, Trunk};
+use crate::ids::TenantId;
+use crate::privacy::Person;
+use crate::tables::{Counts, Owner, ResourceChange, State, Subject, subject_tables};
+use tandem_encoding::Record;
 
 pub use channels::is_pbx_full;
 pub use health::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
@@ -19,12 +22,30 @@ subject_tables! {
     pub struct Trunks {
         stored {
             /// Each trunk's recent call quality, by trunk name.
-            14 health: OrdMap<String, TrunkHealth>,
+            14 health: OrdMap<String, TrunkHealth> => Owner::Provider,
         }
         derived {
             /// Active calls on each trunk, inbound and outbound together.
             channels_in_use: OrdMap<String, u32>,
         }
+    }
+}
+
+impl Subject for Trunks {
+    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+        if change.removes(Kind::Trunk) {
+            self.health.remove(change.key);
+        }
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.health.shift_times(by_ms);
     }
 }
 

@@ -13,9 +13,12 @@ use utoipa::ToSchema;
 use crate::CounterpartError;
 use crate::bounds::{DAY_MS, NAME_MAX, excerpt};
 use crate::config::credentials::{check_url, keep_secret};
-use crate::config::{LiveField, Resource, ResourceEnv, Secret, StatField, ValidationError, check_name};
+use crate::config::{
+    Common, Kind, LiveField, Resource, ResourceEnv, Secret, StatField, ValidationError, check_name,
+};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::{State, subject_tables};
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 use std::sync::Arc;
 
@@ -28,10 +31,28 @@ subject_tables! {
     pub struct Webhooks {
         stored {
             /// The events that wait for each webhook.
-            31 backlogs: OrdMap<BacklogKey, Backlog>,
+            31 backlogs: OrdMap<BacklogKey, Backlog> => Owner::Key(|tenant| (tenant, String::new(), 0)),
             /// Each webhook's last deliveries, by its owner and name.
-            32 logs: OrdMap<(TenantId, String), Arc<DeliveryLog>>,
+            32 logs: OrdMap<(TenantId, String), Arc<DeliveryLog>> => Owner::Key(|tenant| (tenant, String::new())),
         }
+    }
+}
+
+impl Subject for Webhooks {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        if change.kind == Kind::Webhook {
+            self.follow_webhook(common, change.owner, change.key);
+        }
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, _: &Person) {}
+
+    fn shift_times(&mut self, _: &Common, by_ms: i64) {
+        self.backlogs.shift_times(by_ms);
     }
 }
 

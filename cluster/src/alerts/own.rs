@@ -54,7 +54,7 @@ fn disk_space(node: &Node) -> Option<Alert> {
 
 fn feeds(node: &Node) -> Vec<Alert> {
     let view = node.shared.view.load_full();
-    let count = view.archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
+    let count = view.archive.count(Stream::Cdrs);
     let behind = |(name, next): (&String, &u64)| {
         view.find::<CdrFeed>(TenantId::PROVIDER, name).filter(|feed| !feed.writes_files())?;
         let waiting = count.saturating_sub(*next);

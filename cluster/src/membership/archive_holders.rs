@@ -53,7 +53,7 @@ impl Node {
             Err(why) => return Some(why),
         };
         STREAMS.into_iter().zip(heads).find_map(|(stream, head)| {
-            let wanted = view.archive.heads().get(&stream).copied().unwrap_or_default();
+            let wanted = view.archive.head(stream);
             lacking(head, wanted).map(|what| format!("{stream:?}: {what}"))
         })
     }

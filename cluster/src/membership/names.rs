@@ -104,7 +104,7 @@ pub(crate) async fn learn_from_peers(node: Arc<Node>) {
 pub(crate) async fn maintain_cache(node: Arc<Node>) {
     let mut scanned = Cache::load(&node.data).events;
     loop {
-        let count = node.shared.view.load().archive.heads().get(&Stream::Events).map_or(0, |head| head.count);
+        let count = node.shared.view.load().archive.count(Stream::Events);
         if scanned < count {
             let node = Arc::clone(&node);
             match tokio::task::spawn_blocking(move || scan(&node, scanned, count)).await {

@@ -64,7 +64,7 @@ impl Machine {
             machine.publish();
         }
         for stream in STREAMS {
-            let wanted = machine.state.archive.heads().get(&stream).copied().unwrap_or_default().count;
+            let wanted = machine.state.archive.head(stream).count;
             machine.archive.check_reaches(stream, wanted).map_err(io::Error::other)?;
         }
         Ok(machine)
@@ -132,7 +132,7 @@ impl Machine {
         let file = received.clone();
         let (_, state) = on_disk(move || file.read().map_err(io::Error::other)).await?;
         for stream in STREAMS {
-            let wanted = state.archive.heads().get(&stream).copied().unwrap_or_default();
+            let wanted = state.archive.head(stream);
             crate::storage::fetch::complete(&*self.fetch, &mut self.archive, stream, wanted)
                 .await
                 .map_err(io::Error::other)?;

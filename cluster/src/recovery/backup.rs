@@ -146,7 +146,7 @@ impl Node {
     ) -> Result<BackupHead, BackupError> {
         let pinned = self.archive.pin(&self.shared.view);
         let (_pin, state) = pinned.map_err(|e| BackupError::Archive(e.to_string()))?;
-        let count = |stream| state.archive.heads().get(&stream).map_or(0, |head| head.count);
+        let count = |stream| state.archive.count(stream);
         let head = BackupHead {
             cluster_id: self.identity.cluster,
             position: state.position,
@@ -323,9 +323,7 @@ async fn restore_into(
         encoded = migration.state(&encoded).map_err(|e| damaged(&e))?;
     }
     let mut state = decode_state(&encoded)?;
-    let is_complete = |stream: &Stream| {
-        state.archive.heads().get(stream).copied().unwrap_or_default() == archive.head(*stream)
-    };
+    let is_complete = |stream: &Stream| state.archive.head(*stream) == archive.head(*stream);
     if state.position != head.position || !STREAMS.iter().all(is_complete) {
         return Err(damaged("the state and the archive are at different positions"));
     }
@@ -333,7 +331,7 @@ async fn restore_into(
     let object_stores = state.object_stores.detach_object_stores(&mut state.common);
     // This holds for a backup of an older format too: the only node raises the version when it starts.
     if newest() >= 5 {
-        state.archive.recovered_at.get_or_insert(head.position);
+        state.archive.note_recovery(head.position);
     }
     let (position, backed_up) = (head.position + 1, state.clone());
     let applied = state.apply_unchecked(position, &remove_all_nodes(&state, identity.node));
@@ -352,7 +350,7 @@ async fn restore_into(
 
 /// Marks the CDRs of the calls that the restore has ended, which webhook feeds leave out.
 fn note_restored_cdrs(state: &mut State, backed_up: &State) {
-    let count = |state: &State| state.archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
+    let count = |state: &State| state.archive.count(Stream::Cdrs);
     // This holds for a backup of an older format too: the only node raises the version when it starts.
     if count(state) > count(backed_up) && newest() >= 5 {
         state.billing.restored_cdrs = Some((count(backed_up), count(state) - count(backed_up)));

@@ -140,7 +140,7 @@ impl Reconciler {
         self.skip_expired(state);
         let mut is_done = true;
         for tally in &mut self.tallies {
-            let end = state.archive.heads().get(&tally.stream).map_or(0, |head| head.count);
+            let end = state.archive.count(tally.stream);
             if tally.cursor.number() < end {
                 tally.read_chunk(archive)?;
             }

@@ -11,7 +11,7 @@ use crate::outcome::{Outcome, Refusal, Reply};
 impl Billing {
     /// Matches the positions to the configured feeds. A new feed starts at the next CDR; a deleted feed is dropped.
     pub(crate) fn sync_feed_positions(&mut self, common: &Common, archive: &Archive) {
-        let next = archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
+        let next = archive.count(Stream::Cdrs);
         let named: Vec<String> =
             common.all_of::<CdrFeed>(TenantId::PROVIDER).map(|feed| feed.key().to_owned()).collect();
         self.feed_positions = named
@@ -31,7 +31,7 @@ impl Billing {
         feed: &str,
         next: u64,
     ) -> Outcome {
-        let cdr_count = archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
+        let cdr_count = archive.count(Stream::Cdrs);
         if next > cdr_count {
             return Err(invalid("next", "is not made yet"));
         }

@@ -117,8 +117,7 @@ impl Billing {
     }
 
     fn meters_from(&self, payer: TenantId, user: TenantId) -> impl Iterator<Item = (&MeterKey, &Meter)> {
-        let first = FeeItem { kind: FeeKind::Plan, name: String::new(), number: String::new() };
-        self.meters.range((payer, user, first)..)
+        self.meters.range((payer, user, FeeItem::FIRST)..)
     }
 
     /// The running month as it would close if nothing changed. `None` until the account's first month is opened.
@@ -237,3 +236,9 @@ fn billable_items(common: &Common, payer: TenantId, user: TenantId) -> Billable 
 
 /// The quantity and monthly unit price of each item.
 type Billable = BTreeMap<FeeItem, (u32, Money)>;
+
+impl FeeItem {
+    /// The smallest value, for range scans.
+    pub(super) const FIRST: FeeItem =
+        FeeItem { kind: FeeKind::Plan, name: String::new(), number: String::new() };
+}

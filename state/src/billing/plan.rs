@@ -98,6 +98,11 @@ impl Default for Plan {
 }
 
 impl Plan {
+    pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
+        let reseller = state.reseller_with_price(ResaleItem::Plan, &self.name)?;
+        Some(format!("has a price at the reseller {}", state.tenant_name(reseller)))
+    }
+
     /// The name for customers.
     pub fn label(&self) -> &str {
         if self.title.is_empty() { &self.name } else { &self.title }
@@ -145,11 +150,6 @@ impl Resource for Plan {
             )),
             None => Ok(()),
         }
-    }
-
-    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        let reseller = state.reseller_with_price(ResaleItem::Plan, &self.name)?;
-        Some(format!("has a price at the reseller {}", state.tenant_name(reseller)))
     }
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {

@@ -79,7 +79,7 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
             state.object_stores.object_store_action(&state.common, step, store, action)
         }
         IntegrationAction::NoteRecovery => {
-            state.archive.recovered_at.get_or_insert(step.position);
+            state.archive.note_recovery(step.position);
             Ok(Reply::Done)
         }
         IntegrationAction::NoteError(counterpart, error) => {

@@ -1,6 +1,6 @@
 //! Applies configuration changes. The changes of one command are atomic, and only effective changes are reported.
 
-use super::holdings::{follow_change, follow_integration, release_holdings, remove_integrations};
+use super::holdings::{follow_change, follow_resource, release_holdings};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{CHANGES_MAX, excerpt, invalid};
 use crate::command::{Origin, Principal};
@@ -11,7 +11,7 @@ use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::push::Push;
 use crate::registrations::{BindingKey, BindingRow, Registrations, UnbindReason};
-use crate::tables::State;
+use crate::tables::{Effect, ResourceChange, State};
 
 /// An effective change: the tenant to notify, the verb for the audit log, and the resource's name. `None` for a no-op.
 type Change = Option<(TenantId, &'static str, String)>;
@@ -224,16 +224,10 @@ fn put_one<T: ResourceTable>(
         state.billing.open_account(&state.common, step, id);
         state.billing.sync_plan_subscriptions(&state.common, step, id);
     }
-    follow_integration(state, id, T::KIND, submitted.key());
+    let effect = if former.is_some() { Effect::Changed } else { Effect::Created };
+    follow_resource(state, ResourceChange { owner: id, kind: T::KIND, key: submitted.key(), effect });
     if T::KIND == Kind::VoicemailMessage && former.is_none() {
         state.announce_voicemail(step, id, submitted.key());
-    }
-    if T::KIND == Kind::Number && former.is_none() && state.apply_version >= 5 && submitted.claim().is_some()
-    {
-        state.numbers.added_at.insert(submitted.key().to_owned(), step.position);
-    }
-    if T::KIND == Kind::CdrFeed {
-        state.billing.sync_feed_positions(&state.common, &state.archive);
     }
     if former.as_ref().is_some_and(|former| former.ends_registrations(Some(submitted))) {
         drop_bindings(
@@ -262,8 +256,10 @@ fn remove_one<T: ResourceTable>(
         return remove_tenant(state, step, key);
     }
     let (id, name) = (state.owner(tenant)?, display_name::<T>(tenant, key));
-    let Some(known) = state.find::<T>(id, key) else { return Err(Refusal::NoSuch(name)) };
-    if let Some(why) = known.removal_blocker(state, id) {
+    if state.find::<T>(id, key).is_none() {
+        return Err(Refusal::NoSuch(name));
+    }
+    if let Some(why) = state.subjects().find_map(|subject| subject.removal_blocker(state, id, T::KIND, key)) {
         return Err(invalid(name, why));
     }
     let own = Reference { kind: T::KIND, key: key.to_owned() };
@@ -277,14 +273,7 @@ fn remove_one<T: ResourceTable>(
     if state.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
         drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, Some(key));
     }
-    follow_integration(state, id, T::KIND, key);
-    match T::KIND {
-        Kind::CdrFeed => state.billing.sync_feed_positions(&state.common, &state.archive),
-        Kind::Trunk => state.trunks.remove_trunk_health(key),
-        Kind::Number => drop(state.emergency.addresses.remove(&(id, key.to_owned()))),
-        Kind::Extension => drop(state.queues.agents.remove(&(id, key.to_owned()))),
-        _ => {}
-    }
+    follow_resource(state, ResourceChange { owner: id, kind: T::KIND, key, effect: Effect::Removed });
     Ok(Some((notified::<T>(id), "remove", name)))
 }
 
@@ -310,7 +299,9 @@ fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Res
     if state.calls.count_of(id) > 0 {
         return Err(Refusal::Busy(format!("tenant {name}")));
     }
-    if let Some(why) = state.billing.unsettled_reason(&state.common, &state.commerce, id) {
+    if let Some(why) =
+        state.subjects().find_map(|subject| subject.removal_blocker(state, id, Kind::Tenant, name))
+    {
         return Err(invalid(format!("tenant {name}"), why));
     }
     if let Some((_, sold)) = state.resold_by(name).next() {
@@ -324,27 +315,19 @@ fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Res
     if let Some((trunk, _)) = state.teams_trunks(id).next() {
         return Err(invalid(format!("tenant {name}"), format!("is referred to by trunk {}", trunk.name)));
     }
-    drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, None);
-    release_holdings(
-        &state.common,
-        &mut state.billing,
-        &mut state.commerce,
-        &mut state.emergency,
-        &mut state.numbers,
-        step,
-        id,
-    );
-    state.remove_all_of(id);
-    remove_integrations(state, id);
-    state.queues.agents = state
-        .queues
-        .agents()
-        .iter()
-        .filter(|((of, _), _)| *of != id)
-        .map(|(row, one)| (row.clone(), one.clone()))
-        .collect();
-    step.event(Some(id), EventKind::TenantRemoved(name.to_owned()));
+    remove_tenant_rows(state, step, id, name);
     Ok(Some((id, "remove", format!("tenant {name}"))))
+}
+
+fn remove_tenant_rows(state: &mut State, step: &mut ApplyStep<'_>, id: TenantId, name: &str) {
+    drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, None);
+    release_holdings(state, step, id);
+    state.remove_all_of(id);
+    follow_resource(
+        state,
+        ResourceChange { owner: id, kind: Kind::Tenant, key: name, effect: Effect::Removed },
+    );
+    step.event(Some(id), EventKind::TenantRemoved(name.to_owned()));
 }
 
 fn name_of(common: &Common, owner: TenantId) -> String {
@@ -361,7 +344,7 @@ fn drop_bindings(
     number: Option<&str>,
 ) {
     push.remove_push_bindings(tenant, number, |_| true);
-    let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::Instance(String::new(), 0));
+    let first = (tenant, number.unwrap_or_default().to_owned(), BindingKey::FIRST);
     let here = |row: &BindingRow| row.0 == tenant && number.is_none_or(|number| row.1 == number);
     let rows: Vec<BindingRow> =
         registrations.bindings().range(first..).map(|(row, _)| row.clone()).take_while(here).collect();

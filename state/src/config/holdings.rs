@@ -1,4 +1,5 @@
-//! Keeps the number inventory, the recurring fees and the redirect services in step with the configuration.
+//! Keeps the subjects in step with the configuration: their rows, the number inventory, the recurring fees and the
+//! redirect services.
 
 use std::collections::BTreeSet;
 
@@ -6,10 +7,12 @@ use crate::apply::ApplyStep;
 use crate::billing::Billing;
 use crate::commerce::Commerce;
 use crate::config::*;
-use crate::emergency::Emergency;
 use crate::ids::TenantId;
 use crate::numbers::Numbers;
-use crate::tables::State;
+use crate::tables::{Effect, ResourceChange, State, Subject};
+
+/// The tables from which state machine versions before 5 remove a tenant's rows too.
+const ALWAYS_REMOVED: [u64; 15] = [16, 20, 23, 25, 26, 28, 30, 31, 32, 36, 37, 38, 39, 45, 72];
 
 /// The part of a change that matters here, noted before the change is made.
 pub(super) enum HoldingChange {
@@ -78,61 +81,40 @@ pub(super) fn follow_change(
         }
         HoldingChange::NumberPut(number) => state.numbers.number_assigned(&state.common, tenant, &number),
         HoldingChange::NumberRemoved(number) => {
-            state.numbers.added_at.remove(&number);
-            state.numbers.number_released(&state.common, step, tenant, &number);
+            state.numbers.number_released(&state.common, step, tenant, &number)
         }
         HoldingChange::Tenant(_) | HoldingChange::Quantity => {}
     }
     billed.insert(tenant);
 }
 
-/// Releases the numbers, handsets and records of a tenant that is being removed.
-pub(super) fn release_holdings(
-    common: &Common,
-    billing: &mut Billing,
-    commerce: &mut Commerce,
-    emergency: &mut Emergency,
-    numbers_tables: &mut Numbers,
-    step: &mut ApplyStep<'_>,
-    tenant: TenantId,
-) {
-    let numbers: Vec<String> = common.all_of::<Number>(tenant).map(|one| one.number.clone()).collect();
-    for number in &numbers {
-        numbers_tables.added_at.remove(number);
-        emergency.addresses.remove(&(tenant, number.clone()));
-        numbers_tables.number_released(common, step, tenant, number);
+/// Releases the numbers, handsets, cards and fees of a tenant that is being removed.
+pub(super) fn release_holdings(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    let State { common, numbers, commerce, billing, .. } = state;
+    for Number { number: key, .. } in common.all_of(tenant) {
+        let change = ResourceChange { owner: tenant, kind: Kind::Number, key, effect: Effect::Removed };
+        numbers.follow_resource(common, change);
+        numbers.number_released(common, step, tenant, key);
     }
-    emergency.calls.remove_tenant(tenant);
-    let macs: Vec<String> = common.all_of::<Device>(tenant).map(|one| one.mac.clone()).collect();
-    macs.iter().for_each(|mac| commerce.redirect_handset(common, mac));
-    commerce.remove_business(common, billing, step, tenant);
+    common.all_of::<Device>(tenant).for_each(|device| commerce.redirect_handset(common, &device.mac));
+    commerce.end_business(common, step, tenant);
+    common.reseller(tenant).into_iter().for_each(|reseller| billing.stop_meters(common, reseller, tenant));
+    billing.remove_meters(tenant);
 }
 
-/// Updates the tables after a resource was created, changed or removed.
-pub(crate) fn follow_integration(state: &mut State, owner: TenantId, kind: Kind, key: &str) {
-    state.counterparts.forget_errors(owner, kind, key);
-    state.speech.follow_speech(&state.common, &mut state.commerce, owner, kind, key);
-    state.push.follow_push_service(&state.common, kind, key);
-    match kind {
-        Kind::Webhook => state.webhooks.follow_webhook(&state.common, owner, key),
-        Kind::ObjectStore => state.object_stores.follow_object_store(&state.common, key),
-        Kind::IdentityProvider => state.identities.prune_links(&state.common, owner),
-        Kind::User => state.identities.follow_user(&state.common, owner, key),
-        _ => {}
+/// Lets every subject follow a change that was made.
+pub(super) fn follow_resource(state: &mut State, change: ResourceChange<'_>) {
+    let (common, subjects) = state.subjects_mut();
+    subjects.for_each(|subject| subject.follow_resource(common, change));
+    state.speech.transcribe_new(&state.common, &mut state.commerce, change);
+    if change.kind == Kind::CdrFeed {
+        state.billing.sync_feed_positions(&state.common, &state.archive);
     }
-    state.crms.follow_crm(&state.common, owner, kind, key);
-    state.chat.follow_chat(&state.common, owner, kind, key);
-}
-
-/// Removes the rows of a tenant that is being removed.
-pub(crate) fn remove_integrations(state: &mut State, tenant: TenantId) {
-    state.counterparts.forget_tenant_errors(tenant);
-    state.speech.remove_transcripts(tenant);
-    state.webhooks.remove_webhook_rows(&state.common, tenant);
-    state.identities.prune_links(&state.common, tenant);
-    state.identities.prune_links(&state.common, TenantId::PROVIDER);
-    state.crms.remove_crm_rows(tenant);
-    state.sms.remove_sms_of(tenant);
-    state.line_tests.remove_line_tests(&|link| link.owner == tenant);
-    state.chat.remove_chat(tenant);
+    if change.removes(Kind::Tenant) {
+        let is_removed: fn(u64) -> bool = match state.apply_version {
+            ..5 => |table| ALWAYS_REMOVED.contains(&table),
+            _ => |_| true,
+        };
+        state.subjects_mut().1.for_each(|subject| subject.remove_rows_of(change.owner, is_removed));
+    }
 }

@@ -282,11 +282,6 @@ pub trait Resource:
         Ok(())
     }
 
-    /// The reason why the resource cannot be removed now, other than a reference to it.
-    fn removal_blocker(&self, _state: &State, _tenant: TenantId) -> Option<String> {
-        None
-    }
-
     /// Whether a customer ordered the resource. Pruning then keeps it, and the customer may remove it.
     fn is_ordered(&self, _state: &State, _tenant: TenantId) -> bool {
         false

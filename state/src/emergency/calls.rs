@@ -14,7 +14,7 @@ use crate::config::PostalAddress;
 use crate::event::{CallInfo, EventKind};
 use crate::ids::{CallId, ClusterTime, InteractionId, NodeId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::State;
+use crate::tables::{Map, State};
 
 /// How long a call is kept, and so how long its callback number rings its phone.
 pub const KEPT_MS: u64 = 3_600_000;
@@ -151,10 +151,6 @@ impl RecentCalls {
         self.remove_if(|call| now.since_ms(call.at) >= KEPT_MS);
     }
 
-    pub(crate) fn remove_tenant(&mut self, tenant: TenantId) {
-        self.remove_if(|call| call.tenant == tenant);
-    }
-
     fn remove_if(&mut self, is_removed: impl Fn(&EmergencyCall) -> bool) {
         let keys: Vec<_> =
             self.all().filter(|call| is_removed(call)).map(|call| (call.tenant, call.id)).collect();
@@ -265,4 +261,17 @@ fn failure_alert(state: &State, call: &EmergencyCall, fault: &str) -> Alert {
         place.unwrap_or_default()
     );
     Alert::critical(AlertKind::EmergencyCallFailed, &call.from.number, message).since(call.at).of(call.tenant)
+}
+
+impl Map for RecentCalls {
+    type Key = (TenantId, CallId);
+    type Row = EmergencyCall;
+
+    fn map(&self) -> &OrdMap<Self::Key, Self::Row> {
+        &self.0
+    }
+
+    fn map_mut(&mut self) -> &mut OrdMap<Self::Key, Self::Row> {
+        &mut self.0
+    }
 }

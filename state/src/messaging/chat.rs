@@ -18,9 +18,10 @@ use std::fmt;
 use imbl::OrdMap;
 use tandem_encoding::Record;
 
-use crate::config::{check_e164, check_name};
+use crate::config::{Common, Kind, check_e164, check_name};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::subject_tables;
+use crate::privacy::Person;
+use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub(crate) use action::is_chat;
 pub use action::{ChatAction, ChatEvent, ChatEventKind, SendChat};
@@ -41,13 +42,34 @@ subject_tables! {
     /// The replicated tables of the chat.
     pub struct Chat {
         stored {
-            40 conversations: OrdMap<(TenantId, ConversationKey), Conversation>,
+            40 conversations: OrdMap<(TenantId, ConversationKey), Conversation>
+                => Owner::Key(|tenant| (tenant, ConversationKey::FIRST)),
             /// By tenant, extension and conversation.
-            41 memberships: OrdMap<(TenantId, String, ConversationKey), Membership>,
+            41 memberships: OrdMap<(TenantId, String, ConversationKey), Membership>
+                => Owner::Key(|tenant| (tenant, String::new(), ConversationKey::FIRST)),
             /// By tenant and extension.
-            42 senders: OrdMap<(TenantId, String), RateWindow>,
+            42 senders: OrdMap<(TenantId, String), RateWindow> => Owner::Key(|tenant| (tenant, String::new())),
         }
     }
+}
+
+impl Subject for Chat {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        match change.removes(Kind::Tenant) {
+            true => self.remove_chat(change.owner),
+            false => self.follow_chat(common, change.owner, change.kind, change.key),
+        }
+    }
+
+    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
+        None
+    }
+
+    fn erase(&mut self, _: &Common, person: &Person) {
+        self.close_conversations(person.tenant, |key| person.is_side_of(key));
+    }
+
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// The latest minute in which an extension sent messages.

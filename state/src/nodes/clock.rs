@@ -3,7 +3,6 @@
 //! The leader's timestamps never go back, and contain no large step. Cluster time is the timestamp plus the sum of all
 //! steps, so an entry that was stamped before a step and is applied after it still gets the right time.
 
-mod shift;
 #[cfg(test)]
 mod tests;
 
@@ -90,10 +89,21 @@ pub(crate) fn apply_step(state: &mut State, context: &mut ApplyStep<'_>, step: T
         let action = format!("set cluster time from {} to {}", from.rfc3339(), state.time.rfc3339());
         context.effects.push(Publication::Audit(action));
         if by_ms != 0 {
-            shift::running_times(state, by_ms);
+            shift_running_times(state, by_ms);
         }
     }
     Ok(Reply::Done)
+}
+
+/// Moves the running durations and deadlines with a step that an operator has made.
+fn shift_running_times(state: &mut State, by_ms: i64) {
+    let (common, subjects) = state.subjects_mut();
+    subjects.for_each(|subject| subject.shift_times(common, by_ms));
+    common.shift_resources(by_ms);
+    if by_ms < 0 {
+        state.billing.bill_early_usage(state.common.time, state.archive.count(crate::archive::Stream::Cdrs));
+    }
+    state.rebuild_derived();
 }
 
 /// A duration in its largest unit, for messages: `40 s`, `12 minutes`, `4 days`.

@@ -189,14 +189,6 @@ impl Resource for Number {
         self.product.as_ref().map_or(Ok(()), |name| state.check_product(tenant, name, ProductKind::Number))
     }
 
-    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        let is_porting = matches!(
-            state.numbers.held_state(&self.number),
-            Some(NumberState::PortingIn | NumberState::PortingOut)
-        );
-        is_porting.then(|| "is being ported; finish or cancel its port order first".to_owned())
-    }
-
     fn is_ordered(&self, state: &State, _: TenantId) -> bool {
         state.numbers.held.get(&self.number).is_some_and(|held| held.order != 0)
     }
@@ -209,6 +201,16 @@ impl Resource for Number {
 /// Whether the number is a DID rather than an internal number.
 fn is_did(number: &str) -> bool {
     number.starts_with('+')
+}
+
+impl Number {
+    pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
+        let is_porting = matches!(
+            state.numbers.held_state(&self.number),
+            Some(NumberState::PortingIn | NumberState::PortingOut)
+        );
+        is_porting.then(|| "is being ported; finish or cancel its port order first".to_owned())
+    }
 }
 
 #[cfg(test)]

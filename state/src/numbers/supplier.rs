@@ -100,6 +100,11 @@ impl Default for NumberSupplier {
 }
 
 impl NumberSupplier {
+    pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
+        let (number, _) = state.numbers.held.iter().find(|(_, held)| held.supplier == self.name)?;
+        Some(format!("still supplies numbers, such as {number}"))
+    }
+
     pub fn has_api(&self) -> bool {
         self.kind != SupplierKind::Email
     }
@@ -161,10 +166,5 @@ impl Resource for NumberSupplier {
 
     fn refers_to(&self) -> Vec<Reference> {
         Reference::unless_empty(Kind::Trunk, &self.trunk).collect()
-    }
-
-    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        let (number, _) = state.numbers.held.iter().find(|(_, held)| held.supplier == self.name)?;
-        Some(format!("still supplies numbers, such as {number}"))
     }
 }

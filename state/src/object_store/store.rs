@@ -118,6 +118,14 @@ impl Default for ObjectStore {
 }
 
 impl ObjectStore {
+    pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
+        let files = self.protected_files(state)?;
+        Some(format!(
+            "still holds files ({files}): bring them back with `files: return` first, or set `protected: false` to \
+             give them up"
+        ))
+    }
+
     /// The URL of the folder that holds the store's objects.
     pub fn location(&self) -> String {
         format!("{}/{}/{}", self.url.trim_end_matches('/'), self.bucket, self.prefix.trim_matches('/'))
@@ -294,14 +302,6 @@ impl Resource for ObjectStore {
             require("files", (self.files, other.files) != (FilePolicy::Move, FilePolicy::Move), &why)?;
         }
         self.check_repointing(state)
-    }
-
-    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        let files = self.protected_files(state)?;
-        Some(format!(
-            "still holds files ({files}): bring them back with `files: return` first, or set `protected: false` to \
-             give them up"
-        ))
     }
 
     fn complete(

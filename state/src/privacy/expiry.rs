@@ -99,7 +99,7 @@ impl State {
 
     pub(super) fn expire_records(&mut self, step: &ApplyStep<'_>, expiry: &Expiry) -> Outcome {
         let Expiry { stream, from, erasure, floor, costs } = expiry;
-        let (first, end) = (floor.head.count, self.archive.heads().get(stream).map_or(0, |head| head.count));
+        let (first, end) = (floor.head.count, self.archive.count(*stream));
         let is_current =
             *from == self.privacy.first_retained(*stream) && *erasure == self.privacy.last_erasure();
         if !is_current || first <= *from || first > end {

@@ -34,7 +34,7 @@ impl Person {
     }
 
     /// Whether the conversation is between the person and one other party.
-    pub(super) fn is_side_of(&self, key: &ConversationKey) -> bool {
+    pub(crate) fn is_side_of(&self, key: &ConversationKey) -> bool {
         match key {
             ConversationKey::Direct(one, other) => self.is_in(one) || self.is_in(other),
             ConversationKey::Sms { remote, .. } => self.is_in(remote),
@@ -156,9 +156,8 @@ pub(super) fn remove_holdings(
     // The erasure has one audit record, which names nothing that it removed.
     step.effects.retain(|effect| !matches!(effect, Publication::Audit(_)));
     state.drop_sms_of(step, person.tenant, &|number| person.is_in(number));
-    for (key, _) in conversations_with(&before.chat, person) {
-        state.chat.close_conversation(person.tenant, key);
-    }
+    let (common, subjects) = state.subjects_mut();
+    subjects.for_each(|subject| subject.erase(common, person));
     Ok(files_of(&before.speech, person.tenant, &holdings))
 }
 

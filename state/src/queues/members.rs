@@ -158,3 +158,8 @@ impl QueueStats {
         }
     }
 }
+
+impl StatsSubject {
+    /// The smallest value, for range scans.
+    pub(super) const FIRST: StatsSubject = StatsSubject::Agent(String::new());
+}

@@ -92,7 +92,7 @@ impl Queues {
         let mut now = self.clone();
         let agents = self.agents.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
         agents.for_each(|((_, number), _)| now.count_available_time(tenant, number, common.time));
-        let first = (tenant, from, StatsSubject::Agent(String::new()));
+        let first = (tenant, from, StatsSubject::FIRST);
         let rows =
             now.statistics.range(first..).take_while(|((of, hour, _), _)| *of == tenant && *hour < until);
         rows.map(|((_, hour, subject), stats)| (*hour, subject.clone(), *stats)).collect()
@@ -132,7 +132,7 @@ impl Queues {
     }
 
     fn expire_stats(&mut self, tenant: TenantId, before: ClusterTime) {
-        let first = (tenant, ClusterTime(0), StatsSubject::Agent(String::new()));
+        let first = (tenant, ClusterTime(0), StatsSubject::FIRST);
         let rows = self.statistics.range(first..).map(|(row, _)| row.clone());
         for row in rows.take_while(|(of, hour, _)| *of == tenant && *hour < before).collect::<Vec<_>>() {
             self.statistics.remove(&row);

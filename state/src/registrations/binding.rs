@@ -20,6 +20,9 @@ pub enum BindingKey {
 }
 
 impl BindingKey {
+    /// The smallest value, for range scans.
+    pub(crate) const FIRST: BindingKey = BindingKey::Instance(String::new(), 0);
+
     /// Whether the keys are equal, or name two flows of one instance.
     pub fn is_same_phone(&self, other: &BindingKey) -> bool {
         match (self, other) {

@@ -23,10 +23,5 @@ impl State {
                 Stage::Sending | Stage::Sent | Stage::Unknown => self.sms.take(*id),
             }
         }
-        for (key, fragments) in &self.sms.fragments.clone() {
-            if fragments.tenant == tenant && is_own(&key.remote) {
-                self.sms.fragments.remove(key);
-            }
-        }
     }
 }

@@ -11,6 +11,7 @@ use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::speech::Speech;
+use crate::tables::ResourceChange;
 
 /// The most files that wait for a transcript: of one tenant, and in the cluster.
 const TENANT_QUEUE_MAX: usize = 1_000;
@@ -45,7 +46,7 @@ impl AudioKey {
         AudioKey { tenant, kind, id: id.to_owned() }
     }
 
-    fn first(tenant: TenantId) -> AudioKey {
+    pub(super) fn first(tenant: TenantId) -> AudioKey {
         AudioKey::new(tenant, AudioKind::Voicemail, "")
     }
 }
@@ -195,34 +196,28 @@ impl Speech {
         Ok(())
     }
 
-    /// Follows a change of audio or of the speech settings.
-    pub(crate) fn follow_speech(
-        &mut self,
-        common: &Common,
-        commerce: &mut Commerce,
-        owner: TenantId,
-        kind: Kind,
-        id: &str,
-    ) {
-        match kind {
-            Kind::VoicemailMessage => {
-                self.follow_audio(common, commerce, &AudioKey::new(owner, AudioKind::Voicemail, id))
-            }
-            Kind::Recording => {
-                self.follow_audio(common, commerce, &AudioKey::new(owner, AudioKind::Recording, id))
-            }
-            Kind::Tenant => self.drop_unwanted(unwanted(common, self.pending_of(owner))),
+    /// Drops the rows of removed audio, and the work that the speech settings no longer want.
+    pub(super) fn follow_speech(&mut self, common: &Common, change: ResourceChange<'_>) {
+        if let Some(key) = audio_key(change).filter(|key| common.audio_of(key).is_none()) {
+            self.transcripts.remove(&key);
+            self.pending.remove(&key);
+        }
+        match change.kind {
+            Kind::Tenant => self.drop_unwanted(unwanted(common, self.pending_of(change.owner))),
             Kind::SpeechService => self.drop_unwanted(unwanted(common, self.pending.iter())),
             _ => {}
         }
     }
 
-    fn follow_audio(&mut self, common: &Common, commerce: &mut Commerce, key: &AudioKey) {
-        let Some(sound) = common.audio_of(key) else {
-            self.transcripts.remove(key);
-            self.pending.remove(key);
-            return;
-        };
+    /// Queues audio that the change has brought, which counts against the tenant's daily limit.
+    pub(crate) fn transcribe_new(
+        &mut self,
+        common: &Common,
+        commerce: &mut Commerce,
+        change: ResourceChange<'_>,
+    ) {
+        let Some(key) = &audio_key(change) else { return };
+        let Some(sound) = common.audio_of(key) else { return };
         let is_new = match self.transcripts.get(key) {
             Some(known) => known.sound != sound,
             // Listening to an old message must not send it to the service.
@@ -242,14 +237,6 @@ impl Speech {
             self.pending.remove(&key);
         }
     }
-
-    pub(crate) fn remove_transcripts(&mut self, tenant: TenantId) {
-        self.drop_unwanted(self.pending_of(tenant).map(|(key, _)| key.clone()).collect());
-        let rows = self.transcripts.range(AudioKey::first(tenant)..).map(|(key, _)| key.clone());
-        for key in rows.take_while(|key| key.tenant == tenant).collect::<Vec<_>>() {
-            self.transcripts.remove(&key);
-        }
-    }
 }
 
 fn may_transcribe(common: &Common, key: &AudioKey, is_requested: bool) -> bool {
@@ -266,4 +253,13 @@ fn unwanted<'a>(
 ) -> Vec<AudioKey> {
     let rows = rows.filter(|(key, pending)| !may_transcribe(common, key, pending.is_requested));
     rows.map(|(key, _)| key.clone()).collect()
+}
+
+fn audio_key(change: ResourceChange<'_>) -> Option<AudioKey> {
+    let kind = match change.kind {
+        Kind::VoicemailMessage => AudioKind::Voicemail,
+        Kind::Recording => AudioKind::Recording,
+        _ => return None,
+    };
+    Some(AudioKey::new(change.owner, kind, change.key))
 }

@@ -1,21 +1,24 @@
 //! Declares the tables of a subject.
 
+use std::ops::Bound;
+
 use imbl::OrdMap;
 use tandem_encoding::{DecodeError, Reader, Record};
 
-use super::SharedRows;
+use crate::ids::TenantId;
 use crate::snapshot::RowWriter;
 
 /// Declares a subject's type, with a read-only accessor for each of its tables.
 ///
 /// - A `stored` table is in snapshots, under its number. Numbers are unique among all subjects, and never reused.
+///   It names the [`Owner`] of its rows.
 /// - A `derived` table is rebuilt after a snapshot is loaded.
 /// - A `head` value is in the head of a snapshot.
 macro_rules! subject_tables {
     (
         $(#[$doc:meta])*
         pub struct $subject:ident {
-            $(stored { $($(#[$stored_doc:meta])* $number:literal $stored:ident: $stored_type:ty,)* })?
+            $(stored { $($(#[$stored_doc:meta])* $number:literal $stored:ident: $stored_type:ty => $owner:expr,)* })?
             $(derived { $($(#[$derived_doc:meta])* $derived:ident: $derived_type:ty,)* })?
             $(head { $(#[$head_doc:meta])* $head:ident: $head_type:ty, })?
         }
@@ -57,6 +60,12 @@ macro_rules! subject_tables {
                 $($(if _number == $number { return Some(&mut self.$stored); })*)?
                 None
             }
+
+            fn remove_rows_of(&mut self, _tenant: $crate::ids::TenantId, _is_removed: fn(u64) -> bool) {
+                $($(if _is_removed($number) {
+                    $crate::tables::remove_rows_of($crate::tables::Map::map_mut(&mut self.$stored), $owner, _tenant);
+                })*)?
+            }
         }
     };
 }
@@ -66,6 +75,8 @@ pub(crate) use subject_tables;
 pub(crate) trait Tables {
     fn tables(&self) -> Vec<(u64, &dyn Table)>;
     fn table_mut(&mut self, number: u64) -> Option<&mut dyn Table>;
+    /// Removes a tenant's rows from the tables whose numbers pass the filter.
+    fn remove_rows_of(&mut self, tenant: TenantId, is_removed: fn(u64) -> bool);
 }
 
 /// A table that a snapshot holds in key order.
@@ -74,37 +85,71 @@ pub(crate) trait Table {
     fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError>;
 }
 
-impl<K: Record + Ord + Clone, V: Record + Clone> Table for OrdMap<K, V> {
+impl<M: Map<Key: Record + Ord + Clone, Row: Record + Clone>> Table for M {
     fn write_rows(&self, number: u64, to: &mut RowWriter<'_>) -> std::io::Result<()> {
-        self.iter().try_for_each(|(key, value)| to.row(number, key, value))
+        self.map().iter().try_for_each(|(key, value)| to.row(number, key, value))
     }
 
     fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        let (key, value) = (K::take(from)?, V::take(from)?);
-        if self.get_max().is_some_and(|(last, _)| *last >= key) {
+        let (key, value) = (M::Key::take(from)?, M::Row::take(from)?);
+        if self.map().get_max().is_some_and(|(last, _)| *last >= key) {
             return Err(DecodeError::Malformed("rows are out of order"));
         }
-        self.insert(key, value);
+        self.map_mut().insert(key, value);
         Ok(())
     }
 }
 
-impl<K: Record + Ord + Clone, V: Record + Clone> Table for SharedRows<K, V> {
-    fn write_rows(&self, number: u64, to: &mut RowWriter<'_>) -> std::io::Result<()> {
-        self.0.write_rows(number, to)
+/// An ordered map, or a type that wraps one.
+pub(crate) trait Map {
+    type Key;
+    type Row;
+
+    fn map(&self) -> &OrdMap<Self::Key, Self::Row>;
+    fn map_mut(&mut self) -> &mut OrdMap<Self::Key, Self::Row>;
+}
+
+impl<K, V> Map for OrdMap<K, V> {
+    type Key = K;
+    type Row = V;
+
+    fn map(&self) -> &Self {
+        self
     }
 
-    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        self.0.read_row(from)
+    fn map_mut(&mut self) -> &mut Self {
+        self
     }
 }
 
-impl Table for crate::emergency::RecentCalls {
-    fn write_rows(&self, number: u64, to: &mut RowWriter<'_>) -> std::io::Result<()> {
-        self.0.write_rows(number, to)
-    }
+/// Whom the rows of a table belong to.
+pub(crate) enum Owner<K, V> {
+    /// The provider or the cluster. A row outlives any tenant that it names.
+    Provider,
+    /// An active call, with which the row ends. A tenant with calls cannot be removed.
+    Call,
+    /// The tenant with which the key begins. The function returns a tenant's smallest key.
+    Key(fn(TenantId) -> K),
+    /// The tenant that the row names. Finding a tenant's rows scans the table.
+    Row(fn(&V) -> Option<TenantId>),
+}
 
-    fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
-        self.0.read_row(from)
-    }
+pub(crate) fn remove_rows_of<K: Ord + Clone, V: Clone>(
+    table: &mut OrdMap<K, V>,
+    owner: Owner<K, V>,
+    tenant: TenantId,
+) {
+    let keys: Vec<K> = match owner {
+        Owner::Provider | Owner::Call => return,
+        Owner::Key(first) => {
+            let end = tenant.0.checked_add(1).map(|next| first(TenantId(next)));
+            let rows =
+                table.range((Bound::Included(first(tenant)), end.map_or(Bound::Unbounded, Bound::Excluded)));
+            rows.map(|(key, _)| key.clone()).collect()
+        }
+        Owner::Row(of) => {
+            table.iter().filter(|(_, row)| of(row) == Some(tenant)).map(|(key, _)| key.clone()).collect()
+        }
+    };
+    keys.iter().for_each(|key| drop(table.remove(key)));
 }

@@ -1,5 +1,6 @@
 //! [`SharedRows`], the table type for large rows that change often.
 
+use crate::tables::Map;
 use std::ops::RangeBounds;
 use std::sync::Arc;
 
@@ -93,6 +94,19 @@ impl<K: Ord, V> Default for SharedRows<K, V> {
 impl<K: Ord + Clone, V> FromIterator<(K, V)> for SharedRows<K, V> {
     fn from_iter<I: IntoIterator<Item = (K, V)>>(rows: I) -> Self {
         SharedRows(rows.into_iter().map(|(key, row)| (key, Arc::new(row))).collect())
+    }
+}
+
+impl<K: Ord, V> Map for SharedRows<K, V> {
+    type Key = K;
+    type Row = Arc<V>;
+
+    fn map(&self) -> &OrdMap<Self::Key, Self::Row> {
+        &self.0
+    }
+
+    fn map_mut(&mut self) -> &mut OrdMap<Self::Key, Self::Row> {
+        &mut self.0
     }
 }
 

@@ -179,11 +179,6 @@ impl Trunks {
             step.event(None, EventKind::TrunkRestored(changed.name.clone()));
         }
     }
-
-    /// Drops the health record of a removed trunk.
-    pub(crate) fn remove_trunk_health(&mut self, trunk: &str) {
-        self.health.remove(trunk);
-    }
 }
 
 impl Common {

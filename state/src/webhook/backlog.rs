@@ -184,15 +184,6 @@ impl Webhooks {
         self.logs.remove(&(owner, name.to_owned()));
     }
 
-    pub(crate) fn remove_webhook_rows(&mut self, common: &Common, owner: TenantId) {
-        let backlogs = self.backlogs.range((owner, String::new(), 0)..);
-        let logs = self.logs.range((owner, String::new())..);
-        let backlogs = backlogs.map(|((of, name, _), _)| (of, name)).take_while(|(of, _)| **of == owner);
-        let logs = logs.map(|((of, name), _)| (of, name)).take_while(|(of, _)| **of == owner);
-        let names: Vec<String> = backlogs.chain(logs).map(|(_, name)| name.clone()).collect();
-        names.iter().for_each(|name| self.follow_webhook(common, owner, name));
-    }
-
     fn copied_backlogs(&self, owner: TenantId, name: &str) -> Vec<(BacklogKey, Backlog)> {
         let rows = self.backlogs_of(owner, name);
         rows.map(|(range, backlog)| ((owner, name.to_owned(), range), backlog.clone())).collect()

@@ -15,7 +15,7 @@ pub(super) fn equal_and_chained(history: &History, replicas: &[&Replica]) -> Che
             if !replica.stream(stream).iter().eq(expected.iter().copied()) {
                 return Err(format!("{stream:?} differ"));
             }
-            if replica.state.archive.heads().get(&stream).copied().unwrap_or_default() != head {
+            if replica.state.archive.head(stream) != head {
                 return Err(format!("the hash chain of {stream:?} does not end at its head"));
             }
         }

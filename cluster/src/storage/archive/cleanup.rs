@@ -56,7 +56,7 @@ impl Archive {
         let mut digests = Vec::new();
         for stream in STREAMS.into_iter().filter(|stream| *stream != Stream::Ledger) {
             let floor = state.privacy.edits(stream).floor;
-            let head = state.archive.heads().get(&stream).copied().unwrap_or_default();
+            let head = state.archive.head(stream);
             let proof = Proof::at(stream, floor);
             let mut pass =
                 Pass { archive: self, stream, erasures, floor, head, proof, done: 0, is_past: false };

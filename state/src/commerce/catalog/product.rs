@@ -114,6 +114,10 @@ pub struct Product {
 }
 
 impl Product {
+    pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
+        self.user(state).map(|user| format!("is used by {user}; set `hidden` to stop selling it"))
+    }
+
     /// The name for customers.
     pub fn label(&self) -> &str {
         if self.title.is_empty() { &self.name } else { &self.title }
@@ -235,9 +239,5 @@ impl Resource for Product {
         let in_use =
             |user| Err(ValidationError::new(field, format!("cannot change while {user} uses the product")));
         self.user(state).map_or(Ok(()), in_use)
-    }
-
-    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        self.user(state).map(|user| format!("is used by {user}; set `hidden` to stop selling it"))
     }
 }

@@ -114,12 +114,6 @@ impl Resource for PaymentGateway {
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         state.check_reseller(&self.reseller)
     }
-
-    fn removal_blocker(&self, state: &State, _: TenantId) -> Option<String> {
-        let mut payments = state.commerce.payments.values();
-        let pending = payments.find(|one| one.gateway == self.name && one.state == PaymentState::Pending)?;
-        Some(format!("has the pending payment {}; cancel it or wait for it", pending.id))
-    }
 }
 
 impl Common {
@@ -143,5 +137,13 @@ impl Common {
             return Ok(());
         }
         Err(ValidationError::new("reseller", "must be a tenant with an account, and without a reseller"))
+    }
+}
+
+impl PaymentGateway {
+    pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
+        let mut payments = state.commerce.payments.values();
+        let pending = payments.find(|one| one.gateway == self.name && one.state == PaymentState::Pending)?;
+        Some(format!("has the pending payment {}; cancel it or wait for it", pending.id))
     }
 }

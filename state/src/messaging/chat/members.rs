@@ -80,7 +80,11 @@ impl Chat {
         }
     }
 
-    fn close_conversations(&mut self, tenant: TenantId, is_closed: impl Fn(&ConversationKey) -> bool) {
+    pub(super) fn close_conversations(
+        &mut self,
+        tenant: TenantId,
+        is_closed: impl Fn(&ConversationKey) -> bool,
+    ) {
         let keys = self.tenant_conversations(tenant).map(|(key, _)| key).filter(|key| is_closed(key));
         for key in keys.cloned().collect::<Vec<_>>() {
             self.close_conversation(tenant, &key);

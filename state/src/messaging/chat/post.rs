@@ -108,7 +108,7 @@ impl Chat {
 /// The sequence number that the next record of the chat stream gets.
 fn next_chat_seq(archive: &Archive, step: &ApplyStep<'_>) -> u64 {
     let pending = step.effects.iter().filter(|effect| matches!(effect, Publication::Chat(_))).count();
-    archive.heads().get(&Stream::Chat).map_or(0, |head| head.count) + pending as u64
+    archive.count(Stream::Chat) + pending as u64
 }
 
 fn publish_message(common: &Common, step: &mut ApplyStep<'_>, id: MessageId, new: NewMessage<'_>) {

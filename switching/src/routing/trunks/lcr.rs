@@ -108,7 +108,7 @@ pub(crate) fn candidates<'a>(
         )
     };
     candidates.sort_by_key(rank);
-    let ended = ctx.view.archive.heads().get(&Stream::Cdrs).map_or(0, |head| head.count);
+    let ended = ctx.view.archive.count(Stream::Cdrs);
     let mut seed = ended.wrapping_add(ctx.view.calls.active().len() as u64);
     for equal in candidates.chunk_by_mut(|one, next| rank(one) == rank(next)) {
         shuffle_by_weight(equal, &mut seed);

@@ -26,9 +26,7 @@ impl Archive {
     ) -> Result<Option<Expiry>, ArchiveError> {
         let mut floor = state.privacy.edits(stream).floor;
         let (from, may_expire) = (floor.head.count, state.expiry_test(stream));
-        let end = end
-            .min(from + EXPIRY_RECORDS_MAX)
-            .min(state.archive.heads().get(&stream).map_or(0, |head| head.count));
+        let end = end.min(from + EXPIRY_RECORDS_MAX).min(state.archive.count(stream));
         let (mut cursor, mut proof, mut costs) =
             (Cursor::at(from), Proof::at(stream, floor), BTreeMap::new());
         let mut add_chunk = || {

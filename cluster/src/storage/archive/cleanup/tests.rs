@@ -131,8 +131,7 @@ impl Replica {
     }
 
     pub(in crate::storage::archive) fn assert_verifies(&self) {
-        let heads =
-            STREAMS.map(|stream| self.state.archive.heads().get(&stream).copied().unwrap_or_default());
+        let heads = STREAMS.map(|stream| self.state.archive.head(stream));
         assert_eq!(self.archive().shared.verify(), Ok(heads));
     }
 
