@@ -59,7 +59,7 @@ mod tests {
         let proposals = vec![Proposal { origin, principal, idempotency: None, command }];
         let mut state = State::default();
         state.apply_unchecked(1, &Batch { stamp: ClusterTime(1), proposals });
-        state.billing.accounts.insert(TenantId(1), Account::default());
+        state.billing.edit().accounts.insert(TenantId(1), Account::default());
         state
     }
 
@@ -85,7 +85,7 @@ mod tests {
     fn a_period_that_has_not_ended_is_unchanged() {
         let mut state = state("UTC");
         let now = at("2026-12-23T10:00:00Z");
-        let account = state.billing.accounts.get_mut(&TenantId(1)).unwrap();
+        let account = state.billing.edit().accounts.get_mut(&TenantId(1)).unwrap();
         (account.day.ends, account.month.ends) = (now.plus_ms(1), now.plus_ms(9));
         assert_eq!(due(&state, now), []);
         assert_eq!(due(&state, now.plus_ms(1)).len(), 1);

@@ -128,7 +128,7 @@ impl Shared {
             }
         }
         let mut view = state.clone();
-        view.nodes.names = names.clone();
+        view.nodes.set_names(names.clone());
         self.view.store(Arc::new(view));
     }
 
@@ -137,7 +137,7 @@ impl Shared {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         names.extend(found);
         let mut view = State::clone(&self.view.load());
-        view.nodes.names = names.clone();
+        view.nodes.set_names(names.clone());
         self.view.store(Arc::new(view));
     }
 

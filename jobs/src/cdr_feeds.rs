@@ -332,7 +332,7 @@ mod tests {
     fn a_batch_id_names_the_last_cdr_only_after_a_recovery() {
         let mut view = State::default();
         assert_eq!(batch_id(&view, "a.b", (3, 5), "0f"), "a_b_3_5");
-        view.archive.recovered_at = Some(7);
+        *view.archive.edit().recovered_at = Some(7);
         assert_eq!(batch_id(&view, "a.b", (3, 5), "0f"), "a_b_3_5_0f");
     }
 }

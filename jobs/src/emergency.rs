@@ -191,7 +191,7 @@ mod tests {
         (call.from.number, call.from.name) = ("101".into(), "Pay here".into());
         assert_eq!(shown_to(&view, &call, "desk@acme.example"), call);
         let probation = Probation { until: None, daily_spend: Default::default(), numbers: 0 };
-        view.commerce.customers.entry(call.tenant).or_default().probation = Some(probation);
+        view.commerce.edit().customers.entry(call.tenant).or_default().probation = Some(probation);
         let sent = mail(&view, &shown_to(&view, &call, "desk@acme.example"), "desk@acme.example");
         let all = (sent.subject + &sent.text).to_lowercase();
         assert!(all.contains("extension 101") && !all.contains("pay"), "{all}");

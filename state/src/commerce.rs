@@ -25,7 +25,6 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use crate::apply::ApplyStep;
-use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{RECORDS_KEPT, invalid};
 use crate::config::{Common, Kind, PaymentGateway, Product, Tenant, ValidationError};

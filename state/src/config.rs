@@ -38,8 +38,8 @@ pub struct Common {
     pub clock: ClockSteps,
     /// The last tenant ID assigned. IDs are never reused.
     pub last_tenant: TenantId,
-    pub config: Resources,
-    pub index: ConfigIndex,
+    config: Resources,
+    index: ConfigIndex,
 }
 
 impl Default for Common {
@@ -106,6 +106,17 @@ impl Common {
     /// Tenants, and the resources of tenants and of the provider.
     pub fn config(&self) -> &Resources {
         &self.config
+    }
+
+    /// The resources and their index, for a test that needs rows which no command makes easily.
+    #[cfg(any(test, feature = "fixtures"))]
+    pub fn edit(&mut self) -> (&mut Resources, &mut ConfigIndex) {
+        (&mut self.config, &mut self.index)
+    }
+
+    /// For reading a snapshot. The index is rebuilt afterwards.
+    pub(crate) fn load_into(&mut self) -> &mut Resources {
+        &mut self.config
     }
 
     pub fn index(&self) -> &ConfigIndex {

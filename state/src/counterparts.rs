@@ -15,7 +15,7 @@ subject_tables! {
     pub struct Counterparts {
         stored {
             /// The counterparts whose last exchange failed.
-            30 errors: OrdMap<Counterpart, CounterpartError> => Owner::Key(|tenant| Counterpart::first(tenant)),
+            30 errors: OrdMap<Counterpart, CounterpartError> => Owner::Key(Counterpart::first),
         }
     }
 }

@@ -119,11 +119,7 @@ impl State {
 
 fn name_caller(state: &mut State, id: CallId, name: &str) -> Outcome {
     let mut call = state.calls.active().get(&id).cloned().ok_or(Refusal::NoCall)?;
-    for leg in &call.legs {
-        if let Some(leg) = state.calls.legs.get_mut(leg).filter(|leg| leg.party == call.from) {
-            name.clone_into(&mut leg.party.name);
-        }
-    }
+    state.calls.name_callers_legs(&call, name);
     name.clone_into(&mut call.from.name);
     state.put_call(call);
     Ok(Reply::Done)

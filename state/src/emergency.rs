@@ -10,7 +10,7 @@ mod tests;
 mod whereabouts;
 
 use crate::config::{Common, Kind};
-use crate::ids::{CallId, TenantId};
+use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
@@ -28,6 +28,12 @@ subject_tables! {
             84 addresses: OrdMap<(TenantId, String), registration::AddressRegistration>
                 => Owner::Key(|tenant| (tenant, String::new())),
         }
+    }
+}
+
+impl Emergency {
+    pub(crate) fn expire_calls(&mut self, now: ClusterTime) {
+        self.calls.expire(now);
     }
 }
 

@@ -272,36 +272,36 @@ mod tests {
         assert_eq!(state.check_invariants(), Ok(()));
         type Break = (u8, fn(&mut State));
         let breaks: [Break; 14] = [
-            (1, |s| s.calls.per_tenant.clear()),
-            (1, |s| s.registrations.per_node.clear()),
+            (1, |s| s.calls.edit().per_tenant.clear()),
+            (1, |s| s.registrations.edit().per_node.clear()),
             (2, |s| s.last_tenant = TenantId(0)),
             (3, |s| {
                 let to = NumberTarget::Extension("9".into());
                 s.put_resource(TenantId(1), Number { number: "+44".into(), to, ..Number::default() });
             }),
             (4, |s| drop(s.take_resource::<Extension>(TenantId(1), "101"))),
-            (1, |s| s.calls.by_sip_call_id.clear()),
+            (1, |s| s.calls.edit().by_sip_call_id.clear()),
             (5, |s| {
-                s.calls.legs.clear();
-                s.calls.by_sip_call_id.clear();
+                s.calls.edit().legs.clear();
+                s.calls.edit().by_sip_call_id.clear();
             }),
-            (6, |s| s.calls.active.get_mut(&CallId(1)).unwrap().owner = NodeId(9)),
-            (7, |s| s.calls.active.get_mut(&CallId(1)).unwrap().start = s.time.plus_ms(1)),
-            (8, |s| s.nodes.windows.get_mut(&NodeId(1)).unwrap().low_water = 1000),
+            (6, |s| s.calls.edit().active.get_mut(&CallId(1)).unwrap().owner = NodeId(9)),
+            (7, |s| s.calls.edit().active.get_mut(&CallId(1)).unwrap().start = s.time.plus_ms(1)),
+            (8, |s| s.nodes.edit().windows.get_mut(&NodeId(1)).unwrap().low_water = 1000),
             (9, |s| {
-                let attempts = &mut s.calls.active.get_mut(&CallId(1)).unwrap().attempts;
+                let attempts = &mut s.calls.edit().active.get_mut(&CallId(1)).unwrap().attempts;
                 attempts.insert(
                     ATTEMPTS_MAX + 1,
                     Attempt { start: ClusterTime(1000), ..attempt(ATTEMPTS_MAX + 1) },
                 );
             }),
             (10, |s| {
-                s.nodes.leases.insert(NodeId(9), LeaseRecord::default());
+                s.nodes.edit().leases.insert(NodeId(9), LeaseRecord::default());
             }),
-            (10, |s| s.nodes.leases.get_mut(&NodeId(1)).unwrap().mark.position = s.position + 1),
+            (10, |s| s.nodes.edit().leases.get_mut(&NodeId(1)).unwrap().mark.position = s.position + 1),
             (11, |s| {
                 let address = ServiceAddress { home: NodeId(1), holder: NodeId(9) };
-                s.nodes.service_addresses.insert("192.0.2.1".parse().unwrap(), address);
+                s.nodes.edit().service_addresses.insert("192.0.2.1".parse().unwrap(), address);
             }),
         ];
         for (number, edit) in breaks {

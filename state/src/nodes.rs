@@ -137,6 +137,11 @@ impl Nodes {
             self.node_keys = self.node_keys.saturating_sub(of_node);
         }
     }
+
+    /// Only for a view that the cluster publishes.
+    pub fn set_names(&mut self, names: OrdMap<NodeId, String>) {
+        self.names = names;
+    }
 }
 
 impl Nodes {

@@ -5,6 +5,8 @@
 //! number. An empty table writes nothing, and fields of versions above the active state machine version have their
 //! defaults. So until the version is raised, an older release can read the snapshot and computes the same hash.
 
+mod format0;
+
 use std::io::{BufWriter, Write};
 
 use sha2::{Digest, Sha256};
@@ -13,6 +15,8 @@ use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 use crate::config::Resources;
 use crate::ids::*;
 use crate::tables::{State, Table};
+
+pub use format0::Format0Tables;
 
 const MAGIC: &[u8; 8] = b"TANDEMST";
 const LAYOUT: u16 = 1;
@@ -38,7 +42,7 @@ pub enum SnapshotError {
 }
 
 /// The scalar fields of the state, which precede the tables.
-#[derive(Record)]
+#[derive(Default, Record)]
 struct SnapshotHead {
     #[n(1)]
     apply_version: u16,
@@ -135,7 +139,6 @@ impl State {
 }
 
 fn write_body(state: &State, to: &mut dyn Write) -> std::io::Result<()> {
-    let mut rows = RowWriter { to, row: Vec::new() };
     let head = SnapshotHead {
         apply_version: state.apply_version,
         position: state.position,
@@ -148,12 +151,21 @@ fn write_body(state: &State, to: &mut dyn Write) -> std::io::Result<()> {
         clock: state.clock,
         recovered_at: state.archive.recovered_at(),
     };
+    write_tables(to, &head, state.subjects().flat_map(|subject| subject.tables()).collect(), state.config())
+}
+
+fn write_tables(
+    to: &mut dyn Write,
+    head: &SnapshotHead,
+    mut tables: Vec<(u64, &dyn Table)>,
+    config: &Resources,
+) -> std::io::Result<()> {
+    let mut rows = RowWriter { to, row: Vec::new() };
     rows.write(|row| head.put(row))?;
-    let mut tables: Vec<_> = state.subjects().flat_map(|subject| subject.tables()).collect();
     let place = |number| FIRST_TABLES.iter().position(|first| *first == number).unwrap_or(usize::MAX);
     tables.sort_by_cached_key(|(number, _)| (place(*number), *number));
     tables.into_iter().try_for_each(|(number, table)| table.write_rows(number, &mut rows))?;
-    write_resources(state.config(), &mut rows)
+    write_resources(config, &mut rows)
 }
 
 /// Writes rows through one reused buffer.
@@ -214,7 +226,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         let (common, mut subjects) = state.subjects_mut();
         match subjects.find_map(|subject| subject.table_mut(number)) {
             Some(table) => table.read_row(&mut from)?,
-            None => read_resource(&mut common.config, number, &mut from)?,
+            None => read_resource(common.load_into(), number, &mut from)?,
         }
     }
     state.rebuild_derived();
@@ -285,13 +297,13 @@ mod tests {
     fn the_hash_covers_rows_time_and_position_but_no_derived_table() {
         let state = filled();
         let mut other = state.clone();
-        other.calls.per_tenant.clear();
+        other.calls.edit().per_tenant.clear();
         assert_eq!(other.hash(), state.hash());
         let edits: [fn(&mut State); 4] = [
             |s| s.position += 1,
             |s| s.time = s.time.plus_ms(1),
-            |s| drop(s.calls.active.remove(&CallId(1))),
-            |s| s.archive.heads.clear(),
+            |s| drop(s.calls.edit().active.remove(&CallId(1))),
+            |s| s.archive.edit().heads.clear(),
         ];
         for edit in edits {
             let mut other = state.clone();
@@ -326,7 +338,7 @@ mod tests {
         body.push(127);
         assert_eq!(decode_body(&body, NEWEST), Err(SnapshotError::UnknownTable(127)));
         let mut broken = state;
-        broken.config.tenants.clear();
+        broken.edit().0.tenants.clear();
         assert!(is_corrupt(&broken.encode_snapshot()));
     }
 

@@ -24,9 +24,9 @@ subject_tables! {
     pub struct Speech {
         stored {
             /// The transcripts of voicemail messages and recordings.
-            36 transcripts: Transcripts => Owner::Key(|tenant| AudioKey::first(tenant)),
+            36 transcripts: Transcripts => Owner::Key(AudioKey::first),
             /// The audio that waits for its transcript.
-            37 pending: OrdMap<AudioKey, PendingTranscript> => Owner::Key(|tenant| AudioKey::first(tenant)),
+            37 pending: OrdMap<AudioKey, PendingTranscript> => Owner::Key(AudioKey::first),
         }
     }
 }

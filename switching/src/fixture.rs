@@ -197,7 +197,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
         attempts: Default::default(),
         invite: None,
     };
-    view.calls.active.insert(id, call);
+    view.calls.edit().active.insert(id, call);
     let record = LegRecord {
         control: None,
         user_agent: String::new(),
@@ -212,7 +212,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
         media: Default::default(),
         trunk: String::new(),
     };
-    view.calls.legs.insert(leg, record);
+    view.calls.edit().legs.insert(leg, record);
 }
 
 /// A call of tenant 1 that was refused by a limit.

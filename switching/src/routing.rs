@@ -309,7 +309,7 @@ mod tests {
         assert_ne!(why(&state, "+442"), Some(Cause::Declined));
         let withheld = route_with_privacy(&state, &here(), TenantId(1), ("+442", true), "101");
         assert_eq!(withheld.unwrap_err().cause, Cause::Declined);
-        state.calls.legs_per_number.insert((TenantId(1), "101".into()), 1);
+        state.calls.edit().legs_per_number.insert((TenantId(1), "101".into()), 1);
         assert_eq!(why(&state, "+442"), Some(Cause::Busy));
     }
 }

@@ -65,7 +65,7 @@ impl Mutant {
 fn each_window(state: &mut State, edit: impl Fn(&mut DedupWindow)) {
     let nodes: Vec<_> = state.nodes.windows().keys().copied().collect();
     for node in nodes {
-        if let Some(window) = state.nodes.windows.get_mut(&node) {
+        if let Some(window) = state.nodes.edit().windows.get_mut(&node) {
             edit(window);
         }
     }

@@ -124,10 +124,11 @@ mod tests {
         let mut state = State::default();
         state
             .nodes
+            .edit()
             .windows
             .insert(NODE, DedupWindow { incarnation: Incarnation(3), ..DedupWindow::default() });
         let mark = DiskProgress { incarnation: Incarnation(3), process: 3, term: 5, position: 100 };
-        state.nodes.leases.insert(NODE, LeaseRecord { mark, ..LeaseRecord::default() });
+        state.nodes.edit().leases.insert(NODE, LeaseRecord { mark, ..LeaseRecord::default() });
         state
     }
 
@@ -154,7 +155,11 @@ mod tests {
     #[test]
     fn a_removed_node_is_always_rejected() {
         let mut state = view();
-        state.nodes.windows.insert(NODE, DedupWindow { incarnation: REMOVED, ..DedupWindow::default() });
+        state
+            .nodes
+            .edit()
+            .windows
+            .insert(NODE, DedupWindow { incarnation: REMOVED, ..DedupWindow::default() });
         assert_eq!(check(&state, NODE, start(9, 9, 999)), Err(Refused::Removed(NODE)));
     }
 

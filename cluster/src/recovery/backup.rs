@@ -353,7 +353,7 @@ fn note_restored_cdrs(state: &mut State, backed_up: &State) {
     let count = |state: &State| state.archive.count(Stream::Cdrs);
     // This holds for a backup of an older format too: the only node raises the version when it starts.
     if count(state) > count(backed_up) && newest() >= 5 {
-        state.billing.restored_cdrs = Some((count(backed_up), count(state) - count(backed_up)));
+        state.billing.note_restored_cdrs(count(backed_up), count(state) - count(backed_up));
     }
 }
 

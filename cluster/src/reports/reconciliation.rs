@@ -268,8 +268,8 @@ mod tests {
 
     fn state(count: u64, balance: i64) -> State {
         let mut state = State::default();
-        state.archive.heads.insert(Stream::Ledger, StreamHead { count, chain: [0; 32] });
-        state.billing.accounts.insert(ACME, Account { balance: Money(balance), ..Account::default() });
+        state.archive.edit().heads.insert(Stream::Ledger, StreamHead { count, chain: [0; 32] });
+        state.billing.edit().accounts.insert(ACME, Account { balance: Money(balance), ..Account::default() });
         state
     }
 

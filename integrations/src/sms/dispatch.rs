@@ -66,7 +66,7 @@ fn next(
 ) -> Option<(MessageId, Arc<OutboundSms>)> {
     let before = tables.queued(gateway, TenantId(0)).take_while(|(tenant, _)| *tenant < turn);
     let mut all = tables.queued(gateway, turn).chain(before);
-    all.find_map(|(_, id)| Some((id, Arc::clone(tables.outbound.get(&id).filter(|sms| !is_busy(sms))?))))
+    all.find_map(|(_, id)| Some((id, Arc::clone(tables.outbound().get(&id).filter(|sms| !is_busy(sms))?))))
 }
 
 async fn handle(sender: Arc<Sender>, id: MessageId, sms: Arc<OutboundSms>) {
@@ -84,7 +84,7 @@ pub(super) async fn give_up_claims(carrier: &Carrier) {
     let tables = &view.sms;
     let queued = tables.queued(&carrier.gateway.name, TenantId(0));
     let claimed =
-        |id: MessageId| Some((id, tables.outbound.get(&id).filter(|sms| sms.stage == Stage::Sending)?));
+        |id: MessageId| Some((id, tables.outbound().get(&id).filter(|sms| sms.stage == Stage::Sending)?));
     let claimed: Vec<_> = queued.filter_map(|(_, id)| claimed(id)).collect();
     for (id, sms) in claimed {
         give_up(carrier, id, sms).await;
@@ -121,8 +121,8 @@ mod tests {
                 claim: 0,
                 accepted: Vec::new(),
             };
-            tables.queue.insert((String::new(), tenant, sms.created, id), ());
-            tables.outbound.insert(id, Arc::new(sms));
+            tables.edit().queue.insert((String::new(), tenant, sms.created, id), ());
+            tables.edit().outbound.insert(id, Arc::new(sms));
         }
         tables
     }

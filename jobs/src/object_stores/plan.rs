@@ -130,13 +130,13 @@ mod tests {
         let mut state = State::default();
         for (id, n) in [("a", 1), ("b", 1), ("c", 2), ("d", 3), ("e", 4)] {
             let recording = Recording { sound: file(n), ..Recording::default() };
-            state.config.recordings.insert((TenantId(1), id.to_owned()), Arc::new(recording));
+            state.edit().0.recordings.insert((TenantId(1), id.to_owned()), Arc::new(recording));
         }
         for n in 2..=8 {
             let (since, is_released) = (ClusterTime((n == 8).into()), [4, 7].contains(&n));
             let bytes = Some(9).filter(|_| ![2, 5, 8].contains(&n));
             let row = MovedFile { store: "s3".into(), serial: 1, since, bytes, is_released };
-            state.object_stores.moved_files.insert(file(n), row);
+            state.object_stores.edit().moved_files.insert(file(n), row);
         }
         state
     }

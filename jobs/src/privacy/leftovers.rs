@@ -95,7 +95,7 @@ mod tests {
         let (at, files, reports) = (ClusterTime(100), vec![FAX], Vec::new());
         let erasure = Erasure { tenant: ACME, at, position: 1, person, files, reports, completed: None };
         let mut state = State::default();
-        state.privacy.erasures.insert(1, Arc::new(erasure));
+        state.privacy.edit().erasures.insert(1, Arc::new(erasure));
         state
     }
 
@@ -133,13 +133,13 @@ mod tests {
     fn an_erasure_waits_for_an_object_unless_its_store_is_gone_or_its_content_is_still_used() {
         let (mut state, since) = (with_erasure(), ClusterTime(0));
         let row = MovedFile { store: "s3".into(), serial: 1, since, bytes: Some(9), is_released: false };
-        state.object_stores.moved_files.insert(FAX, row);
+        state.object_stores.edit().moved_files.insert(FAX, row);
         assert_eq!(awaited_store(&state), None);
         let store = ObjectStore { name: "s3".into(), ..ObjectStore::default() };
-        state.config.object_stores.insert((TenantId::PROVIDER, "s3".to_owned()), Arc::new(store));
+        state.edit().0.object_stores.insert((TenantId::PROVIDER, "s3".to_owned()), Arc::new(store));
         assert_eq!(awaited_store(&state), Some((1, "s3")));
         let same = Recording { sound: FAX, ..Recording::default() };
-        state.config.recordings.insert((ACME, "same".to_owned()), Arc::new(same));
+        state.edit().0.recordings.insert((ACME, "same".to_owned()), Arc::new(same));
         assert_eq!(awaited_store(&state), None);
     }
 }

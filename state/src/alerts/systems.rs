@@ -108,6 +108,7 @@ mod tests {
                 CounterpartError { since: ClusterTime(1), at: ClusterTime(1), text: "timeout".into() };
             state
                 .counterparts
+                .edit()
                 .errors
                 .insert(Counterpart { tenant: TenantId(1), kind, key: "main".into() }, error);
         }

@@ -40,6 +40,17 @@ impl Billing {
         *known = next.max(*known);
         Ok(Reply::Done)
     }
+
+    /// Marks the CDRs of the calls that a restore has ended.
+    pub fn note_restored_cdrs(&mut self, first: u64, count: u64) {
+        self.restored_cdrs = Some((first, count));
+    }
+
+    /// Moves the feeds that are behind to the oldest retained CDR.
+    pub(crate) fn skip_expired_cdrs(&mut self, first: u64) {
+        self.feed_positions =
+            self.feed_positions.iter().map(|(name, next)| (name.clone(), first.max(*next))).collect();
+    }
 }
 
 #[cfg(test)]

@@ -267,6 +267,12 @@ impl Billing {
         }
         self.receivables.extend(reopened);
     }
+
+    pub(crate) fn count_collection_attempt(&mut self, tenant: TenantId, invoice: &str) {
+        if let Some(unpaid) = self.receivables.get_mut(&(tenant, invoice.to_owned())) {
+            unpaid.attempts = unpaid.attempts.saturating_add(1);
+        }
+    }
 }
 
 fn store_invoice(

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{Call, CallDirection, Calls, LegDirection, LegRecord};
 use crate::ids::{CallId, LegId, TenantId};
+use crate::registrations::Flow;
 use crate::tables::{Counts, TextKey};
 use crate::trunks::Trunks;
 
@@ -96,6 +97,21 @@ impl Calls {
             call.outbound_trunks().for_each(|trunk| trunks.occupy_channel(trunk));
             for leg in call.legs.iter().filter_map(|leg| legs.get(leg)) {
                 self.index_leg(trunks, call.tenant, leg);
+            }
+        }
+    }
+
+    pub(crate) fn move_leg_to_flow(&mut self, id: LegId, flow: Flow) {
+        if let Some(leg) = self.legs.get_mut(&id) {
+            leg.flow = flow;
+        }
+    }
+
+    /// Gives a name to the legs of a call's caller.
+    pub(crate) fn name_callers_legs(&mut self, call: &Call, name: &str) {
+        for leg in &call.legs {
+            if let Some(leg) = self.legs.get_mut(leg).filter(|leg| leg.party == call.from) {
+                name.clone_into(&mut leg.party.name);
             }
         }
     }

@@ -140,7 +140,7 @@ impl Commerce {
         }
         self.work.remove(work);
         match work {
-            Work::Release(number) => drop(numbers.held.remove(number)),
+            Work::Release(number) => numbers.forget_number(number),
             Work::Redirect(mac) => {
                 let since =
                     common.index().claims.contains_key(&(Kind::Device, mac.clone())).then_some(common.time);

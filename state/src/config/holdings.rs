@@ -4,11 +4,8 @@
 use std::collections::BTreeSet;
 
 use crate::apply::ApplyStep;
-use crate::billing::Billing;
-use crate::commerce::Commerce;
 use crate::config::*;
 use crate::ids::TenantId;
-use crate::numbers::Numbers;
 use crate::tables::{Effect, ResourceChange, State, Subject};
 
 /// The tables from which state machine versions before 5 remove a tenant's rows too.

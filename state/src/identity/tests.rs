@@ -62,7 +62,7 @@ fn an_unconfirmed_user_neither_logs_in_nor_affects_the_links_of_the_address() {
 fn on_probation_an_identity_provider_creates_no_user() {
     let mut state = configured().at_version(5);
     let probation = crate::commerce::Probation { until: None, daily_spend: Default::default(), numbers: 0 };
-    state.commerce.customers.entry(GLOBEX).or_default().probation = Some(probation);
+    state.commerce.edit().customers.entry(GLOBEX).or_default().probation = Some(probation);
     assert!(!link(&mut state, GLOBEX, "sam@acme.example", Some("1")));
 }
 

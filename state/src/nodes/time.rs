@@ -20,7 +20,7 @@ impl State {
         self.extend_stream_charges(step);
         self.recordings.expire_recordings(&mut self.common, step);
         self.numbers.expire_aging_numbers(&self.common, &mut self.commerce);
-        self.emergency.calls.expire(step.now);
+        self.emergency.expire_calls(step.now);
         Ok(Reply::Done)
     }
 }

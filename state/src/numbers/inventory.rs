@@ -186,6 +186,20 @@ impl Numbers {
             self.held.remove(number);
         }
     }
+
+    /// Takes a number out of the inventory, or makes one of a range available again.
+    pub(crate) fn forget_number(&mut self, number: &str) {
+        self.held.remove(number);
+    }
+
+    pub(crate) fn note_supplier_ref(&mut self, number: &str, reference: &str) {
+        self.held.get_mut(number).into_iter().for_each(|held| reference.clone_into(&mut held.supplier_ref));
+    }
+
+    pub(crate) fn note_ported_out(&mut self, number: &str, tenant: TenantId, since: ClusterTime) {
+        let gone = HeldNumber { state: NumberState::PortedOut, tenant, since, ..HeldNumber::default() };
+        self.held.insert(number.to_owned(), gone);
+    }
 }
 
 /// Whether a number is being given back to its supplier. No tenant can have it meanwhile.

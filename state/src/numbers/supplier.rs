@@ -11,7 +11,6 @@ use crate::config::credentials::{check_secret, check_url, keep_secret};
 use crate::config::{
     Kind, Reference, Resource, ResourceEnv, Secret, ValidationError, check_email, check_name, check_prefixes,
 };
-use crate::ids::TenantId;
 use crate::tables::State;
 
 /// The way in which Tandem talks to a number supplier.

@@ -143,8 +143,7 @@ fn awaits_invoice(common: &Common, billing: &Billing, cdr: &Cdr) -> bool {
 
 /// Moves the starts of file feeds, and the cursors of CRMs whose grace has ended, to the floor.
 fn skip_expired_cdrs(billing: &mut Billing, calls: &Calls, crms: &mut Crms, first: u64) {
-    let feeds = billing.feed_positions().iter().map(|(name, next)| (name.clone(), first.max(*next)));
-    billing.feed_positions = feeds.collect();
+    billing.skip_expired_cdrs(first);
     for ((tenant, crm), cursor) in &crms.cursors().clone() {
         if cursor.next < first {
             let _ = crms.advance_crm_log(calls, *tenant, crm, first, None);

@@ -208,9 +208,13 @@ fn a_cdr_expires_only_when_it_is_old_fed_and_invoiced() {
     if let ArchivePayload::Cdr(cdr) = &mut record.payload {
         cdr.cost = Some(Money(5));
     }
-    billed.billing.accounts.insert(ACME, Account::default());
+    billed.billing.edit().accounts.insert(ACME, Account::default());
     assert!(!may_expire(&billed, &record), "its month is open");
-    billed.billing.accounts.insert(ACME, Account { month_start: ClusterTime(50_000), ..Account::default() });
+    billed
+        .billing
+        .edit()
+        .accounts
+        .insert(ACME, Account { month_start: ClusterTime(50_000), ..Account::default() });
     assert!(may_expire(&billed, &record));
 
     let mut longer = state.clone();

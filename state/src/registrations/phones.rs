@@ -60,9 +60,7 @@ impl Registrations {
         let moves: Vec<(LegId, Flow)> =
             legs.filter_map(|leg| Some((leg.id, Flow::clone(others.get(&leg.flow)?)))).collect();
         for (id, flow) in moves {
-            if let Some(leg) = calls.legs.get_mut(&id) {
-                leg.flow = flow;
-            }
+            calls.move_leg_to_flow(id, flow);
         }
     }
 
@@ -105,7 +103,7 @@ mod tests {
         register(&mut state, 1, "urn:a");
         register(&mut state, 2, instance_at_node_2);
         run(&mut state, propose(2, 200, create_call(2)));
-        state.calls.legs.get_mut(&LegId(1_002)).unwrap().flow = flow(1, Transport::Tcp);
+        state.calls.edit().legs.get_mut(&LegId(1_002)).unwrap().flow = flow(1, Transport::Tcp);
         run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
         assert!(state.nodes.is_down(NodeId(1)));
         state.calls.legs()[&LegId(1_002)].flow.node
@@ -133,7 +131,7 @@ mod tests {
                 .collect()
         };
         assert_eq!(nodes(&state), [2, 2]);
-        state.nodes.leases.remove(&NodeId(2));
+        state.nodes.edit().leases.remove(&NodeId(2));
         assert_eq!(nodes(&state), [1, 2]);
     }
 }

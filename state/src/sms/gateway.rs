@@ -256,7 +256,7 @@ impl Resource for SmsGateway {
 
 /// The gateway for a message. One that names the DID's supplier wins, then the longest sender prefix, then the
 /// longest destination prefix, then the first name.
-pub fn sms_gateway_for<'a>(
+pub(super) fn sms_gateway_for<'a>(
     common: &'a Common,
     numbers: &'a Numbers,
     did: &str,

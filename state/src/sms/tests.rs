@@ -258,14 +258,15 @@ fn credit_limits_caps_and_probation_apply() {
     world.put::<SpendCap>("", json!({"currency": "GBP", "daily": "0.10"}));
     assert!(matches!(world.send_as("", MOBILE, "hi"), Err(Refusal::SpendLimit(_))));
     let probation = Probation { until: None, daily_spend: Money(1_000_000), numbers: 1 };
-    world.state.commerce.customers.entry(ACME).or_default().probation = Some(probation);
+    world.state.commerce.edit().customers.entry(ACME).or_default().probation = Some(probation);
     assert!(world.send_as("", "+4915112345678", "hi").unwrap_err().to_string().contains("new account"));
 }
 
 #[test]
 fn a_restricted_tenant_receives_but_cannot_send() {
     let mut world = World::new();
-    world.state.commerce.customers.entry(ACME).or_default().dunning.action = Some(DunningAction::Restrict);
+    world.state.commerce.edit().customers.entry(ACME).or_default().dunning.action =
+        Some(DunningAction::Restrict);
     assert_eq!(world.send_as("", MOBILE, "hi"), Err(Refusal::Suspended));
     world.receive(1, &units("hello"), None);
     assert_eq!(world.texts(), ["hello"]);

@@ -8,7 +8,8 @@ use tandem_encoding::{DecodeError, Reader, Record};
 use crate::ids::TenantId;
 use crate::snapshot::RowWriter;
 
-/// Declares a subject's type, with a read-only accessor for each of its tables.
+/// Declares a subject's type. Its tables are private to the subject's module, and others get read-only accessors. Only
+/// tests can write them from outside, through `edit`.
 ///
 /// - A `stored` table is in snapshots, under its number. Numbers are unique among all subjects, and never reused.
 ///   It names the [`Owner`] of its rows.
@@ -26,9 +27,9 @@ macro_rules! subject_tables {
         $(#[$doc])*
         #[derive(Debug, Clone, Default, PartialEq, Eq)]
         pub struct $subject {
-            $($(pub $stored: $stored_type,)*)?
-            $($(pub $derived: $derived_type,)*)?
-            $(pub $head: $head_type,)?
+            $($($stored: $stored_type,)*)?
+            $($($derived: $derived_type,)*)?
+            $($head: $head_type,)?
         }
 
         impl $subject {
@@ -50,6 +51,26 @@ macro_rules! subject_tables {
                 None
             }
         }
+
+        #[cfg(any(test, feature = "fixtures"))]
+        const _: () = {
+            pub struct Edit<'a> {
+                $($(pub $stored: &'a mut $stored_type,)*)?
+                $($(pub $derived: &'a mut $derived_type,)*)?
+                $(pub $head: &'a mut $head_type,)?
+            }
+
+            impl $subject {
+                /// The tables, for a test that needs rows which no command makes easily.
+                pub fn edit(&mut self) -> Edit<'_> {
+                    Edit {
+                        $($($stored: &mut self.$stored,)*)?
+                        $($($derived: &mut self.$derived,)*)?
+                        $($head: &mut self.$head,)?
+                    }
+                }
+            }
+        };
 
         impl $crate::tables::Tables for $subject {
             fn tables(&self) -> Vec<(u64, &dyn $crate::tables::Table)> {

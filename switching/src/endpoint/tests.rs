@@ -163,7 +163,7 @@ fn trying_when_the_lease_ends(leg: LegId) -> Harness {
     harness.receive("INVITE", 1, "");
     harness.endpoint.link_invite(ServerKey::of(&request("INVITE", 1, "")), leg.into());
     assert_eq!(later(&mut harness), ["SIP/2.0 100 Trying"]);
-    harness.state.nodes.leases.remove(&NodeId(1));
+    harness.state.nodes.edit().leases.remove(&NodeId(1));
     harness
 }
 

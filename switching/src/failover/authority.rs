@@ -245,9 +245,9 @@ mod tests {
     fn members(is_live: impl Fn(u64) -> bool) -> State {
         let mut state = State::default();
         for id in [1, 2] {
-            state.nodes.records.insert(NodeId(id), NodeRecord { id: NodeId(id), ..record() });
+            state.nodes.edit().records.insert(NodeId(id), NodeRecord { id: NodeId(id), ..record() });
             let lease = LeaseRecord { is_active: is_live(id), ..LeaseRecord::default() };
-            state.nodes.leases.insert(NodeId(id), lease);
+            state.nodes.edit().leases.insert(NodeId(id), lease);
         }
         state
     }
@@ -292,7 +292,7 @@ mod tests {
     #[test]
     fn an_invite_delayed_by_a_partition_is_dropped_once_its_lease_has_ended() {
         let mut view = members(|_| true);
-        view.nodes.records.get_mut(&NodeId(1)).unwrap().epoch = NodeEpoch(2);
+        view.nodes.edit().records.get_mut(&NodeId(1)).unwrap().epoch = NodeEpoch(2);
         let is_stale = |method, dialog: DialogId, under| {
             is_stale_invite(&view, NodeId(1), NodeEpoch(under), &request(method, &dialog.branch(1, ""), 1))
         };

@@ -148,11 +148,11 @@ mod tests {
             call.participant =
                 Some(ParticipantRecord { room, since, is_moderator: false, muted: false, holds_lock: false });
             call.from.number = id.to_string();
-            view.calls.active.insert(CallId(id), call);
-            view.conferences.participants.insert(row(id), ());
+            view.calls.edit().active.insert(CallId(id), call);
+            view.conferences.edit().participants.insert(row(id), ());
             chunks.push(record(&view));
         }
-        view.conferences.participants.remove(&row(102));
+        view.conferences.edit().participants.remove(&row(102));
         chunks.push(record(&view));
         let chunks = (0..).zip(chunks).map(|(number, chunk)| ((CallEpoch(1), number), chunk)).collect();
         let Some((StoredAudio::Call(recording), _)) = assemble(chunks) else { panic!("no recording") };

@@ -454,8 +454,8 @@ mod tests {
             notify_body(&busy, &talking)
         );
         let mut answered = (*talking).clone();
-        answered.calls.active.get_mut(&CallId(1)).unwrap().answer = Some(ClusterTime(2));
-        answered.calls.legs.get_mut(&LegId(7)).unwrap().direction = LegDirection::In;
+        answered.calls.edit().active.get_mut(&CallId(1)).unwrap().answer = Some(ClusterTime(2));
+        answered.calls.edit().legs.get_mut(&LegId(7)).unwrap().direction = LegDirection::In;
         let answered = Arc::new(answered);
         assert_eq!(busy.follow(&answered), affected, "the caller is connected");
         assert!(

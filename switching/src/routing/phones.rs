@@ -232,7 +232,7 @@ mod tests {
         let mut state = fixture::state();
         bind(&mut state, BindingKey::Contact("sip:b@192.0.2.2".into()), "sip:b@192.0.2.2", fixture::flow(0));
         bind(&mut state, flow_of(1), "sip:a@192.0.2.1", fixture::flow(1));
-        state.nodes.leases = Default::default();
+        *state.nodes.edit().leases = Default::default();
         let targets = registered(&state, &here(), TenantId(1), "101");
         let expected = Flow { node: NodeId(9), local: here().udp[0], ..fixture::flow(0) };
         assert_eq!(contacts(&targets), ["sip:b@192.0.2.2"], "all nodes are down");
@@ -296,7 +296,7 @@ mod tests {
         let phone = Phone { number: "101", contact: "sip:a@10.0.0.1", flow: &flow, trunk: "" };
         let here = ThisNode { node: NodeId(1), ..here() };
         assert_ne!(signalling_paths(&state, &here, TenantId(1), &phone)[0].flow, flow, "node 2 is lost");
-        state.nodes.service_addresses.insert(flow.local.ip(), address);
+        state.nodes.edit().service_addresses.insert(flow.local.ip(), address);
         assert_eq!(signalling_paths(&state, &here, TenantId(1), &phone)[0].flow, flow);
     }
 }

@@ -104,7 +104,7 @@ mod tests {
         registers(&mut state, 1, &format!("<{APNS}>"), 1).unwrap();
         registers(&mut state, 2, "<sip:desk@192.0.2.2>", 0).unwrap();
         assert_eq!(sleepers(&state), [None, Some(false)]);
-        state.nodes.leases = Default::default();
+        *state.nodes.edit().leases = Default::default();
         assert_eq!(sleepers(&state), [None, Some(true)]);
     }
 

@@ -71,10 +71,10 @@ impl Migration {
     /// Converts the snapshot to the current format. Call it after the last archive record.
     pub(super) fn state(&self, snapshot: &[u8]) -> Result<Vec<u8>, Malformed> {
         let mut state = snapshot::decode(snapshot)?;
-        if !state.archive.heads().iter().filter(|(_, head)| head.count > 0).eq(&self.old) {
+        if !state.heads.iter().filter(|(_, head)| head.count > 0).eq(&self.old) {
             return Err(Malformed("the archive does not match the state"));
         }
-        state.archive.heads = self.new.clone().into();
+        state.heads = self.new.clone().into();
         Ok(state.encode_snapshot())
     }
 }

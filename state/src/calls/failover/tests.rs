@@ -77,7 +77,7 @@ fn calls_are_spread_by_load_and_leave_their_site_only_if_it_has_no_node() {
     for id in [1, 3, 4] {
         connect_call(&mut state, id);
     }
-    state.nodes.records.get_mut(&NodeId(1)).unwrap().site = "north".into();
+    state.nodes.edit().records.get_mut(&NodeId(1)).unwrap().site = "north".into();
     assert_eq!(moves(&died(&mut state, 1)).into_iter().map(|(_, to, _)| to).collect::<Vec<_>>(), [2, 3, 2]);
 }
 
@@ -109,7 +109,7 @@ fn lease_expiry_does_not_confirm_process_exit() {
 fn a_witness_and_a_node_without_a_lease_take_no_call() {
     let mut state = three_nodes();
     connect_call(&mut state, 1);
-    state.nodes.records.get_mut(&NodeId(2)).unwrap().role = Role::Witness;
+    state.nodes.edit().records.get_mut(&NodeId(2)).unwrap().role = Role::Witness;
     died(&mut state, 3);
     // The call waits for an eligible node.
     let applied = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
@@ -244,7 +244,7 @@ fn a_restart_confirms_the_exit_of_the_former_process() {
 #[test]
 fn a_call_past_the_takeover_window_ends_as_of_its_owners_loss() {
     let (mut state, lost) = all_lost();
-    state.nodes.records.get_mut(&NodeId(3)).unwrap().role = Role::Witness;
+    state.nodes.edit().records.get_mut(&NodeId(3)).unwrap().role = Role::Witness;
     assert!(moves(&run(&mut state, propose(3, 0, renew(2, 10)))).is_empty());
     let ended = cdrs(&run_at(&mut state, lost.0 + 60_001, propose(1, 0, renew(2, 10))));
     let summary: Vec<_> = ended.iter().map(|cdr| (cdr.call, cdr.cause, cdr.end)).collect();

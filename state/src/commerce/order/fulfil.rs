@@ -87,7 +87,7 @@ impl Commerce {
         };
         match (item.delivery, held.until) {
             (Delivery::Queued | Delivery::Sent, _) => {}
-            (Delivery::Failed, _) => drop(numbers.held.remove(number)),
+            (Delivery::Failed, _) => numbers.forget_number(number),
             (Delivery::Delivered, Some(until)) => numbers.age_number(common, number, tenant, until),
             (Delivery::Delivered, None) => numbers.give_up_number(common, self, number),
         }
@@ -288,9 +288,7 @@ pub(crate) fn report_delivery(
         DeliveryReport::Pending(note) => truncate(note, ACTION_MAX).clone_into(&mut item.note),
         DeliveryReport::Delivered(reference) => {
             (item.delivery, item.note) = (Delivery::Delivered, String::new());
-            let held = state.numbers.held.get_mut(&item.line.number);
-            held.into_iter()
-                .for_each(|held| truncate(reference, ACTION_MAX).clone_into(&mut held.supplier_ref));
+            state.numbers.note_supplier_ref(&item.line.number, truncate(reference, ACTION_MAX));
         }
         DeliveryReport::Failed(_) => item.delivery = Delivery::Failed,
     }

@@ -73,9 +73,7 @@ pub(crate) fn start_due_payment(state: &mut State, step: &mut ApplyStep<'_>, ten
     let Some(request) = state.commerce.due_payment(&state.common, &state.billing, tenant, step.now) else {
         return;
     };
-    if let Some(unpaid) = state.billing.receivables.get_mut(&(tenant, request.invoice.clone())) {
-        unpaid.attempts = unpaid.attempts.saturating_add(1);
-    }
+    state.billing.count_collection_attempt(tenant, &request.invoice);
     if create_payment(state, step, tenant, request, true).is_err() {
         let until = step.now.plus_ms(DAY_MS);
         state.commerce.update_customer(step, tenant, |customer| customer.paused_until = Some(until));

@@ -10,7 +10,7 @@ use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, excerpt, invalid, truncate};
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::{Common, ConfigChange, Extension, Number, NumberSupplier};
-use crate::numbers::inventory::{HeldNumber, NumberState};
+use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
@@ -256,13 +256,12 @@ fn remove_ported_number(
     tenant: TenantId,
     number: &str,
 ) -> Result<(), Refusal> {
-    let gone = HeldNumber { state: NumberState::PortedOut, tenant, since: step.now, ..HeldNumber::default() };
-    state.numbers.held.insert(number.to_owned(), gone);
+    state.numbers.note_ported_out(number, tenant, step.now);
     if state.find::<Number>(tenant, number).is_some() {
         state.change_all(step, [ConfigChange::remove::<Number>(state.tenant_name(tenant), number)].iter())?;
     }
     if state.range_of(number).is_none() {
-        state.numbers.held.remove(number);
+        state.numbers.forget_number(number);
     }
     Ok(())
 }

@@ -15,9 +15,9 @@ fn two_sites() -> State {
     let mut state = fixture::state();
     let west =
         NodeRecord { id: NodeId(WEST), site: "far".into(), ..state.nodes.records()[&NodeId(EAST)].clone() };
-    state.nodes.records.insert(west.id, west);
+    state.nodes.edit().records.insert(west.id, west);
     let lease = state.nodes.leases()[&NodeId(EAST)];
-    state.nodes.leases.insert(NodeId(WEST), lease);
+    state.nodes.edit().leases.insert(NodeId(WEST), lease);
     state
 }
 
@@ -36,7 +36,7 @@ fn register(state: &mut State, node: u64, call_id: &str, key: &BindingKey, devic
     let (call_id, device) = (call_id.to_owned(), device.to_owned());
     let spec = NewBinding { key: key.clone(), call_id, flow, device, ..fixture::binding() };
     let binding = Binding { spec, revision: Revision(state.position), since: ClusterTime(0) };
-    state.registrations.bindings.insert((TenantId(1), "101".into(), key), binding);
+    state.registrations.edit().bindings.insert((TenantId(1), "101".into(), key), binding);
     state.registrations.bindings_of(TenantId(1), "101").map(|binding| binding.spec.flow.node.0).collect()
 }
 
@@ -98,7 +98,7 @@ fn a_phone_that_moves_replaces_its_binding() {
     register(&mut state, EAST, "a", &key, "");
     assert_eq!(register(&mut state, WEST, "b", &key, MAC), [WEST], "nothing identified the phone");
     assert_eq!(register(&mut state, EAST, "b", &key, MAC), [EAST], "the registration is the same");
-    state.nodes.leases.remove(&NodeId(EAST));
+    state.nodes.edit().leases.remove(&NodeId(EAST));
     assert_eq!(register(&mut state, WEST, "c", &key, MAC), [WEST], "its site is lost");
 }
 
@@ -108,7 +108,7 @@ fn after_the_loss_of_a_site_a_leg_goes_to_the_other_flow_first() {
         let mut state = two_sites();
         register(&mut state, WEST, "b", &key, device);
         register(&mut state, EAST, "a", &key, device);
-        state.nodes.leases.remove(&NodeId(EAST));
+        state.nodes.edit().leases.remove(&NodeId(EAST));
         let phone = Phone { number: "101", contact: "sip:another@10.0.0.1", flow: &flow(EAST), trunk: "" };
         assert_eq!(signalling_paths(&state, &here(), TenantId(1), &phone)[0].flow, flow(WEST));
     }

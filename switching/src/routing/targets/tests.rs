@@ -112,8 +112,8 @@ fn only_the_phone_that_consulted_can_join_its_consultation_call() {
     let mut state = office(&[]);
     let (call, leg) = (tandem_state::CallId(2), tandem_state::LegId(7));
     fixture::add_call(&mut state, call, leg, tandem_state::NodeId(1), tandem_state::CallEpoch(1));
-    state.calls.active.get_mut(&call).unwrap().phase = tandem_state::CallPhase::Ringing;
-    state.calls.legs.get_mut(&leg).unwrap().dialog.remote = "<sip:101@acme.example>;tag=secret".into();
+    state.calls.edit().active.get_mut(&call).unwrap().phase = tandem_state::CallPhase::Ringing;
+    state.calls.edit().legs.get_mut(&leg).unwrap().dialog.remote = "<sip:101@acme.example>;tag=secret".into();
     let is_forbidden = |from: &str, tag: &str| {
         let from = Party { number: from.into(), name: String::new() };
         let (replaces_leg, consultation_tag) = (Some((tandem_state::CallId(1), leg)), tag.to_owned());

@@ -9,12 +9,13 @@ use sha2::{Digest, Sha256};
 use tandem_state::config::{Extension, Number, NumberTarget, Tenant, Token};
 use tandem_state::nodes::CachedOutcome;
 use tandem_state::registrations::BindingRow;
+use tandem_state::snapshot::Format0Tables;
 use tandem_state::*;
 
 use super::postcard::{Decode, Input, Malformed};
 
-/// The state, without its derived tables and with the stream heads of format 0.
-pub(super) fn decode(snapshot: &[u8]) -> Result<State, Malformed> {
+/// The state, with the stream heads of format 0.
+pub(super) fn decode(snapshot: &[u8]) -> Result<Format0Tables, Malformed> {
     let mut from = Input::new(snapshot);
     let (magic, layout, hash): ([u8; 8], [u8; 2], [u8; 32]) = from.read()?;
     let layout = u16::from_be_bytes(layout);
@@ -25,24 +26,23 @@ pub(super) fn decode(snapshot: &[u8]) -> Result<State, Malformed> {
     if Sha256::digest(body).as_slice() != hash {
         return Err(Malformed("the checksum of the state does not match"));
     }
-    let mut state = State::default();
+    let mut state = Format0Tables::default();
     // State machine versions of format 0 are unrelated to the later ones.
     from.skip::<u16>()?;
     (state.position, state.time) = from.read()?;
-    state.nodes.records = from.read::<Vec<(NodeId, NodeRecord)>>()?.into_iter().collect();
-    state.nodes.leases = state.nodes.records().keys().map(|node| (*node, LeaseRecord::default())).collect();
+    state.nodes = from.read::<Vec<(NodeId, NodeRecord)>>()?.into_iter().collect();
     read_configuration(&mut from, &mut state)?;
-    state.registrations.bindings = from.read::<Vec<(BindingRow, Binding)>>()?.into_iter().collect();
-    state.calls.active = from.read::<Vec<(CallId, Call)>>()?.into_iter().collect();
+    state.bindings = from.read::<Vec<(BindingRow, Binding)>>()?.into_iter().collect();
+    state.calls = from.read::<Vec<(CallId, Call)>>()?.into_iter().collect();
     from.skip::<Vec<(LegId, SkippedLeg)>>()?;
     read_replies(&mut from, &mut state)?;
-    state.archive.heads = from.read::<Vec<(archive::Stream, archive::StreamHead)>>()?.into_iter().collect();
-    state.nodes.cluster_key = read_appended_tables(&mut from, layout)?;
+    state.heads = from.read::<Vec<(archive::Stream, archive::StreamHead)>>()?.into_iter().collect();
+    state.cluster_key = read_appended_tables(&mut from, layout)?;
     from.finish(state)
 }
 
-fn read_configuration(from: &mut Input<'_>, state: &mut State) -> Result<(), Malformed> {
-    let config = &mut state.common.config;
+fn read_configuration(from: &mut Input<'_>, state: &mut Format0Tables) -> Result<(), Malformed> {
+    let config = &mut state.config;
     for _ in 0..from.read::<usize>()? {
         // The scope is `Operator` or `Tenant(id)`, which has the same bytes as an option.
         let (key, (id, hash, scope, created)): (String, (_, _, Option<TenantId>, _)) = from.read()?;
@@ -52,7 +52,7 @@ fn read_configuration(from: &mut Input<'_>, state: &mut State) -> Result<(), Mal
     for (id, tenant) in from.read::<Vec<(TenantId, Tenant)>>()? {
         config.tenants.insert((id, tenant.name.clone()), Arc::new(tenant));
     }
-    state.common.last_tenant = from.read()?;
+    state.last_tenant = from.read()?;
     for (row, extension) in from.read::<Vec<((TenantId, String), Extension)>>()? {
         config.extensions.insert(row, Arc::new(extension));
     }
@@ -63,12 +63,12 @@ fn read_configuration(from: &mut Input<'_>, state: &mut State) -> Result<(), Mal
 }
 
 /// Keeps the idempotency keys of successful requests. A refused request changed nothing, so it may run again.
-fn read_replies(from: &mut Input<'_>, state: &mut State) -> Result<(), Malformed> {
+fn read_replies(from: &mut Input<'_>, state: &mut Format0Tables) -> Result<(), Malformed> {
     from.skip::<Vec<(NodeId, Incarnation, u64, Vec<(u64, Success)>)>>()?;
     for _ in 0..from.read::<usize>()? {
         let (key, body_hash, Success(reply), expires) = from.read()?;
         if let Some(reply) = reply {
-            state.nodes.idempotency.insert(key, CachedOutcome { body_hash, outcome: Ok(reply), expires });
+            state.idempotency.insert(key, CachedOutcome { body_hash, outcome: Ok(reply), expires });
         }
     }
     Ok(())

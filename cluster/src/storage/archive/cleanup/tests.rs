@@ -65,7 +65,7 @@ impl Replica {
     pub(in crate::storage::archive) fn add(&mut self, payload: ArchivePayload, stream: Stream) {
         self.state.position += 1;
         let position = self.state.position;
-        let head = self.state.archive.heads.entry(stream).or_default();
+        let head = self.state.archive.edit().heads.entry(stream).or_default();
         let record = Archived::from(ArchiveRecord { stream, seq: head.count, position, payload });
         *head = head.after(&record.bytes);
         self.store.append(&[record]).unwrap();
@@ -81,14 +81,14 @@ impl Replica {
         let (at, files, reports, completed) = Default::default();
         let (tenant, position) = (person.tenant, self.state.position);
         let erasure = Erasure { tenant, at, position, person: Some(person), files, reports, completed };
-        self.state.privacy.erasures.insert(1, Arc::new(erasure));
+        self.state.privacy.edit().erasures.insert(1, Arc::new(erasure));
     }
 
     pub(in crate::storage::archive) fn complete_erasure(&mut self) {
         for (stream, digest) in self.archive().remove_erased(&self.state).unwrap() {
-            self.state.privacy.streams.entry(stream).or_default().digest = digest;
+            self.state.privacy.edit().streams.entry(stream).or_default().digest = digest;
         }
-        self.state.privacy.erasures.clear();
+        self.state.privacy.edit().erasures.clear();
     }
 
     /// Expires the first `count` CDRs and events in the state.
@@ -96,12 +96,12 @@ impl Replica {
         self.state.time = ClusterTime(1_001 + count);
         for (name, stream) in [("cdrs", Stream::Cdrs), ("events", Stream::Events)] {
             let rule = Retention { name: name.into(), keep: "1s".parse().unwrap(), allow_short: true };
-            self.state.config.retention.insert((TenantId::PROVIDER, name.into()), Arc::new(rule));
+            self.state.edit().0.retention.insert((TenantId::PROVIDER, name.into()), Arc::new(rule));
             let expiry = self.archive().next_expiry(&self.state, stream, u64::MAX).unwrap().unwrap();
             assert_eq!(expiry.floor.head.count, count);
-            self.state.privacy.streams.entry(stream).or_default().floor = expiry.floor;
+            self.state.privacy.edit().streams.entry(stream).or_default().floor = expiry.floor;
             for (payer, cost) in expiry.costs {
-                self.state.privacy.expired_costs.entry(payer).or_default().0 += cost.0;
+                self.state.privacy.edit().expired_costs.entry(payer).or_default().0 += cost.0;
             }
         }
     }
@@ -210,7 +210,7 @@ fn expired_records_go_and_the_rest_verifies_reconciles_and_replicates() {
     let mut node = Replica::filled();
     node.start_erasure();
     node.complete_erasure();
-    node.state.billing.accounts.insert(TenantId(1), Account::default());
+    node.state.billing.edit().accounts.insert(TenantId(1), Account::default());
     let books = node.archive().reconcile(&node.state).unwrap();
     node.expire(20);
     assert_eq!(node.callers(None).len(), 10);
