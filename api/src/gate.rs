@@ -14,7 +14,7 @@ use crate::api::Api;
 use crate::connections::ConnectionSlot;
 use crate::problem::Problem;
 use crate::route_table::{Access, BodyLimit, ListKind, Route};
-use crate::routes::session::ConsoleSession;
+use crate::routes::tenants::session::ConsoleSession;
 use crate::session::Session;
 use crate::shares::Client;
 use crate::{body, lists, workers};

@@ -14,7 +14,7 @@ use crate::api::Api;
 use crate::login::LoginThrottle;
 use crate::mailer::LinkMail;
 use crate::problem::Problem;
-use crate::routes::signup::SignupLimits;
+use crate::routes::commerce::signup::SignupLimits;
 use crate::session::TokenIdentity;
 use crate::token::{self, owner_name};
 

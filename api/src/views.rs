@@ -1,81 +1,53 @@
 //! The API's JSON response types, and their conversion from the state's records. Field names are part of the public
 //! API.
 
-mod account;
-mod alert;
-mod audit;
-mod ban;
-mod call;
-pub mod catalog;
-pub mod chat;
-mod cluster;
-pub mod cluster_time;
-pub(crate) mod crm;
-pub mod emergency;
+pub mod audio;
+pub(crate) mod billing;
+pub(crate) mod calls;
+pub mod commerce;
 pub mod erasure;
 mod event;
-mod explain;
 mod import_column;
-pub mod inventory;
-mod invoice;
-pub mod line_test;
-mod object;
-pub mod order;
-mod parking;
-pub mod payment;
-mod phone_model;
-pub mod port;
-mod quality_report;
-mod rates;
-mod recording;
-mod registration;
+pub mod integrations;
+pub mod messaging;
+pub mod nodes;
+pub mod numbers;
+pub mod phones;
+pub(crate) mod reporting;
 mod search;
-mod session;
-pub mod signup;
-pub mod sms;
-pub mod speech;
-pub mod sso;
-pub mod standing;
-pub(crate) mod stream;
-pub mod task;
-mod token;
-mod trace;
-pub(crate) mod traffic;
-pub mod transcript;
-mod voicemail;
-pub mod webhook;
+pub mod tenants;
 
-pub use account::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
-pub use alert::{AlertKind, AlertSeverity, AlertView, render_alert};
-pub use audit::AuditView;
-pub use ban::{AuthFailureView, BanView};
-pub use call::{BusyView, CallView, LegView, MoveView, OriginatedCallView};
-pub use cluster::{
-    ClusterCaView, ClusterKeyView, DoctorView, DrainView, FaultToleranceView, FindingView, HashView,
-    JoinTokenView, MemberView, NodeHashView, PeerView, SalvageView, StatusView,
-};
-pub use event::{EventCallView, EventView, ResetView, catalogue as event_catalogue};
-pub use explain::{DecisionView, ExplanationView, SimulationView, StepView};
-pub use import_column::ImportColumnView;
-pub use invoice::*;
-pub use object::ObjectView;
-pub use parking::ParkedCallView;
-pub use phone_model::{DeviceImportView, ImportedDeviceView, PhoneModelView};
-pub use quality_report::{PhoneReportView, QualityRowView, RegisteredPhoneView};
-pub use rates::{
+pub use audio::object::ObjectView;
+pub use audio::recording::{RecordedLegView, RecordingView};
+pub use billing::account::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
+pub use billing::invoice::*;
+pub use billing::rates::{
     LaterVersionView, PriceChangeView, RateImportView, RateListView, RateVersionView, RerateView,
     RerateViewItem,
 };
-pub use recording::{RecordedLegView, RecordingView};
-pub use registration::RegistrationView;
-pub(crate) use registration::bound_or_asleep;
+pub use calls::call::{BusyView, CallView, LegView, MoveView, OriginatedCallView};
+pub use calls::explain::{DecisionView, ExplanationView, SimulationView, StepView};
+pub use calls::parking::ParkedCallView;
+pub use event::{EventCallView, EventView, ResetView, catalogue as event_catalogue};
+pub use import_column::ImportColumnView;
+pub use messaging::voicemail::VoicemailView;
+pub use nodes::alert::{AlertKind, AlertSeverity, AlertView, render_alert};
+pub use nodes::audit::AuditView;
+pub use nodes::cluster::{
+    ClusterCaView, ClusterKeyView, DoctorView, DrainView, FaultToleranceView, FindingView, HashView,
+    JoinTokenView, MemberView, NodeHashView, PeerView, SalvageView, StatusView,
+};
+pub use nodes::trace::SipMessageView;
+pub use phones::ban::{AuthFailureView, BanView};
+pub use phones::phone_model::{DeviceImportView, ImportedDeviceView, PhoneModelView};
+pub use phones::registration::RegistrationView;
+pub(crate) use phones::registration::bound_or_asleep;
+pub use reporting::quality_report::{PhoneReportView, QualityRowView, RegisteredPhoneView};
+pub use reporting::traffic::TrafficView;
 pub use search::{SearchKind, SearchResultView};
-pub use session::{PhoneView, SecondFactorView, SessionView};
 pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};
-pub use token::{NewTokenView, TokenView};
-pub use trace::SipMessageView;
-pub use traffic::TrafficView;
-pub use voicemail::VoicemailView;
+pub use tenants::session::{PhoneView, SecondFactorView, SessionView};
+pub use tenants::token::{NewTokenView, TokenView};
 
 pub(crate) use tandem_billing::cdr::variant_name;
 use tandem_state::{NodeId, Principal, State, TenantId};

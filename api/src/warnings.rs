@@ -11,7 +11,7 @@ use tandem_state::{Command, Refusal, State};
 use crate::api::Api;
 use crate::change::execute;
 use crate::problem::Problem;
-use crate::routes::invoices::printable;
+use crate::routes::billing::invoices::printable;
 use crate::session::Session;
 
 /// The header that a response has once for each warning.

@@ -6,7 +6,7 @@ mod report;
 use std::time::Duration;
 
 use serde_json::json;
-use tandem_api::views::line_test::{
+use tandem_api::views::phones::line_test::{
     LineLinkView, LineLoadView, LineProgressView, LineRunView, LineSessionView,
 };
 use tandem_media::ice::Credentials;

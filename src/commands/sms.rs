@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tandem_api::List;
-use tandem_api::views::sms::SmsView;
+use tandem_api::views::messaging::sms::SmsView;
 
 use super::{scoped, with_client};
 use crate::cli::Remote;

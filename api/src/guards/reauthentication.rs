@@ -13,7 +13,7 @@ use super::owner_of;
 use crate::api::Api;
 use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
-use crate::routes::session::check_backoff;
+use crate::routes::tenants::session::check_backoff;
 use crate::session::{Session, TokenIdentity};
 
 /// The header with the user's password, in base 64 because a header is ASCII.

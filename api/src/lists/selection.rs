@@ -12,7 +12,7 @@ use super::rows::Row;
 use super::text::{Needle, set_lowercase, set_text_of};
 use crate::problem::Problem;
 use crate::query::parse_uri;
-use crate::routes::cdrs::parse_time;
+use crate::routes::reporting::cdrs::parse_time;
 use crate::time::parse_rfc3339;
 
 #[derive(Debug, Default, Deserialize)]

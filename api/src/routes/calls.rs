@@ -1,4 +1,17 @@
+//! Active calls and their control, queues, conferences and call flows.
+//!
 //! Active calls: list, inspect and hang up, and the busy state of extensions (BLF).
+
+pub(crate) mod agents;
+pub(crate) mod call_control;
+pub(crate) mod call_handling;
+pub(crate) mod conferences;
+pub(crate) mod explain;
+pub(crate) mod flow_simulation;
+pub(crate) mod parking;
+pub(crate) mod queue_statistics;
+pub(crate) mod scheduled_calls;
+pub(crate) mod streams;
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -28,6 +41,16 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
     table.route(handler!(hangup_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
     table.route(handler!(hangup), Access::USER, BodyLimit::None, ListKind::No);
+    agents::add_to(table);
+    call_control::add_to(table);
+    call_handling::add_to(table);
+    conferences::add_to(table);
+    explain::add_to(table);
+    flow_simulation::add_to(table);
+    parking::add_to(table);
+    queue_statistics::add_to(table);
+    scheduled_calls::add_to(table);
+    streams::add_to(table);
 }
 
 /// List all active calls

@@ -1,4 +1,13 @@
+//! Sign-up, orders, payments and a customer's standing.
+//!
 //! The steps that the routes of orders, port orders and standing share.
+
+pub(crate) mod catalog;
+pub(crate) mod offers;
+pub(crate) mod orders;
+pub(crate) mod payments;
+pub(crate) mod signup;
+pub(crate) mod standing;
 
 use std::cmp::Reverse;
 
@@ -11,8 +20,18 @@ use crate::api::Api;
 use crate::change::execute;
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
+use crate::route_table::RouteTable;
 use crate::session::Session;
 use crate::time::parse_rfc3339;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    catalog::add_to(table);
+    offers::add_to(table);
+    orders::add_to(table);
+    payments::add_to(table);
+    signup::add_to(table);
+    standing::add_to(table);
+}
 
 /// A stored outcome counts only if it outlasts the request by this much.
 const KEY_MARGIN_MS: u64 = 60_000;

@@ -126,10 +126,10 @@ pub(crate) async fn apply(
     let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune)).await;
     let ApplyPlan { lines, mut warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
     warnings.extend(crate::guards::warnings(&session, parts.iter().flatten()));
-    super::crm::check_changes(&session.view, parts.iter().flatten())?;
+    crate::routes::integrations::crm::check_changes(&session.view, parts.iter().flatten())?;
     for changes in &parts {
         references::check_changes(&api, &session.view, changes).await?;
-        super::invoices::printable::check_changes(&session.view, changes).await?;
+        crate::routes::billing::invoices::printable::check_changes(&session.view, changes).await?;
     }
     if options.dry_run || (parts.is_empty() && key.is_none()) {
         return Ok(session.respond(AppliedView { changes: lines, dry_run: options.dry_run, warnings }));

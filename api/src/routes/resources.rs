@@ -247,7 +247,7 @@ pub(super) async fn store<T: ResourceTable>(
         caller_id::check_changes(session, id, &changes)?;
     }
     references::check_changes(api, &session.view, &changes).await?;
-    super::crm::check_changes(&session.view, &changes)?;
+    crate::routes::integrations::crm::check_changes(&session.view, &changes)?;
     let done = configure_if(api, session, idempotency_key, expected, changes).await?;
     // The tag is that of this write. The view may already have a later one.
     let mut stored = one.clone();
@@ -303,7 +303,7 @@ async fn try_remove<T: ResourceTable>(
         session.require_operator()?;
     }
     if T::IS_TENANT {
-        super::signup::abandon::cancel_unpaid(api, &session, &key).await?;
+        crate::routes::commerce::signup::abandon::cancel_unpaid(api, &session, &key).await?;
     }
     let key = T::normalize_key(&key);
     let expected = expected_version::<T>(&session, idempotency_key.as_ref(), &tenant, &key)?;

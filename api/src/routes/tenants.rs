@@ -1,4 +1,15 @@
+//! Tenants, their users and their logins.
+//!
 //! Routes to list, create, update and delete tenants.
+
+pub(crate) mod brand;
+pub(crate) mod credentials;
+pub(crate) mod invitations;
+pub(crate) mod password_reset;
+pub(crate) mod session;
+pub(crate) mod sso;
+pub(crate) mod tenant_tokens;
+pub(crate) mod tokens;
 
 use std::ops::Bound;
 
@@ -28,6 +39,14 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(put), Access::RESELLER, BodyLimit::JSON, ListKind::No);
     table.route(handler!(patch), Access::RESELLER, BodyLimit::JSON, ListKind::No);
     table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    brand::add_to(table);
+    credentials::add_to(table);
+    invitations::add_to(table);
+    password_reset::add_to(table);
+    session::add_to(table);
+    sso::add_to(table);
+    tenant_tokens::add_to(table);
+    tokens::add_to(table);
 }
 
 /// List tenants
@@ -107,7 +126,7 @@ async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<V
     customer.fill_defaults(&mut body);
     let wanted = customer.admit(resources::parse_body(body, tenant.clone())?)?;
     if wanted.speech.as_ref().is_some_and(|speech| !speech.service.is_empty()) {
-        super::speech::check_selection(&session, &wanted)?;
+        crate::routes::audio::speech::check_selection(&session, &wanted)?;
     }
     resources::store(api, &session, key, (tenant, wanted), None).await
 }

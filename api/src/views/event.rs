@@ -124,7 +124,7 @@ pub struct EventView {
     pub message_number: Option<u64>,
     /// SMS. The message that the event concerns.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub sms: Option<super::sms::SmsView>,
+    pub sms: Option<crate::views::messaging::sms::SmsView>,
     /// Callback number. The number that an emergency call presents. Example: `"+441134960700"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub callback: Option<String>,
@@ -302,7 +302,7 @@ impl EventView {
             }
             EventKind::ExtensionUnblocked(extension) => self.extension = Some(extension.clone()),
             EventKind::Commerce(event) => self.fill_commerce(event),
-            EventKind::Sms(event) => self.sms = Some(super::sms::SmsView::of_event(event)),
+            EventKind::Sms(event) => self.sms = Some(crate::views::messaging::sms::SmsView::of_event(event)),
             EventKind::QualityReported(report) => self.extension = Some(report.extension.clone()),
             EventKind::Stream(news) => {
                 self.call = Some(EventCallView::of(state, &news.call));

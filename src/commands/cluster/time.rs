@@ -1,7 +1,7 @@
 //! `tandem cluster time`.
 
 use serde_json::json;
-use tandem_api::views::cluster_time::ClusterTimeView;
+use tandem_api::views::nodes::cluster_time::ClusterTimeView;
 use tandem_state::nodes::clock::span;
 
 use crate::cli::Format;

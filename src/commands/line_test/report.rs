@@ -3,7 +3,7 @@
 use std::io::IsTerminal;
 use std::time::Duration;
 
-use tandem_api::views::line_test::{LineDirectionView, LineRunView, LineSampleView};
+use tandem_api::views::phones::line_test::{LineDirectionView, LineRunView, LineSampleView};
 
 use crate::output::{progress, table};
 

@@ -24,10 +24,10 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
-use crate::routes::backup::ChunkWriter;
+use crate::routes::nodes::backup::ChunkWriter;
 use crate::session::Session;
 use crate::time::rfc3339;
-use crate::views::sms::SmsView;
+use crate::views::messaging::sms::SmsView;
 use crate::views::{AuditView, CdrView, EventView, RecordingView, VoicemailView};
 
 /// The size of the response's chunks, and the number of them that are buffered for a slow client.

@@ -1,0 +1,17 @@
+//! Prompts, recordings, speech and transcripts.
+
+pub(crate) mod objects;
+pub(crate) mod prompt_sets;
+pub(crate) mod recordings;
+pub(crate) mod speech;
+pub(crate) mod transcripts;
+
+use crate::route_table::RouteTable;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    objects::add_to(table);
+    prompt_sets::add_to(table);
+    recordings::add_to(table);
+    speech::add_to(table);
+    transcripts::add_to(table);
+}

@@ -1,0 +1,124 @@
+//! Call recording: list, download and delete recordings, and start or pause recording of an active call.
+
+use axum::response::Response;
+use serde::{Deserialize, Serialize};
+use tandem_state::Command;
+use tandem_state::config::Recording;
+use utoipa::ToSchema;
+
+use super::objects;
+use crate::change::{JsonRequest, WriteRequest, audit, execute};
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, calls, resources};
+use crate::session::Session;
+use crate::views::RecordingView;
+use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(audio), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(recording), Access::SUPERVISOR, BodyLimit::JSON, ListKind::No);
+}
+
+/// The recording state of a call.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Taped)]
+pub(crate) struct RecordingStateBody {
+    /// Recording. `true` starts or resumes recording, and `false` pauses it, for example while a card number is read
+    /// out. If a quota is reached, it stays `false` and the event `recording.refused` names the quota.
+    recording: bool,
+}
+
+/// List a tenant's recordings
+///
+/// Returns call recordings, oldest first. Users see their own, and supervisors those of their queues.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings", tag = "recordings",
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<RecordingView>)))]
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (id, _) = session.tenant(&tenant)?;
+        resources::list_with(session, id, page, |one: &Recording| RecordingView::of(&session.view, id, one))
+    })
+    .await
+}
+
+/// Get a recording's details
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings/{id}", tag = "recordings",
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
+    responses((status = 200, body = RecordingView)))]
+pub(crate) async fn show(
+    session: Session,
+    Path((tenant, id)): Path<(String, String)>,
+) -> Result<JsonResponse<RecordingView>, Problem> {
+    let recording = resources::find::<Recording>(&session, &tenant, &id)?;
+    Ok(session.respond(RecordingView::of(&session.view, session.tenant(&tenant)?.0, recording)))
+}
+
+/// Download a recording
+///
+/// Returns stereo audio with one channel for each party. The access is written to the audit log before any audio is
+/// sent.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings/{id}/sound", tag = "recordings",
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
+    responses((status = 200, description = "WAV: mu-law, 8 kHz, stereo", content_type = "audio/wav")))]
+pub(crate) async fn audio(
+    api: Shared,
+    session: Session,
+    Path((tenant, id)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    let audio = resources::find::<Recording>(&session, &tenant, &id)?.sound;
+    audit(&api, &session, format!("listen to recording {tenant}/{id}")).await?;
+    objects::file(&api, audio).await
+}
+
+/// Delete a recording
+///
+/// Deletes the recording, its audio and its transcript.
+#[utoipa::path(delete, path = "/v1/tenants/{tenant}/recordings/{id}", tag = "recordings",
+    params(("tenant" = String, Path), ("id" = String, Path)),
+    responses((status = 204, description = "The recording is deleted")))]
+pub(crate) async fn remove(
+    api: Shared,
+    Path(path): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<Warned<NoContent>, Problem> {
+    resources::remove::<Recording>(&api, path, order).await
+}
+
+/// Start or pause call recording
+///
+/// The call must be connected. The response has the resulting state.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}/calls/{id}/recording", tag = "recordings",
+    params(("tenant" = String, Path), ("id" = String, Path)), request_body = RecordingStateBody,
+        responses((status = 200, body = RecordingStateBody)))]
+pub(crate) async fn recording(
+    api: Shared,
+    Path((tenant, id)): Path<(String, String)>,
+    JsonRequest { session, key, body }: JsonRequest<RecordingStateBody>,
+) -> Result<JsonResponse<RecordingStateBody>, Problem> {
+    let (tenant, _) = session.tenant(&tenant)?;
+    let call = calls::find_visible(&session, tenant, &id)?;
+    let queue = call.queued.as_ref().map_or("", |queued| &queued.queue);
+    if !session.identity.can_see_queue(queue) {
+        return Err(Problem::not_found("no such call in your queues"));
+    }
+    let call = call.id;
+    let command = Command::SetRecording { call, by: None, on: Some(body.recording) };
+    let done = execute(&api, &session, key, command).await?;
+    let view = api.cluster.view();
+    let recording = view.calls.active().get(&call).and_then(|call| call.recording.as_ref());
+    Ok(JsonResponse::ok(
+        done.position,
+        RecordingStateBody { recording: recording.is_some_and(|recording| recording.since.is_some()) },
+    ))
+}

@@ -1,0 +1,126 @@
+//! Transcripts of voicemail and recordings. A transcript has the access rights of its audio.
+
+use axum::http::StatusCode;
+use tandem_integrations::speech::{plain_text, read_segments};
+use tandem_state::IntegrationAction;
+use tandem_state::Party;
+use tandem_state::config::{Recording, VoicemailMessage};
+use tandem_state::speech::{AudioKey, AudioKind, SpeechAction};
+
+use crate::api::Api;
+use crate::change::{WriteRequest, audit, execute};
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, resources};
+use crate::session::Session;
+use crate::views::audio::transcript::{TranscriptStatus, TranscriptSummaryView, TranscriptView};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(of_message), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(transcribe_message), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(of_recording), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(transcribe_recording), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
+
+/// Get a voicemail's transcript
+///
+/// Returns the complete text. The status is 404 until the message's `transcript.status` is `done`.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/messages/{id}/transcript", tag = "messages",
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
+    responses((status = 200, body = TranscriptView)))]
+async fn of_message(
+    api: Shared,
+    session: Session,
+    Path((tenant, id)): Path<(String, String)>,
+) -> Result<JsonResponse<TranscriptView>, Problem> {
+    resources::find::<VoicemailMessage>(&session, &tenant, &id)?;
+    let key = AudioKey::new(session.tenant(&tenant)?.0, AudioKind::Voicemail, &id);
+    Ok(session.respond(read(&api, &session, &key, &[]).await?))
+}
+
+/// Transcribe a voicemail message
+///
+/// Queues a message that has no transcript, or whose transcript failed. Other messages stay as they are.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/messages/{id}/transcript", tag = "messages",
+    params(("tenant" = String, Path), ("id" = String, Path)), responses((status = 202, body = TranscriptSummaryView)))]
+async fn transcribe_message(
+    api: Shared,
+    Path((tenant, id)): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<JsonResponse<TranscriptSummaryView>, Problem> {
+    if resources::find::<VoicemailMessage>(&order.session, &tenant, &id)?.pages > 0 {
+        return Err(Problem::conflict("a fax cannot be transcribed"));
+    }
+    let key = AudioKey::new(order.session.tenant(&tenant)?.0, AudioKind::Voicemail, &id);
+    request(&api, order, key).await
+}
+
+/// Get a recording's transcript
+///
+/// Returns the turns of both parties. The status is 404 until the recording's `transcript.status` is `done`. The access
+/// is written to the audit log.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings/{id}/transcript", tag = "recordings",
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
+    responses((status = 200, body = TranscriptView)))]
+async fn of_recording(
+    api: Shared,
+    session: Session,
+    Path((tenant, id)): Path<(String, String)>,
+) -> Result<JsonResponse<TranscriptView>, Problem> {
+    let recording = resources::find::<Recording>(&session, &tenant, &id)?;
+    let key = AudioKey::new(session.tenant(&tenant)?.0, AudioKind::Recording, &id);
+    let transcript = read(&api, &session, &key, &recording.parties).await?;
+    audit(&api, &session, format!("read the transcript of recording {tenant}/{id}")).await?;
+    Ok(session.respond(transcript))
+}
+
+/// Transcribe a recording
+///
+/// Queues a recording that has no transcript, or whose transcript failed. Other recordings stay as they are.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/recordings/{id}/transcript", tag = "recordings",
+    params(("tenant" = String, Path), ("id" = String, Path)), responses((status = 202, body = TranscriptSummaryView)))]
+async fn transcribe_recording(
+    api: Shared,
+    Path((tenant, id)): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<JsonResponse<TranscriptSummaryView>, Problem> {
+    resources::find::<Recording>(&order.session, &tenant, &id)?;
+    let key = AudioKey::new(order.session.tenant(&tenant)?.0, AudioKind::Recording, &id);
+    request(&api, order, key).await
+}
+
+async fn read(
+    api: &Api,
+    session: &Session,
+    key: &AudioKey,
+    parties: &[Party],
+) -> Result<TranscriptView, Problem> {
+    let transcript = session.view.speech.transcripts().get(key).filter(|one| one.error.is_empty());
+    let transcript = transcript.ok_or_else(|| Problem::not_found("the audio has no transcript"))?;
+    let segments = read_segments(&api.cluster, transcript).await.map_err(Problem::unavailable)?;
+    let text = if segments.is_empty() { transcript.text.clone() } else { plain_text(&segments) };
+    Ok(TranscriptView::of(key.kind, text, segments, parties))
+}
+
+async fn request(
+    api: &Api,
+    WriteRequest { session, key }: WriteRequest,
+    audio: AudioKey,
+) -> Result<JsonResponse<TranscriptSummaryView>, Problem> {
+    let (position, body) = match TranscriptSummaryView::of(&session.view, &audio) {
+        Some(known) if known.status == TranscriptStatus::Done => (session.view.position, known),
+        _ if !session.view.speech_of(audio.tenant).is_some_and(|(_, service)| service.transcribes()) => {
+            return Err(Problem::conflict(
+                "the tenant has no speech service that transcribes; select one first",
+            ));
+        }
+        _ => {
+            let command = IntegrationAction::Speech(SpeechAction::Transcribe(audio)).into();
+            (execute(api, &session, key, command).await?.position, TranscriptSummaryView::pending())
+        }
+    };
+    Ok(JsonResponse::new(StatusCode::ACCEPTED, position, body))
+}

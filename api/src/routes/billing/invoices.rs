@@ -1,0 +1,177 @@
+//! Monthly invoices and credit notes, as JSON, PDF and UBL.
+
+mod calls;
+mod credit_notes;
+mod details;
+mod preview;
+pub(crate) mod printable;
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::http::header;
+use axum::response::{IntoResponse, Response};
+use tandem_billing::invoice::{Printer, Statement, StoredDocument};
+use tandem_state::config::Invoice;
+use tandem_state::{FileHash, State, TenantId};
+
+use crate::api::Api;
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, blocking};
+use crate::session::Session;
+use crate::views::{InvoiceDocumentView, InvoiceView};
+
+type Invoices = Result<List<InvoiceView>, Problem>;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(pdf), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(ubl), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    calls::add_to(table);
+    credit_notes::add_to(table);
+    details::add_to(table);
+    preview::add_to(table);
+}
+
+/// List all invoices
+///
+/// Returns the invoices and credit notes of all tenants, ordered by number. A reseller gets those of its customers.
+#[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<InvoiceView>)))]
+pub(crate) async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| read(session, None, page)).await
+}
+
+/// List a tenant's invoices
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices", tag = "money",
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<InvoiceView>)))]
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        read(session, Some(tenant), page)
+    })
+    .await
+}
+
+fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoices {
+    let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
+    let following = session.view.config().invoices.range((from, Bound::Unbounded));
+    let following = following.filter(|(_, one)| {
+        tenant.map_or_else(|| session.sells_to(one.tenant), |tenant| one.tenant == tenant)
+    });
+    let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
+    let items = found.into_iter().map(|(_, invoice)| InvoiceView::of(&session.view, invoice)).collect();
+    Ok(List { items, next_cursor })
+}
+
+/// Get an invoice
+///
+/// Returns the invoice with its full content: issuer, address, usage, plans, total and tax.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}", tag = "money",
+    params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
+    responses((status = 200, body = InvoiceDocumentView)))]
+pub(crate) async fn show(
+    api: Shared,
+    session: Session,
+    Path((tenant, number)): Path<(String, String)>,
+) -> Result<JsonResponse<InvoiceDocumentView>, Problem> {
+    let (invoice, document) = find(&api, &session, &tenant, &number).await?;
+    Ok(session.respond(InvoiceDocumentView::of(&session.view, &invoice, document)))
+}
+
+/// Download an invoice as PDF
+///
+/// The file is byte-identical each time.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}/pdf", tag = "money",
+    params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
+    responses((status = 200, description = "The invoice as PDF", content_type = "application/pdf")))]
+pub(crate) async fn pdf(
+    api: Shared,
+    session: Session,
+    Path((tenant, number)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    let (invoice, document) = find(&api, &session, &tenant, &number).await?;
+    let pdf = match (invoice.pdf, document) {
+        (Some(file), _) => read_file(&api, file).await?,
+        (None, StoredDocument::Unrounded(document)) => {
+            blocking(move || document.pdf(&invoice.number)).await?.ok_or_else(Problem::internal)?
+        }
+        (None, StoredDocument::Rounded(_)) => return Err(Problem::internal()),
+    };
+    Ok(pdf_response(pdf))
+}
+
+/// Download an invoice as an e-invoice
+///
+/// Returns the invoice or credit note as UBL 2.1 that conforms to EN 16931. Returns 409 if it was issued without the
+/// data that the standard requires, and names the settings.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}/ubl", tag = "money",
+    params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
+    responses((status = 200, description = "The invoice as UBL", content_type = "application/xml")))]
+pub(crate) async fn ubl(
+    api: Shared,
+    session: Session,
+    Path((tenant, number)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    let refuse = |why: String| Problem::conflict(format!("{number} is not available as an e-invoice: {why}"));
+    let (_, StoredDocument::Rounded(statement)) = find(&api, &session, &tenant, &number).await? else {
+        return Err(refuse("an earlier version of Tandem issued it with unrounded amounts".to_owned()));
+    };
+    let xml = statement.ubl(&number).map_err(|missing| {
+        refuse(format!("it was issued without {}; add that for future invoices", missing.join(", ")))
+    })?;
+    let name = statement.title().to_lowercase().replace(' ', "-");
+    Ok(download(&format!("{name}-{number}.xml"), "application/xml", xml.into()))
+}
+
+fn find_summary<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Invoice, Problem> {
+    let (id, _) = session.tenant(tenant)?;
+    let found = session.view.find::<Invoice>(TenantId::PROVIDER, number).filter(|one| one.tenant == id);
+    found.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))
+}
+
+async fn find(
+    api: &Api,
+    session: &Session,
+    tenant: &str,
+    number: &str,
+) -> Result<(Invoice, StoredDocument), Problem> {
+    let invoice = find_summary(session, tenant, number)?;
+    let bytes = read_file(api, invoice.document).await?;
+    Ok((invoice.clone(), StoredDocument::from_bytes(&bytes).ok_or_else(Problem::internal)?))
+}
+
+async fn read_file(api: &Api, file: FileHash) -> Result<Vec<u8>, Problem> {
+    let bytes = api.cluster.file(file).await.map_err(|_| Problem::internal())?;
+    bytes.ok_or_else(|| Problem::unavailable("no reachable node has the invoice"))
+}
+
+/// Renders a statement, as a preview if it has no number.
+async fn print(
+    view: Arc<State>,
+    tenant: TenantId,
+    statement: Statement,
+    number: Option<String>,
+) -> Result<Vec<u8>, Problem> {
+    let render = move || Printer::load()?.print(&statement, number.as_deref(), statement.logo(&view, tenant));
+    Ok(blocking(render).await?.ok_or_else(Problem::internal)?.pdf)
+}
+
+fn pdf_response(pdf: Vec<u8>) -> Response {
+    ([(header::CONTENT_TYPE, "application/pdf")], pdf).into_response()
+}
+
+fn download(name: &str, media_type: &str, body: Body) -> Response {
+    let disposition = format!("attachment; filename=\"{name}\"");
+    ([(header::CONTENT_TYPE, media_type.to_owned()), (header::CONTENT_DISPOSITION, disposition)], body)
+        .into_response()
+}

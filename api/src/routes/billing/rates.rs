@@ -1,0 +1,300 @@
+//! Rate deck versions: import, listing and rollback.
+
+use std::time::Duration;
+
+use serde::Deserialize;
+use tandem_encoding::encode;
+use tandem_import::rates::{RateSheet, Target, Version};
+use tandem_import::{ImportError, Mapping};
+use tandem_state::billing::rates::{PriceChange, Rates};
+use tandem_state::config::{ConfigChange, RateDeck, RateTable, Resource};
+use tandem_state::{ClusterTime, Command, FileHash, Refusal, State, TenantId};
+use utoipa::IntoParams;
+
+use crate::api::Api;
+use crate::change::{Upload, WriteRequest, execute};
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::List;
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, blocking};
+use crate::time::{parse_rfc3339, rfc3339};
+use crate::views::{ImportColumnView, LaterVersionView, PriceChangeView, RateImportView, RateVersionView};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(import), Access::OPERATOR, BodyLimit::Table, ListKind::No);
+    table.route(handler!(versions), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
+
+/// Options for a rate deck import.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ImportOptions {
+    /// When the rates take effect (RFC 3339). It must not be in the past. If omitted, they are in effect when the
+    /// request returns.
+    #[param(format = DateTime)]
+    since: Option<String>,
+    /// Report the price changes without importing.
+    #[serde(default)]
+    dry_run: bool,
+    /// Comma-separated mappings of a field to a column's header or number, such as `per_minute=Rate USD,prefix=2`. Use
+    /// `ignore=HEADER` to skip a column. If omitted, the deck's `import_map` applies.
+    #[serde(default)]
+    map: String,
+    /// Save `map` as the deck's `import_map`, for later imports.
+    #[serde(default)]
+    save_map: bool,
+}
+
+/// Current and past versions that an import keeps. It deletes the older ones.
+const VERSIONS_KEPT: usize = 12;
+/// Delay before an immediate import takes effect, so that all nodes have loaded it.
+const LOAD_DELAY_MS: u64 = 1_500;
+/// How far another node's cluster time may lag.
+const SKEW_MS: u64 = 100;
+/// Maximum number of price changes in the response.
+const CHANGES_SHOWN_MAX: usize = 1_000;
+/// Maximum number of ignored columns in the response.
+const IGNORED_COLUMNS_MAX: usize = 20;
+/// The state machine version that stores a deck's `import_map`.
+const IMPORT_MAP_VERSION: u16 = 3;
+
+/// Import rates
+///
+/// Creates a new version of the rate deck from a CSV, XLSX or ZIP file, and a further version for each later date in
+/// its rows. Returns how the file was understood, and how its prices differ from those that it replaces. One invalid
+/// row rejects the whole file, and so does an unread column that could change a price.
+#[utoipa::path(post, path = "/v1/rate-decks/{key}/versions", tag = "rate_decks",
+    params(("key" = String, Path), ImportOptions), request_body(content = String, content_type = "text/csv"),
+    responses((status = 200, body = RateImportView)))]
+pub(crate) async fn import(
+    api: Shared,
+    Path(deck): Path<String>,
+    Query(options): Query<ImportOptions>,
+    Upload { session, key, bytes }: Upload,
+) -> Result<JsonResponse<RateImportView>, Problem> {
+    session.require_operator()?;
+    let config = find_deck(&session.view, &deck)?;
+    let since = effective_time(options.since.as_deref(), api.cluster.now())?;
+    let mapping = Mapping::parse(&options.map).map_err(ImportError::from)?;
+    let saved = options.save_map.then(|| save_mapping(&session.view, config, &mapping)).transpose()?;
+    let mut sheet =
+        read_sheet(&api, &session.view, config, (bytes, mapping, options.save_map), since).await?;
+    sheet.report.notes.extend(scheduled_versions(&session.view, &deck, &sheet));
+    let previous = rates_before(&api, &session.view, &deck, sheet.first.since).await?;
+    let (view, sheet) = blocking(move || (preview(&sheet, &previous), sheet)).await?;
+    if options.dry_run {
+        return Ok(session.respond(view));
+    }
+    let is_immediate = options.since.is_none() && sheet.first.since == since;
+    let (since, mut changes) = store(&api, &deck, sheet, is_immediate).await?;
+    let in_force = session.view.rate_tables(&deck).filter(|table| table.since <= api.cluster.now());
+    changes.extend(in_force.skip(VERSIONS_KEPT).map(|old| ConfigChange::remove::<RateTable>("", &old.id)));
+    changes.extend(saved);
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    if is_immediate {
+        // Wait until the version is in effect, so that the next call uses it and a rollback withdraws it.
+        tokio::time::sleep(Duration::from_millis(since.plus_ms(SKEW_MS).since_ms(api.cluster.now()))).await;
+    }
+    Ok(JsonResponse::ok(done.position, RateImportView { since: rfc3339(since), ..view }))
+}
+
+fn effective_time(since: Option<&str>, now: ClusterTime) -> Result<ClusterTime, Problem> {
+    let why = match since.map(parse_rfc3339) {
+        None => return Ok(now.plus_ms(LOAD_DELAY_MS)),
+        Some(Some(since)) if since >= now => return Ok(since),
+        Some(Some(_)) => "since must not be in the past: earlier calls were already rated",
+        Some(None) => "expected an RFC 3339 time such as 2027-01-01T00:00:00Z",
+    };
+    Err(Problem::bad_parameter("since", why))
+}
+
+/// The change that makes a mapping the deck's `import_map`.
+fn save_mapping(view: &State, deck: &RateDeck, mapping: &Mapping) -> Result<ConfigChange, Problem> {
+    if view.apply_version < IMPORT_MAP_VERSION {
+        return Err(Refusal::NotInForce { needs: IMPORT_MAP_VERSION, current: view.apply_version }.into());
+    }
+    let deck = RateDeck { import_map: (!mapping.is_empty()).then(|| mapping.to_pairs()), ..deck.clone() };
+    deck.check()?;
+    Ok(ConfigChange::put("", deck))
+}
+
+/// Reads a file with the request's mapping. If that is empty and is not being saved, the deck's mapping applies.
+async fn read_sheet(
+    api: &Api,
+    view: &State,
+    deck: &RateDeck,
+    (bytes, mapping, is_saved): (Vec<u8>, Mapping, bool),
+    since: ClusterTime,
+) -> Result<RateSheet, Problem> {
+    let saved = deck.import_map.as_ref().filter(|_| mapping.is_empty() && !is_saved);
+    let mapping = saved.map_or(Ok(mapping), |pairs| Mapping::from_pairs(pairs)).map_err(ImportError::from)?;
+    let note = saved.map(|pairs| format!("the deck's saved mapping applies: {}", pairs.join(", ")));
+    let (previous, currency) = (rates_before(api, view, &deck.name, since).await?, deck.currency.clone());
+    let read = move || {
+        tandem_import::rates::read(
+            &bytes,
+            &mapping,
+            Target { currency: &currency, since, previous: &previous },
+        )
+    };
+    let mut sheet = match blocking(read).await? {
+        Ok(sheet) => sheet,
+        Err(ImportError(causes)) => return Err(ImportError(causes.into_iter().chain(note).collect()).into()),
+    };
+    sheet.report.notes.extend(note);
+    Ok(sheet)
+}
+
+/// One note for each version of an earlier import that will replace the sheet's rates.
+fn scheduled_versions(view: &State, deck: &str, sheet: &RateSheet) -> Vec<String> {
+    let is_replaced = |table: &RateTable| sheet.later.iter().any(|version| version.since == table.since);
+    let scheduled =
+        view.rate_tables(deck).filter(|table| table.since > sheet.first.since && !is_replaced(table));
+    let note = |table: &RateTable| {
+        format!(
+            "version {} of an earlier import replaces these rates at {}",
+            table.since.0,
+            rfc3339(table.since)
+        )
+    };
+    scheduled.map(note).collect()
+}
+
+/// Stores the file of each version. Returns when the first one takes effect, and the changes that add them all.
+async fn store(
+    api: &Api,
+    deck: &str,
+    sheet: RateSheet,
+    is_immediate: bool,
+) -> Result<(ClusterTime, Vec<ConfigChange>), Problem> {
+    let table = |since, (rows, file)| {
+        ConfigChange::put(
+            "",
+            RateTable { id: RateTable::id_of(deck, since), deck: deck.to_owned(), since, rows, file },
+        )
+    };
+    let latest = sheet.later.first().map_or(u64::MAX, |next| next.since.0.saturating_sub(1));
+    let mut changes = Vec::new();
+    for Version { since, rates } in sheet.later {
+        changes.push(table(since, store_rates(api, rates).await?));
+    }
+    let stored = store_rates(api, sheet.first.rates).await?;
+    // A large file takes seconds to read and store, so the delay for loading it starts only now.
+    let soon = api.cluster.now().plus_ms(LOAD_DELAY_MS).min(ClusterTime(latest));
+    let since = if is_immediate { soon } else { sheet.first.since };
+    changes.insert(0, table(since, stored));
+    Ok((since, changes))
+}
+
+async fn store_rates(api: &Api, rates: Rates) -> Result<(u32, FileHash), Problem> {
+    let rows = row_count(&rates);
+    Ok((rows, api.cluster.store_file(blocking(move || encode(&rates)).await?).await?))
+}
+
+fn row_count(rates: &Rates) -> u32 {
+    u32::try_from(rates.len()).unwrap_or(u32::MAX)
+}
+
+fn preview(sheet: &RateSheet, previous: &Rates) -> RateImportView {
+    let RateSheet { first, later, report } = sheet;
+    let unread = report.columns.iter().filter(|column| column.field.is_none() && !column.header.is_empty());
+    let later_view = |(before, version): (&Version, &Version)| LaterVersionView {
+        since: rfc3339(version.since),
+        rows: row_count(&version.rates),
+        changed: version.rates.changes(&before.rates).count(),
+    };
+    RateImportView {
+        since: rfc3339(first.since),
+        rows: row_count(&first.rates),
+        unread_columns: unread.take(IGNORED_COLUMNS_MAX).map(|column| column.header.clone()).collect(),
+        columns: report.columns.iter().cloned().map(ImportColumnView::of).collect(),
+        notes: report.notes.clone(),
+        later: std::iter::once(first).chain(later).zip(later).map(later_view).collect(),
+        ..diff(&first.rates, previous)
+    }
+}
+
+pub(crate) fn find_deck<'a>(view: &'a State, deck: &str) -> Result<&'a RateDeck, Problem> {
+    let found = view.find::<RateDeck>(TenantId::PROVIDER, deck);
+    found.ok_or_else(|| Problem::not_found(format!("no rate deck {deck}; create it with `tandem apply`")))
+}
+
+/// The deck's own rates at `at`: those of the latest version that has begun by then, or else the configured ones.
+pub(crate) async fn rates_before(
+    api: &Api,
+    view: &State,
+    deck: &str,
+    at: ClusterTime,
+) -> Result<Rates, Problem> {
+    let Some(table) = view.rate_tables(deck).find(|table| table.since <= at) else {
+        return Ok(find_deck(view, deck)?.rates.iter().cloned().collect());
+    };
+    let bytes = api.cluster.file(table.file).await.map_err(|_| Problem::internal())?;
+    let bytes =
+        bytes.ok_or_else(|| Problem::unavailable("no reachable node has this version of the rate deck"))?;
+    let apply_version = tandem_encoding::ApplyVersion(tandem_state::tables::NEWEST_APPLY_VERSION);
+    blocking(move || tandem_encoding::decode(&bytes, apply_version)).await?.map_err(|_| Problem::internal())
+}
+
+fn diff(rates: &Rates, previous: &Rates) -> RateImportView {
+    let mut view = RateImportView::default();
+    let mut changes: Vec<PriceChange> = Vec::new();
+    for change in rates.changes(previous) {
+        let count = match (&change.before, &change.after) {
+            (None, _) => &mut view.new,
+            (_, None) => &mut view.ending,
+            (Some(before), Some(after)) if after.costs_more_than(before) => &mut view.dearer,
+            (Some(_), Some(_)) => &mut view.cheaper,
+        };
+        *count += 1;
+        if changes.len() < CHANGES_SHOWN_MAX {
+            changes.push(change);
+        }
+    }
+    view.changes = changes.iter().map(PriceChangeView::of).collect();
+    view
+}
+
+/// List a rate deck's versions
+///
+/// Returns the imported versions, latest first.
+#[utoipa::path(get, path = "/v1/rate-decks/{key}/versions", tag = "rate_decks",
+    params(("key" = String, Path), ReadConsistency), responses((status = 200, body = List<RateVersionView>)))]
+pub(crate) async fn versions(api: Shared, list: Listing, Path(deck): Path<String>) -> Listed {
+    list.read(move |session, _| {
+        find_deck(&session.view, &deck)?;
+        let (mut has_begun, now) = (false, api.cluster.now());
+        let version = |table: &RateTable| {
+            let is_over = has_begun;
+            has_begun |= table.since <= now;
+            RateVersionView::of(table, is_over, has_begun)
+        };
+        let items = session.view.rate_tables(&deck).map(version).collect();
+        Ok(List { items, next_cursor: None })
+    })
+    .await
+}
+
+/// Withdraw a rate deck version
+///
+/// Rolls back an import. If the version is in effect, the previous one applies again to new calls.
+#[utoipa::path(delete, path = "/v1/rate-decks/{key}/versions/{version}", tag = "rate_decks",
+    params(("key" = String, Path), ("version" = String, Path)),
+    responses((status = 204, description = "The version is withdrawn")))]
+pub(crate) async fn remove(
+    api: Shared,
+    Path((deck, version)): Path<(String, String)>,
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<NoContent, Problem> {
+    session.require_operator()?;
+    let since =
+        version.parse().map(ClusterTime).map_err(|_| Problem::not_found(format!("no version {version}")))?;
+    let changes = vec![ConfigChange::remove::<RateTable>("", RateTable::id_of(&deck, since))];
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(NoContent { position: done.position })
+}

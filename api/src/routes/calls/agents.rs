@@ -1,0 +1,142 @@
+//! Queue agents and their states: log in, pause and log out.
+
+use serde::{Deserialize, Serialize};
+use tandem_state::config::Queue;
+use tandem_state::{Absence, AgentState, ClusterTime, Command, State, TenantId};
+use utoipa::ToSchema;
+
+use crate::change::{JsonRequest, execute};
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::List;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::time::rfc3339;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(set_state), Access::USER, BodyLimit::JSON, ListKind::No);
+}
+
+/// A queue agent and the agent's current state.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct AgentView {
+    /// Extension. The agent's extension number. Example: `"101"`.
+    extension: String,
+    /// Name. The extension's display name. Example: `"Ann"`.
+    name: String,
+    /// Queues. The queues that the agent is a member of. Example: `["support"]`.
+    queues: Vec<String>,
+    /// State. `idle` (available), `offered` (ringing), `talking`, `wrap_up`, `paused`, or `away` (logged out or not
+    /// registered). Example: `"idle"`.
+    #[schema(value_type = String)]
+    state: AgentState,
+    /// Since. When the agent entered this state. `null` if unknown.
+    #[schema(format = DateTime)]
+    since: Option<String>,
+    /// Pause reason. The reason that the agent gave, or `do not disturb` or `missed a call` for an automatic pause.
+    /// Example: `"lunch"`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    reason: String,
+}
+
+/// A change of an agent's availability for queue calls.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = Attendance)]
+pub(crate) struct AgentStateBody {
+    /// State. The agent's new state.
+    state: AgentAvailability,
+    /// Pause reason. Free text, used only with the state `paused`. Example: `"lunch"`.
+    #[serde(default)]
+    reason: String,
+}
+
+/// An agent's availability: `idle` takes queue calls, `paused` is on a break, and `away` is logged out.
+#[derive(Debug, Clone, Copy, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+#[schema(as = Wanted)]
+enum AgentAvailability {
+    Idle,
+    Paused,
+    Away,
+}
+
+/// List a tenant's agents
+///
+/// Returns the members of the tenant's queues, with their current states. Users see only themselves, and supervisors
+/// see the agents of their queues.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/agents", tag = "queues",
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = List<AgentView>)))]
+pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, _| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let view = &session.view;
+        let mut agents: Vec<&str> = view
+            .all_of::<Queue>(tenant)
+            .flat_map(|queue| &queue.agents)
+            .map(|agent| agent.extension.as_str())
+            .collect();
+        agents.sort_unstable();
+        agents.dedup();
+        agents.retain(|agent| {
+            session.only_extension().is_none_or(|only| only == *agent) && session.can_see_agent(tenant, agent)
+        });
+        let items = agents.into_iter().map(|agent| agent_view(view, tenant, agent)).collect();
+        Ok(List { items, next_cursor: None })
+    })
+    .await
+}
+
+/// Set an agent's state
+///
+/// Makes the agent available, pauses the agent or logs the agent out. Users can set their own state, and supervisors
+/// that of any agent in their queues.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}/agents/{extension}", tag = "queues",
+    params(("tenant" = String, Path), ("extension" = String, Path)), request_body = AgentStateBody,
+    responses((status = 200, body = AgentView)))]
+pub(crate) async fn set_state(
+    api: Shared,
+    Path((tenant, extension)): Path<(String, String)>,
+    JsonRequest { session, key, body }: JsonRequest<AgentStateBody>,
+) -> Result<JsonResponse<AgentView>, Problem> {
+    let (tenant, _) = session.tenant(&tenant)?;
+    if session.only_extension().is_some_and(|only| only != extension)
+        || !session.can_see_agent(tenant, &extension)
+    {
+        return Err(Problem::not_found(format!("no agent {extension}")));
+    }
+    let absence = match body.state {
+        AgentAvailability::Idle => None,
+        AgentAvailability::Paused => Some(Absence::Paused(body.reason)),
+        AgentAvailability::Away => Some(Absence::LoggedOut),
+    };
+    let command = Command::SetAgentStatus { tenant, number: extension.clone(), absence };
+    let done = execute(&api, &session, key, command).await?;
+    Ok(JsonResponse::ok(done.position, agent_view(&api.cluster.view(), tenant, &extension)))
+}
+
+fn agent_view(view: &State, tenant: TenantId, extension: &str) -> AgentView {
+    let (state, since) = view.agent(tenant, extension);
+    let queues = view.all_of::<Queue>(tenant).filter(|queue| queue.has_agent(extension));
+    let known = view.queues.agents().get(&(tenant, extension.to_owned()));
+    let reason = match known.and_then(|agent| agent.absence.as_ref()) {
+        Some(Absence::Paused(reason)) => reason.clone(),
+        _ if state != AgentState::Paused => String::new(),
+        _ if view.extension(tenant, extension).is_some_and(|one| one.is_dnd(view.time, "")) => {
+            "do not disturb".to_owned()
+        }
+        _ => "missed a call".to_owned(),
+    };
+    AgentView {
+        extension: extension.to_owned(),
+        name: view.extension(tenant, extension).map_or_else(String::new, |one| one.name.clone()),
+        queues: queues.map(|queue| queue.name.clone()).collect(),
+        state,
+        since: (since != ClusterTime::default()).then(|| rfc3339(since)),
+        reason,
+    }
+}

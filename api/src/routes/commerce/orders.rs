@@ -1,0 +1,177 @@
+//! Orders of numbers, handsets, add-ons and plans.
+
+pub(crate) mod lines;
+
+use serde::Deserialize;
+use tandem_state::commerce::{ItemKind, Order, OrderState, TenantAction};
+use tandem_state::config::{Callflow, Conference, Extension, NumberTarget, Queue};
+use tandem_state::{State, TenantId};
+use utoipa::IntoParams;
+
+use crate::change::{JsonRequest, WriteRequest};
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::routes::commerce::{act, provider_page, record_id, tenant_page};
+use crate::routes::numbers::inventory::available::Buyer;
+use crate::session::Session;
+use crate::views::commerce::order::{OrderBody, OrderItemBody, OrderView};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(place), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(cancel), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
+
+fn view_of(session: &Session, tenant: TenantId, order: &Order) -> OrderView {
+    OrderView::of(&session.view, tenant, order, session.is_operator())
+}
+
+fn find(session: &Session, tenant: TenantId, id: u64) -> Result<&Order, Problem> {
+    session.view.commerce.order(tenant, id).ok_or_else(|| Problem::not_found(format!("no order {id}")))
+}
+
+/// List all orders
+///
+/// Returns the orders of all tenants, newest first. A reseller gets those of its customers.
+#[utoipa::path(get, path = "/v1/orders", tag = "orders", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<OrderView>)))]
+async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let view = |tenant, order: &Order| view_of(session, tenant, order);
+        provider_page(session, session.view.commerce.orders(), page, view)
+    })
+    .await
+}
+
+/// List a tenant's orders
+///
+/// Returns the orders, newest first.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/orders", tag = "orders",
+    params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<OrderView>)))]
+async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        let view = |order: &Order| view_of(session, tenant, order);
+        tenant_page(session.view.commerce.orders(), tenant, page, view)
+    })
+    .await
+}
+
+/// Get an order
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/orders/{id}", tag = "orders",
+    params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
+    responses((status = 200, body = OrderView)))]
+async fn show(
+    session: Session,
+    Path((tenant, id)): Path<(String, String)>,
+) -> Result<JsonResponse<OrderView>, Problem> {
+    let (tenant, _) = session.tenant(&tenant)?;
+    Ok(session.respond(view_of(&session, tenant, find(&session, tenant, record_id("order", &id)?)?)))
+}
+
+/// Place an order
+///
+/// An order from the provider's own stock is `completed` at once. With a supplier's number, it is `pending` until the
+/// supplier delivers. The set-up fees are charged on completion, and the monthly fees with each month's invoice. An
+/// order that fails costs nothing.
+///
+/// Fails with 409 if a number is taken or a handset is out of stock, with 402 if the credit is too low or the tenant is
+/// restricted, and with 503 if a supplier does not answer. Send an `Idempotency-Key` header, so that a repeated request
+/// orders only once.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/orders", tag = "orders", params(("tenant" = String, Path)),
+    request_body = OrderBody, responses((status = 201, body = OrderView)))]
+async fn place(
+    api: Shared,
+    Path(tenant): Path<String>,
+    JsonRequest { mut session, key, body }: JsonRequest<OrderBody>,
+) -> Result<JsonResponse<OrderView>, Problem> {
+    // A stale view could miss a new product, or new handsets in stock.
+    session.view = api.consistent_view().await?;
+    let (tenant, config) = session.tenant(&tenant)?;
+    let lines = match check_destinations(&session.view, tenant, &body.items) {
+        Ok(()) => lines::order_lines(&api, &Buyer::of(&session.view, tenant, config), &body.items).await,
+        Err(problem) => Err(problem),
+    };
+    let id = act(&api, &mut session, key, tenant, lines.map(TenantAction::PlaceOrder)).await?;
+    let order = find(&session, tenant, id.ok_or_else(Problem::internal)?)?;
+    Ok(JsonResponse::created(session.view.position, view_of(&session, tenant, order)))
+}
+
+fn check_destinations(state: &State, tenant: TenantId, items: &[OrderItemBody]) -> Result<(), Problem> {
+    for item in items {
+        item.to.iter().try_for_each(|to| check_destination(state, tenant, "to", to))?;
+        if !item.extension.is_empty() {
+            check_destination(state, tenant, "extension", &NumberTarget::Extension(item.extension.clone()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Fails with 422 for `field` unless the tenant has the destination.
+pub(crate) fn check_destination(
+    state: &State,
+    tenant: TenantId,
+    field: &str,
+    to: &NumberTarget,
+) -> Result<(), Problem> {
+    let (noun, key, exists) = match to {
+        NumberTarget::Extension(key) => ("extension", key, state.find::<Extension>(tenant, key).is_some()),
+        NumberTarget::Flow(key) => ("call flow", key, state.find::<Callflow>(tenant, key).is_some()),
+        NumberTarget::Queue(key) => ("queue", key, state.find::<Queue>(tenant, key).is_some()),
+        NumberTarget::Room(key) => ("conference room", key, state.find::<Conference>(tenant, key).is_some()),
+    };
+    let key = tandem_state::bounds::truncate(key, 64);
+    let missing =
+        || Problem::invalid(field, format!("the {noun} {key} does not exist; create it, or choose another"));
+    if exists { Ok(()) } else { Err(missing()) }
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct CancelOptions {
+    /// Also take back a completed order: release its numbers, remove its handsets and add-ons, and refund its set-up
+    /// fees. Only operators and the tenant's reseller may do this, and only operators for handsets.
+    #[serde(default)]
+    undo: bool,
+}
+
+/// Cancel an order
+///
+/// Cancels a pending order, which then costs nothing. A completed order gets 409, unless staff `undo` it.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/orders/{id}/cancel", tag = "orders",
+    params(("tenant" = String, Path), ("id" = String, Path), CancelOptions),
+    responses((status = 200, body = OrderView)))]
+async fn cancel(
+    api: Shared,
+    Path((tenant, id)): Path<(String, String)>,
+    Query(CancelOptions { undo }): Query<CancelOptions>,
+    WriteRequest { mut session, key }: WriteRequest,
+) -> Result<JsonResponse<OrderView>, Problem> {
+    let ((tenant, _), order) = (session.tenant(&tenant)?, record_id("order", &id)?);
+    if undo {
+        session.require_reseller(tenant)?;
+        session.view = api.consistent_view().await?;
+        check_undo(&session, find(&session, tenant, order)?)?;
+    }
+    act(&api, &mut session, key, tenant, Ok(TenantAction::CancelOrder { order, undo })).await?;
+    Ok(session.respond(view_of(&session, tenant, find(&session, tenant, order)?)))
+}
+
+/// Undoing an order also refunds the reseller, and only the provider knows whether a handset has come back.
+fn check_undo(session: &Session, order: &Order) -> Result<(), Problem> {
+    let has_handset = order.items.iter().any(|item| item.kind == ItemKind::Hardware);
+    if has_handset && order.state <= OrderState::Completed && !session.is_operator() {
+        return Err(Problem::forbidden(
+            "only the provider can take back an order with a handset; ask your provider",
+        ));
+    }
+    Ok(())
+}

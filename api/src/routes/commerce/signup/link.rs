@@ -1,0 +1,106 @@
+//! The confirmation link. It holds the whole request and a signature, so the cluster stores nothing about a visitor
+//! whose address is not confirmed, and any node accepts the link.
+
+use subtle::ConstantTimeEq as _;
+use tandem_cluster::Cluster;
+use tandem_encoding::{ApplyVersion, Record, decode, encode};
+use tandem_state::bounds::DAY_MS;
+use tandem_state::config::SignupPage;
+use tandem_state::tables::NEWEST_APPLY_VERSION;
+use tandem_state::{ClusterTime, State, TenantId};
+
+use super::offer::brand;
+use super::{has_user, off};
+use crate::api::Api;
+use crate::mailer::LinkMail;
+use crate::password_link::{PRODUCT, account_paragraph};
+use crate::problem::Problem;
+use crate::routes::commerce::payments::console_url;
+use crate::token::{self, hex};
+use crate::views::commerce::signup::SignupRequest;
+
+/// The signed contents of a link.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+struct Claims {
+    #[n(1)]
+    page: String,
+    #[n(2)]
+    until: ClusterTime,
+    #[n(3)]
+    request: SignupRequest,
+}
+
+fn signature(cluster: &Cluster, payload: &str) -> String {
+    hex(&cluster.derived_key(&format!("sign-up link {payload}")))
+}
+
+fn sign(cluster: &Cluster, claims: &Claims) -> String {
+    let payload = hex(&encode(claims));
+    format!("{payload}-{}", signature(cluster, &payload))
+}
+
+fn verify(cluster: &Cluster, token: &str) -> Option<Claims> {
+    let (payload, presented) = token.split_once('-')?;
+    bool::from(signature(cluster, payload).as_bytes().ct_eq(presented.as_bytes())).then_some(())?;
+    let bytes = base16ct::mixed::decode_vec(payload).ok()?;
+    decode(&bytes, ApplyVersion(NEWEST_APPLY_VERSION)).ok()
+}
+
+/// The page and the request of a valid, unused link.
+pub(super) fn open<'a>(
+    api: &Api,
+    view: &'a State,
+    token: &str,
+) -> Result<(&'a SignupPage, SignupRequest), Problem> {
+    view.all_of::<SignupPage>(TenantId::PROVIDER).next().ok_or_else(off)?;
+    let claims = verify(&api.cluster, token).filter(|claims| view.time < claims.until);
+    let claims = claims
+        .ok_or_else(|| Problem::unauthorized("the link has expired or is incomplete; sign up again"))?;
+    if has_user(view, &claims.request.email) {
+        return Err(used());
+    }
+    Ok((view.find(TenantId::PROVIDER, &claims.page).ok_or_else(off)?, claims.request))
+}
+
+pub(super) fn used() -> Problem {
+    let detail =
+        "the link was already used, and your account exists; log in with your e-mail address and password";
+    Problem { field: Some("token".to_owned()), ..Problem::conflict(detail) }
+}
+
+/// The answer to a request: a link, or for a known address a note that it has an account. It quotes nothing that the
+/// visitor has typed, so it cannot carry a message to a third party.
+pub(super) fn mail(
+    api: &Api,
+    view: &State,
+    page: &SignupPage,
+    request: SignupRequest,
+) -> Result<LinkMail, Problem> {
+    let id = format!("signup-{}", token::random_id().map_err(|_| Problem::internal())?);
+    let sender = brand(view, page).map_or(PRODUCT, |brand| &brand.name).to_owned();
+    let (console, to) = (console_url(api, Some(page)), request.email.clone());
+    let (subject, text) = if let Some((owner, _)) = view.user_in_reach(TenantId::PROVIDER, &to) {
+        account_exists(&sender, &account_paragraph(view, owner), &console)
+    } else {
+        let claims = Claims { page: page.name.clone(), until: view.time.plus_ms(DAY_MS), request };
+        confirmation(&sender, &format!("{console}/signup#confirm={}", sign(&api.cluster, &claims)))
+    };
+    Ok(LinkMail { id, sender, to, subject, text })
+}
+
+fn confirmation(service: &str, url: &str) -> (String, String) {
+    let text = format!(
+        "Welcome to {service}.\n\nOpen this link to confirm your e-mail address and choose your password:\n\n{url}\n\n\
+         The link works once, within 24 hours. If you did not sign up, ignore this e-mail. No account is created.\n"
+    );
+    (format!("Confirm your e-mail address for {service}"), text)
+}
+
+fn account_exists(service: &str, account: &str, console: &str) -> (String, String) {
+    let text = format!(
+        "Somebody tried to sign up at {service} with this e-mail address, which already has an account.\n\n\
+         {account}Log in here, or reset your password on the same page:\n\n{console}/\n\nTo open a second account, \
+         sign up with another address. If this was not you, ignore this e-mail. Nothing has changed.\n"
+    );
+    (format!("You already have an account at {service}"), text)
+}

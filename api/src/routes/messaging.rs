@@ -1,0 +1,13 @@
+//! Voicemail, chat and SMS.
+
+pub(crate) mod chat;
+pub(crate) mod sms;
+pub(crate) mod voicemail;
+
+use crate::route_table::RouteTable;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    chat::add_to(table);
+    sms::add_to(table);
+    voicemail::add_to(table);
+}

@@ -1,0 +1,27 @@
+//! The cluster and its nodes: membership, health, backups, alerts and the audit log.
+
+pub(crate) mod alerts;
+pub(crate) mod audit;
+pub(crate) mod backup;
+pub(crate) mod cluster;
+pub(crate) mod cluster_time;
+pub(crate) mod health;
+pub(crate) mod members;
+pub(crate) mod salvage;
+pub(crate) mod tasks;
+pub(crate) mod trace;
+
+use crate::route_table::RouteTable;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    alerts::add_to(table);
+    audit::add_to(table);
+    backup::add_to(table);
+    cluster::add_to(table);
+    cluster_time::add_to(table);
+    health::add_to(table);
+    members::add_to(table);
+    salvage::add_to(table);
+    tasks::add_to(table);
+    trace::add_to(table);
+}

@@ -1,0 +1,34 @@
+//! The list of alerts. `tandem_state::alerts` declares them.
+
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::session::Session;
+use crate::views::AlertView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+}
+
+/// List alerts
+///
+/// Returns the conditions that need attention now, the critical ones first. Operators get those of the cluster, the
+/// trunks and all tenants. Resellers and tenant administrators get those of their tenants. Works without a quorum.
+#[utoipa::path(get, path = "/v1/alerts", tag = "health", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<AlertView>)))]
+pub(crate) async fn list(api: Shared, session: Session, list: Listing) -> Listed {
+    let alerts = match session.is_operator() {
+        true => api.cluster.status().await.alerts,
+        false => api.cluster.alerts_of_tenants(|tenant| session.can_see_tenant(tenant)),
+    };
+    list.read(move |session, page| {
+        let after: u64 = page.after()?.unwrap_or_default();
+        let following = (1_u64..).zip(&alerts).filter(|(rank, _)| *rank > after);
+        let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
+        let items = found.iter().map(|(_, alert)| AlertView::of(&session.view, alert)).collect();
+        Ok(List { items, next_cursor })
+    })
+    .await
+}

@@ -1,0 +1,65 @@
+//! A tenant's settings for emergency calls, which its administrators can change, and its calls of the last hour.
+
+use axum::extract::Path;
+use serde::Deserialize;
+use tandem_state::config::{ConfigChange, Tenant};
+use utoipa::ToSchema;
+
+use crate::change::JsonRequest;
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::session::Session;
+use crate::views::numbers::emergency::EmergencyView;
+use crate::warnings::{Warned, configure};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(get), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+}
+
+/// The tenant's main number and default location. An omitted field keeps its value, and an empty string removes it.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct EmergencySettings {
+    /// Main number. The DID that extensions present if they have none of their own. Example: `"+442079460100"`.
+    main_number: Option<String>,
+    /// Default location. The location of an emergency call for which no other is known. Example: `"london"`.
+    default_location: Option<String>,
+}
+
+/// Get the emergency settings
+///
+/// Returns the emergency numbers, the main number, the default location, what is wrong with them, and the emergency
+/// calls of the last hour.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/emergency", tag = "config",
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = EmergencyView)))]
+async fn get(session: Session, Path(tenant): Path<String>) -> Result<JsonResponse<EmergencyView>, Problem> {
+    let (id, config) = session.tenant(&tenant)?;
+    Ok(session.respond(EmergencyView::of(&session.view, id, config)))
+}
+
+/// Set the main number and the default location
+///
+/// Changes these two fields of the tenant. Its administrators may do so.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}/emergency", tag = "config", params(("tenant" = String, Path)),
+    request_body = EmergencySettings, responses((status = 200, body = EmergencyView)))]
+async fn put(
+    api: Shared,
+    Path(tenant): Path<String>,
+    JsonRequest { session, key, body }: JsonRequest<EmergencySettings>,
+) -> Result<Warned<JsonResponse<EmergencyView>>, Problem> {
+    let (id, former) = session.tenant(&tenant)?;
+    let chosen = |given: Option<String>, stored: &Option<String>| {
+        given.or_else(|| stored.clone()).filter(|name| !name.is_empty())
+    };
+    let config = Tenant {
+        main_number: chosen(body.main_number, &former.main_number),
+        default_location: chosen(body.default_location, &former.default_location),
+        ..former.clone()
+    };
+    let done = configure(&api, &session, key, vec![ConfigChange::tenant(config.clone())]).await?;
+    Ok(done.map(|position| JsonResponse::ok(position, EmergencyView::of(&api.cluster.view(), id, &config))))
+}

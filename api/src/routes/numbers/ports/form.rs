@@ -1,0 +1,149 @@
+//! Turns the bodies of port order requests into the state machine's forms and updates.
+
+use std::collections::BTreeMap;
+
+use tandem_state::bounds::truncate;
+use tandem_state::commerce::{PortDirection, PortForm, PortOrder, PortState, PortUpdate};
+use tandem_state::config::{NumberSupplier, NumberTarget, PostalAddress, Tenant};
+use tandem_state::{ClusterTime, TenantId};
+
+use crate::problem::Problem;
+use crate::routes::commerce::orders::check_destination;
+use crate::routes::commerce::parse_time;
+use crate::routes::numbers::inventory::typed;
+use crate::session::Session;
+use crate::views::numbers::port::{PortOrderBody, PortProgressBody};
+
+/// A requested date counts as past after this time, so that today is accepted in every time zone.
+const PAST_MS: u64 = 24 * 3_600_000;
+
+type Routes = Vec<(String, Option<NumberTarget>)>;
+
+/// Fails with 403 for a port-out, unless the session is an operator's.
+pub(super) fn check_direction(session: &Session, direction: PortDirection) -> Result<(), Problem> {
+    if direction == PortDirection::Out && !session.is_operator() {
+        return Err(Problem::forbidden(
+            "only the provider can handle a port-out; the gaining carrier requests it",
+        ));
+    }
+    Ok(())
+}
+
+/// The form of a new port order, or the one that replaces the form of `former`.
+pub(super) fn port_form(
+    session: &Session,
+    (id, tenant): (TenantId, &Tenant),
+    body: PortOrderBody,
+    former: Option<&PortOrder>,
+) -> Result<PortForm, Problem> {
+    let direction = former.map(|port| port.direction).or(body.direction).unwrap_or_default();
+    check_direction(session, direction)?;
+    if body.direction.is_some_and(|given| given != direction) {
+        return Err(Problem::invalid("direction", "the direction cannot change; create another port order"));
+    }
+    let numbers = routes(tenant, &body)?;
+    if direction == PortDirection::In {
+        check_routes(session, id, &numbers)?;
+    }
+    let supplier = supplier(session, body.supplier, former, &numbers)?;
+    let requested = requested(session, tenant, body.requested.as_deref())?;
+    let mut holder = body.holder;
+    holder.address = holder.address.filter(|address| *address != PostalAddress::default());
+    Ok(PortForm { direction, numbers, holder, requested, supplier, supplier_ref: String::new() })
+}
+
+fn routes(tenant: &Tenant, body: &PortOrderBody) -> Result<Routes, Problem> {
+    let e164 = |number: &String| typed::number(number, tenant.dial_rules.as_ref());
+    let own: BTreeMap<String, &NumberTarget> =
+        body.destinations.iter().map(|(number, to)| (e164(number), to)).collect();
+    let numbers: Vec<String> = body.numbers.iter().map(e164).collect();
+    if let Some(stray) = own.keys().find(|number| !numbers.contains(number)) {
+        let why = format!("destinations has {}, which is not one of the numbers", truncate(stray, 32));
+        return Err(Problem::invalid("destinations", why));
+    }
+    let to = |number: &String| own.get(number).copied().or(body.to.as_ref()).cloned();
+    Ok(numbers.iter().map(|number| (number.clone(), to(number))).collect())
+}
+
+fn check_routes(session: &Session, tenant: TenantId, routes: &Routes) -> Result<(), Problem> {
+    for (number, to) in routes {
+        let why = || format!("to is missing; say where the calls to {} go", truncate(number, 32));
+        check_destination(
+            &session.view,
+            tenant,
+            "to",
+            to.as_ref().ok_or_else(|| Problem::invalid("to", why()))?,
+        )?;
+    }
+    Ok(())
+}
+
+/// An edit that names no supplier keeps the former one, as long as that serves the new numbers.
+fn supplier(
+    session: &Session,
+    given: Option<String>,
+    former: Option<&PortOrder>,
+    routes: &Routes,
+) -> Result<String, Problem> {
+    if given.as_ref().is_some_and(|name| !name.is_empty()) && !session.is_operator() {
+        return Err(Problem::forbidden("only the provider can choose the supplier; leave out supplier"));
+    }
+    let kept = former.and_then(|port| {
+        let supplier = session.view.find::<NumberSupplier>(TenantId::PROVIDER, &port.supplier)?;
+        let had = |number: &String| port.numbers.iter().any(|one| one.number == *number);
+        routes.iter().all(|(number, _)| supplier.serves(number) || had(number)).then(|| supplier.name.clone())
+    });
+    Ok(given.filter(|_| session.is_operator()).or(kept).unwrap_or_default())
+}
+
+fn requested(
+    session: &Session,
+    tenant: &Tenant,
+    given: Option<&str>,
+) -> Result<Option<ClusterTime>, Problem> {
+    let time = given
+        .filter(|text| !text.is_empty())
+        .map(|text| parse_time("requested", text, tenant))
+        .transpose()?;
+    if time.is_some_and(|time| time.plus_ms(PAST_MS) < session.view.time) {
+        return Err(Problem::invalid(
+            "requested",
+            "the requested date is in the past; choose a later one, or none",
+        ));
+    }
+    Ok(time)
+}
+
+/// One update for each number that the news is about.
+pub(super) fn port_updates(
+    tenant: &Tenant,
+    port: &PortOrder,
+    body: &PortProgressBody,
+) -> Result<Vec<PortUpdate>, Problem> {
+    if matches!(body.state, PortState::ActionRequired | PortState::Rejected) && body.reason.trim().is_empty()
+    {
+        return Err(Problem::invalid(
+            "reason",
+            "reason is missing; tell the customer what the carrier objects to",
+        ));
+    }
+    let foc = body.foc.as_deref().map(|text| parse_time("foc", text, tenant)).transpose()?;
+    let named: Vec<String> =
+        body.numbers.iter().map(|one| typed::number(one, tenant.dial_rules.as_ref())).collect();
+    let all = || port.numbers.iter().map(|one| one.number.clone()).collect();
+    let numbers: Vec<String> = if named.is_empty() { all() } else { named };
+    let is_final =
+        |number: &String| port.numbers.iter().any(|one| one.number == *number && has_ended(one.state, body));
+    if numbers.iter().all(is_final) {
+        return Err(Problem::conflict("the port of these numbers has ended, and cannot change any more"));
+    }
+    let (state, reason) = (body.state, &body.reason);
+    let update =
+        |number| PortUpdate { number, state, foc, supplier_ref: String::new(), reason: reason.clone() };
+    Ok(numbers.into_iter().map(update).collect())
+}
+
+/// Whether a number's port has ended in another way than the news says.
+fn has_ended(state: PortState, news: &PortProgressBody) -> bool {
+    state >= PortState::Completed && state != news.state
+}

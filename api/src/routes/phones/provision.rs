@@ -1,0 +1,164 @@
+//! Auto-provisioning of desk phones: identifies and authenticates a phone, and records its fetch.
+
+pub(crate) mod phone_book;
+mod template;
+mod time_zone;
+pub(crate) mod variables;
+
+use axum::http::{Method, header};
+use axum::response::{IntoResponse, Response};
+use subtle::ConstantTimeEq as _;
+use tandem_state::config::{ConfigChange, Device, Kind, ResourceEnv as _, Token};
+use tandem_state::{Command, NodeId, Principal, State, TenantId};
+
+use self::template::Template;
+use self::variables::{DeviceVariables, LinkVariables};
+use crate::api::Api;
+use crate::config_edge::HostEnv;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::token;
+
+/// How long the old SIP password stays valid after the phone has fetched the new one, because it may be on a call.
+const PASSWORD_GRACE_MS: u64 = 60_000;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(
+        handler!(settings).also_returns(&["application/xml"]),
+        Access::Public,
+        BodyLimit::None,
+        ListKind::No,
+    );
+    phone_book::add_to(table);
+}
+
+/// Fetch a desk phone's configuration
+///
+/// Phones call this route for auto-provisioning, and get the file in their vendor's format. `secret` is a one-time
+/// provisioning token, the token of the tenant's provisioning link, or the device secret from the permanent URL in the
+/// phone's configuration. An unknown phone or a wrong secret gets 404.
+#[utoipa::path(get, path = "/provision/{secret}/{file}", tag = "devices", security(()),
+    params(("secret" = String, Path), ("file" = String, Path)),
+    responses((status = 200, description = "The configuration file", body = String, content_type = "text/plain")))]
+pub(crate) async fn settings(
+    api: Shared,
+    method: Method,
+    Path((secret, file)): Path<(String, String)>,
+) -> Result<Response, Problem> {
+    let mut view = api.cluster.view();
+    // Another node may just have added the phone, or have seen it use the token.
+    if token::find(&view, &secret).is_some() || authenticate(&view, &file, &secret).is_err() {
+        view = api.consistent_view().await?;
+    }
+    if let Some(template) = Template::all().find(|template| template.is_model_file(&file)) {
+        return model_file(&view, api.cluster.node_id(), template, &secret);
+    }
+    let DeviceRequest { template, owner, device, one_time_token } =
+        authenticate(&view, &file, &secret).map_err(refused)?;
+    let variables = DeviceVariables::of(&view, owner, device).ok_or_else(|| refused("no_extension"))?;
+    let text = template.render(&variables)?;
+    // Neither a HEAD request nor a file that only names other files uses up a link.
+    if method == Method::GET && text.contains(variables.password.as_str()) {
+        record_fetch(&api, &view, owner, device, one_time_token).await?;
+    }
+    metrics::counter!("tandem_provision_fetched_total", "vendor" => device.vendor.clone()).increment(1);
+    Ok(respond(template, text))
+}
+
+fn refused(reason: &'static str) -> Problem {
+    metrics::counter!("tandem_provision_refused_total", "reason" => reason).increment(1);
+    Problem::not_found("no such file")
+}
+
+fn respond(template: Template, text: String) -> Response {
+    let kind = if template.is_xml() { "application/xml" } else { "text/plain; charset=utf-8" };
+    ([(header::CONTENT_TYPE, kind), (header::CACHE_CONTROL, "no-store")], text).into_response()
+}
+
+/// Serves a file that a new phone requests without its MAC address. The file sends it to its own under the same link.
+fn model_file(
+    view: &State,
+    this_node: NodeId,
+    template: Template,
+    secret: &str,
+) -> Result<Response, Problem> {
+    if !token::find(view, secret).is_some_and(|(_, link)| link.is_for_phones()) {
+        return Err(refused("wrong_secret"));
+    }
+    let node = view.nodes.records().get(&this_node).ok_or_else(Problem::internal)?;
+    let text = template.render(&LinkVariables { url: node.provisioning_url(secret) })?;
+    Ok(respond(template, text))
+}
+
+/// An authenticated provisioning request.
+struct DeviceRequest<'a> {
+    template: Template,
+    owner: TenantId,
+    device: &'a Device,
+    /// The device's one-time token, if the phone used one.
+    one_time_token: Option<&'a Token>,
+}
+
+/// Identifies and authenticates the device. The error is the metric's `reason` label.
+fn authenticate<'a>(view: &'a State, file: &str, secret: &str) -> Result<DeviceRequest<'a>, &'static str> {
+    let (template, owner, device) = resolve_file(view, file).ok_or("unknown_phone")?;
+    let link = token::find(view, secret).filter(|(of, _)| *of == owner).map(|(_, link)| link);
+    let one_time_token = match link {
+        Some(link) if link.once && link.device == device.mac => Some(link),
+        // Everyone in the office can read a DHCP option, so it must not reveal the password of a phone in use.
+        Some(link) if link.provisioning && device.fetched.is_some() => return Err("link_used"),
+        Some(link) if link.provisioning => None,
+        _ if is_device_secret(view, owner, device, secret) => None,
+        _ => return Err("wrong_secret"),
+    };
+    Ok(DeviceRequest { template, owner, device, one_time_token })
+}
+
+/// Checks a device secret. The previous secret is valid too, because the phone needs it to fetch the new one.
+fn is_device_secret(view: &State, owner: TenantId, device: &Device, secret: &str) -> bool {
+    let is_current = device.secret.0.as_bytes().ct_eq(secret.as_bytes());
+    let domain = view.tenant(owner).map_or("", |tenant| &tenant.domain);
+    let presented = HostEnv.digests(&device.mac, domain, &HostEnv.derive_secret(secret));
+    is_current.into() || device.digests(view.time).skip(1).any(|former| *former == presented)
+}
+
+/// Finds the template and the device for a requested file name.
+fn resolve_file<'a>(view: &'a State, file: &str) -> Option<(Template, TenantId, &'a Device)> {
+    Template::all().find_map(|template| {
+        let mac = template.mac_in(file)?;
+        let (owner, _) = view.index().claims.get(&(Kind::Device, mac.clone()))?;
+        let device = view.find::<Device>(*owner, &mac).filter(|device| device.vendor == template.vendor)?;
+        Some((template, *owner, device))
+    })
+}
+
+/// Records a fetch: consumes the one-time token, and shortens the old password's validity.
+async fn record_fetch(
+    api: &Api,
+    view: &State,
+    owner: TenantId,
+    device: &Device,
+    one_time_token: Option<&Token>,
+) -> Result<(), Problem> {
+    let tenant = view.tenant(owner).map_or("", |tenant| &tenant.name);
+    let mut changes: Vec<ConfigChange> = one_time_token
+        .map(|one_time_token| ConfigChange::remove::<Token>(tenant, one_time_token.id.clone()))
+        .into_iter()
+        .collect();
+    let grace_end = view.time.plus_ms(PASSWORD_GRACE_MS);
+    if device.fetched.is_none() || device.former_until.is_some_and(|until| until > grace_end) {
+        let former_until = device.former_until.map(|until| until.min(grace_end));
+        changes.push(ConfigChange::put(
+            tenant,
+            Device { fetched: Some(view.time), former_until, ..device.clone() },
+        ));
+    }
+    if changes.is_empty() {
+        return Ok(());
+    }
+    let by = Principal::Token(format!("device-{}", device.mac));
+    api.cluster.propose(by, None, Command::Configure { changes }).await?.outcome?;
+    Ok(())
+}

@@ -1,0 +1,86 @@
+//! SIP registrations (bindings) and their reachability.
+
+use std::ops::Bound;
+
+use tandem_state::{Binding, BindingKey, State, TenantId};
+
+use crate::api::Api;
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{LIMIT_MAX, List, PageQuery};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::session::Session;
+use crate::switch::BindingStatus;
+use crate::views::RegistrationView;
+use crate::workers::{self, Priority};
+
+type RegistrationCursor = (TenantId, String, BindingKey);
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(list), Access::SUPERVISOR, BodyLimit::None, ListKind::Paged);
+}
+
+/// List all registrations
+///
+/// Returns the registered SIP contacts of all tenants.
+#[utoipa::path(get, path = "/v1/registrations", tag = "registrations", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<RegistrationView>)))]
+pub(crate) async fn list_all(api: Shared, session: Session, list: Listing) -> Listed {
+    read(&api, &session, None, list).await
+}
+
+/// List a tenant's registrations
+///
+/// Returns the registered SIP contacts, with their expiry and reachability, and the phones that are asleep.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/registrations", tag = "registrations",
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+        responses((status = 200, body = List<RegistrationView>)))]
+pub(crate) async fn list(api: Shared, session: Session, list: Listing, Path(tenant): Path<String>) -> Listed {
+    let (tenant, _) = session.tenant(&tenant)?;
+    read(&api, &session, Some(tenant), list).await
+}
+
+async fn read(api: &Api, session: &Session, tenant: Option<TenantId>, list: Listing) -> Listed {
+    let (view, page) = (session.view.clone(), list.extent()?);
+    let found = workers::run(&api.pools.list_pages, Priority::Normal, move || bindings(&view, tenant, &page));
+    let List { items: found, next_cursor } = found.await??;
+    let members = api.liveness.members(&api.cluster).await;
+    let is_down =
+        |binding: &Binding| members.down.contains(&session.view.nodes.holder_of(&binding.spec.flow));
+    // Whether each binding's node is down, and otherwise the status that it reports.
+    let mut live: Vec<(bool, Option<BindingStatus>)> = Vec::new();
+    for batch in found.chunks(LIMIT_MAX) {
+        let queried = batch.iter().filter(|binding| !is_down(binding)).cloned().collect();
+        let mut status = api.switch.binding_statuses(queried).await.into_iter();
+        live.extend(
+            batch.iter().map(is_down).map(|down| (down, if down { None } else { status.next().flatten() })),
+        );
+        tokio::task::yield_now().await;
+    }
+    list.read(move |session, _| {
+        let show = |(binding, (is_down, status)): (&Binding, (bool, _))| {
+            RegistrationView::of(&session.view, binding, status, is_down)
+        };
+        Ok(List {
+            items: found.iter().zip(live.clone()).map(show).collect(),
+            next_cursor: next_cursor.clone(),
+        })
+    })
+    .await
+}
+
+fn bindings(view: &State, tenant: Option<TenantId>, page: &PageQuery) -> Result<List<Binding>, Problem> {
+    let first = || tenant.map(|tenant| (tenant, String::new(), BindingKey::Instance(String::new(), 0)));
+    let from = match page.after::<RegistrationCursor>()? {
+        Some(cursor) => Bound::Excluded(cursor),
+        None => first().map_or(Bound::Unbounded, Bound::Included),
+    };
+    let following = crate::views::bound_or_asleep(view, from);
+    let following = following.take_while(|((of, ..), _)| tenant.is_none_or(|tenant| *of == tenant));
+    let (found, next_cursor) = page.paginate(following, |(cursor, _)| (*cursor).clone())?;
+    Ok(List { items: found.into_iter().map(|(_, binding)| binding.clone()).collect(), next_cursor })
+}

@@ -1,0 +1,180 @@
+//! Call detail records (CDRs).
+
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use tandem_cluster::archive::{CdrFilter, CdrQuery};
+use tandem_state::{ClusterTime, TenantId};
+use utoipa::IntoParams;
+
+use super::quality_reports::PartyConditions;
+use crate::api::Api;
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::session::Session;
+use crate::time::parse_rfc3339;
+use crate::views::CdrView;
+
+type Cdrs = Result<List<CdrView>, Problem>;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Cdrs);
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Cdrs);
+}
+
+/// Conditions on CDRs. An empty value is no condition.
+#[derive(Debug, Default, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct CdrConditions {
+    /// Only calls that started at or after this time (RFC 3339).
+    #[param(format = DateTime)]
+    since: Option<String>,
+    /// Only calls that started before this time (RFC 3339).
+    #[param(format = DateTime)]
+    until: Option<String>,
+    /// Only calls from or to this extension or phone number. The plus sign, spaces and punctuation do not count.
+    number: Option<String>,
+    /// Only calls from this number.
+    from: Option<String>,
+    /// Only calls to this number.
+    to: Option<String>,
+    /// Only calls that this trunk carried, or was the last to be tried for.
+    trunk: Option<String>,
+    /// `answered` or `not_answered`.
+    status: Option<String>,
+    /// Only calls with this hangup cause, such as `busy`.
+    cause: Option<String>,
+    /// Only calls with this media fault, such as `no_rtp` or `sip_alg`. `any` selects all calls with a fault.
+    #[param(example = "any")]
+    fault: Option<String>,
+    /// `internal`, `inbound` or `outbound`.
+    direction: Option<String>,
+    /// Only the attempts of the call with this ID. They come on one page.
+    call: Option<String>,
+    /// Only calls that have this text in a number, a name or the trunk, in any case.
+    q: Option<String>,
+}
+
+impl CdrConditions {
+    fn filter(&self) -> Result<CdrFilter, Problem> {
+        let given = |value: &Option<String>| value.clone().filter(|text| !text.trim().is_empty());
+        let is_answered = |status: String| match status.as_str() {
+            "answered" | "not_answered" => Ok(status == "answered"),
+            _ => Err(Problem::bad_parameter("status", "status must be answered or not_answered")),
+        };
+        let call =
+            |id: String| id.parse().map_err(|_| Problem::bad_parameter("call", "call must be a call ID"));
+        Ok(CdrFilter {
+            tenants: None,
+            extension: None,
+            endpoint: Default::default(),
+            number: given(&self.number),
+            from: given(&self.from),
+            to: given(&self.to),
+            trunk: given(&self.trunk),
+            fault: given(&self.fault).map(fault_code).transpose()?,
+            cause: given(&self.cause).map(|name| variant("cause", name)).transpose()?,
+            is_answered: given(&self.status).map(is_answered).transpose()?,
+            direction: given(&self.direction).map(|name| variant("direction", name)).transpose()?,
+            call: given(&self.call).map(call).transpose()?,
+            text: given(&self.q),
+        })
+    }
+}
+
+fn fault_code(code: String) -> Result<String, Problem> {
+    if code == CdrFilter::ANY_FAULT || tandem_state::FAULT_CODES.contains(&code.as_str()) {
+        return Ok(code);
+    }
+    let known = tandem_state::FAULT_CODES.join(", ");
+    Err(Problem::bad_parameter("fault", format!("fault must be any, or one of {known}")))
+}
+
+/// Parses the name of an enum's variant. The error lists the valid names.
+fn variant<T: DeserializeOwned>(parameter: &str, name: String) -> Result<T, Problem> {
+    serde_json::from_value(name.into()).map_err(|error| Problem::bad_parameter(parameter, error.to_string()))
+}
+
+/// List all CDRs
+///
+/// Returns the call detail records of all tenants, or of a reseller and its customers, newest first. A page of a search
+/// can be short or empty although more follow, so continue until `next_cursor` is `null`.
+#[utoipa::path(get, path = "/v1/cdrs", tag = "cdrs", 
+    params(CdrConditions, PartyConditions, PageQuery, ReadConsistency),
+    responses((status = 200, body = List<CdrView>)))]
+pub(crate) async fn list_all(
+    api: Shared,
+    list: Listing,
+    Query(conditions): Query<CdrConditions>,
+    Query(party): Query<PartyConditions>,
+) -> Listed {
+    list.read(move |session, page| read(&api, session, None, &conditions, &party, page)).await
+}
+
+/// List a tenant's CDRs
+///
+/// Returns call detail records, newest first. Users see only those of their own extension. A page of a search can be
+/// short or empty although more follow, so continue until `next_cursor` is `null`.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/cdrs", tag = "cdrs",
+    params(("tenant" = String, Path), CdrConditions, PartyConditions, PageQuery, ReadConsistency),
+        responses((status = 200, body = List<CdrView>)))]
+pub(crate) async fn list(
+    api: Shared,
+    list: Listing,
+    Path(tenant): Path<String>,
+    Query(conditions): Query<CdrConditions>,
+    Query(party): Query<PartyConditions>,
+) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        read(&api, session, Some(tenant), &conditions, &party, page)
+    })
+    .await
+}
+
+fn read(
+    api: &Api,
+    session: &Session,
+    tenant: Option<TenantId>,
+    conditions: &CdrConditions,
+    party: &PartyConditions,
+    page: &PageQuery,
+) -> Cdrs {
+    let query = CdrQuery {
+        tenant,
+        since: parse_time("since", conditions.since.as_deref())?,
+        until: parse_time("until", conditions.until.as_deref())?,
+        cursor: page.cursor().map(str::to_owned),
+        limit: page.limit()?,
+    };
+    let mut filter = conditions.filter()?;
+    filter.endpoint = party.filter(session)?;
+    filter.extension = session.only_extension().map(str::to_owned);
+    if tenant.is_none() && !session.is_operator() {
+        let all = session.view.index().by_name.values().copied();
+        filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
+    }
+    let mut found = api.cluster.archive().search_cdrs(&query, &filter)?;
+    if session.only_extension().is_some() {
+        found.items.iter_mut().flat_map(|cdr| &mut cdr.faults).for_each(|fault| fault.addresses.clear());
+    }
+    let view = if session.is_operator() { CdrView::for_operator } else { CdrView::of };
+    let mut items: Vec<CdrView> = found.items.iter().map(|cdr| view(&session.view, cdr)).collect();
+    if session.only_extension().is_some() {
+        // A colleague's site may be a home.
+        items.iter_mut().flat_map(|cdr| &mut cdr.phones).for_each(|phone| phone.site = None);
+    }
+    Ok(List { items, next_cursor: found.next_cursor })
+}
+
+/// Parses an optional RFC 3339 query parameter.
+pub(crate) fn parse_time(name: &str, text: Option<&str>) -> Result<Option<ClusterTime>, Problem> {
+    let Some(text) = text else { return Ok(None) };
+    let time = parse_rfc3339(text);
+    let wrong = || Problem::bad_parameter(name, "expected an RFC 3339 time such as 2026-11-22T13:00:00Z");
+    time.map(Some).ok_or_else(wrong)
+}

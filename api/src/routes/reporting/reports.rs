@@ -1,0 +1,225 @@
+//! Traffic reports: ASR, ACD, minutes, revenue, cost and margin, from the archive's rollups.
+
+use std::ops::Range;
+
+use jiff::tz::TimeZone;
+use jiff::{Timestamp, ToSpan, Unit, Zoned, ZonedRound};
+use serde::Deserialize;
+use tandem_cluster::archive::{Dimension, Group};
+use tandem_state::{ClusterTime, TenantId};
+use utoipa::{IntoParams, ToSchema};
+
+use super::cdrs::parse_time;
+use crate::api::Api;
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::List;
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, blocking};
+use crate::session::Session;
+use crate::views::TrafficView;
+use crate::views::reporting::traffic::{Viewer, traffic_views};
+
+type Report = Result<Vec<TrafficView>, Problem>;
+
+/// The most days or hours in one report.
+const PERIODS_MAX: usize = 4_000;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(traffic), Access::RESELLER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(usage), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Whole);
+}
+
+/// The grouping of a report's rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum GroupBy {
+    Trunk,
+    Tenant,
+    #[default]
+    Day,
+    Hour,
+    Destination,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ReportQuery {
+    /// The grouping of the rows. Days and hours without calls have no row. The default is `day`.
+    #[param(inline)]
+    by: Option<GroupBy>,
+    /// Only calls that started at or after this time (RFC 3339). The default is the first call.
+    #[param(format = DateTime)]
+    since: Option<String>,
+    /// Only calls that started before this time (RFC 3339). The default is now.
+    #[param(format = DateTime)]
+    until: Option<String>,
+    /// The IANA time zone of days and hours. The default is UTC.
+    timezone: Option<String>,
+    /// Only the rows of this trunk. It needs `by=trunk`, because the other groupings are sums over all trunks.
+    trunk: Option<String>,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct TenantQuery {
+    /// Only this tenant's calls.
+    tenant: Option<String>,
+}
+
+/// Get a traffic report
+///
+/// Sums the CDRs of all tenants, or of a reseller's customers. A key has one row for each currency in which its calls
+/// were charged.
+#[utoipa::path(get, path = "/v1/reports/traffic", tag = "reports", params(ReportQuery, TenantQuery, ReadConsistency),
+    responses((status = 200, body = List<TrafficView>)))]
+pub(crate) async fn traffic(
+    api: Shared,
+    session: Session,
+    list: Listing,
+    Query(query): Query<ReportQuery>,
+    Query(only): Query<TenantQuery>,
+) -> Listed {
+    let only = only.tenant.filter(|name| !name.is_empty()).map(|name| session.tenant(&name)).transpose()?;
+    let only = only.map(|(id, _)| vec![id]);
+    if session.is_operator() {
+        return list.whole(report(&api, &session, Viewer::Operator, only, &query).await?).await;
+    }
+    let mut customers = only.unwrap_or_else(|| session.view.index().by_name.values().copied().collect());
+    customers.retain(|id| session.view.reseller(*id) == Some(session.identity.owner));
+    list.whole(report(&api, &session, Viewer::Reseller, Some(customers), &query).await?).await
+}
+
+/// Get a tenant's usage report
+///
+/// Sums the tenant's CDRs. `revenue` is what the tenant was charged, and there is no carrier cost or margin.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/reports/traffic", tag = "reports",
+    params(("tenant" = String, Path), ReportQuery, ReadConsistency),
+    responses((status = 200, body = List<TrafficView>)))]
+pub(crate) async fn usage(
+    api: Shared,
+    session: Session,
+    list: Listing,
+    Path(tenant): Path<String>,
+    Query(query): Query<ReportQuery>,
+) -> Listed {
+    let (tenant, _) = session.tenant(&tenant)?;
+    list.whole(report(&api, &session, Viewer::Tenant, Some(vec![tenant]), &query).await?).await
+}
+
+async fn report(
+    api: &Api,
+    session: &Session,
+    viewer: Viewer,
+    tenants: Option<Vec<TenantId>>,
+    query: &ReportQuery,
+) -> Report {
+    let (by, zone) = (query.by.unwrap_or_default(), time_zone(query.timezone.as_deref())?);
+    let since = parse_time("since", query.since.as_deref())?.unwrap_or_default();
+    let until = parse_time("until", query.until.as_deref())?.unwrap_or(ClusterTime(u64::MAX));
+    if until < since {
+        return Err(Problem::bad_parameter("until", "until must not be before since"));
+    }
+    let trunk = query.trunk.as_deref().filter(|name| !name.is_empty());
+    if trunk.is_some() && by != GroupBy::Trunk {
+        let why = "trunk needs by=trunk, because the other groupings are sums over all trunks";
+        return Err(Problem::bad_parameter("trunk", why));
+    }
+    let (archive, view) = (api.cluster.archive(), session.view.clone());
+    let items = blocking(move || {
+        let Some(span) = archive.cdr_span()? else { return Ok(Vec::new()) };
+        let (labels, periods): (Vec<_>, Vec<_>) =
+            by.periods(since.max(span.start)..until.min(span.end), zone)?.into_iter().unzip();
+        let traffic = archive.traffic(tenants.as_deref(), by.dimension(), &periods)?;
+        let name = |label: &String, name: String| match by {
+            GroupBy::Day | GroupBy::Hour => label.clone(),
+            GroupBy::Tenant => name.parse().map_or(name, |id| view.tenant_name(TenantId(id))),
+            GroupBy::Trunk | GroupBy::Destination => name,
+        };
+        let rows = labels.iter().zip(traffic).flat_map(|(label, traffic)| {
+            let named = traffic
+                .into_iter()
+                .map(|(group, totals)| (Group { name: name(label, group.name), ..group }, totals));
+            traffic_views(&view, viewer, named)
+        });
+        Ok::<_, Problem>(rows.collect())
+    });
+    let mut rows: Vec<TrafficView> = items.await??;
+    rows.retain(|row| trunk.is_none_or(|trunk| row.key == trunk));
+    Ok(rows)
+}
+
+fn time_zone(name: Option<&str>) -> Result<TimeZone, Problem> {
+    let unknown = |_| Problem::bad_parameter("timezone", "expected an IANA time zone such as Europe/London");
+    name.map_or(Ok(TimeZone::UTC), |name| TimeZone::get(name).map_err(unknown))
+}
+
+impl GroupBy {
+    fn dimension(self) -> Dimension {
+        match self {
+            GroupBy::Trunk => Dimension::Trunk,
+            GroupBy::Tenant => Dimension::Tenant,
+            GroupBy::Destination => Dimension::Destination,
+            GroupBy::Day | GroupBy::Hour => Dimension::Total,
+        }
+    }
+
+    /// Splits the report's period into local days or hours, each with its key.
+    fn periods(
+        self,
+        whole: Range<ClusterTime>,
+        zone: TimeZone,
+    ) -> Result<Vec<(String, Range<ClusterTime>)>, Problem> {
+        if !matches!(self, GroupBy::Day | GroupBy::Hour) {
+            return Ok(vec![(String::new(), whole)]);
+        }
+        let too_long =
+            || Problem::bad_parameter("since", format!("a report has at most {PERIODS_MAX} days or hours"));
+        let (mut periods, mut start) = (Vec::new(), whole.start);
+        while start < whole.end {
+            let (key, end) =
+                self.period_at(start, &zone).filter(|_| periods.len() < PERIODS_MAX).ok_or_else(too_long)?;
+            periods.push((key, start..end.min(whole.end)));
+            start = end;
+        }
+        Ok(periods)
+    }
+
+    /// The key and the end of the day or hour that contains a time.
+    fn period_at(self, time: ClusterTime, zone: &TimeZone) -> Option<(String, ClusterTime)> {
+        let local = Zoned::new(Timestamp::from_millisecond(time.0.try_into().ok()?).ok()?, zone.clone());
+        let (key, end) = if self == GroupBy::Day {
+            (local.date().to_string(), local.tomorrow().ok()?.start_of_day().ok()?)
+        } else {
+            let hour =
+                local.round(ZonedRound::new().smallest(Unit::Hour).mode(jiff::RoundMode::Trunc)).ok()?;
+            (hour.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string(), hour.checked_add(1.hour()).ok()?)
+        };
+        let end = ClusterTime(end.timestamp().as_millisecond().try_into().ok()?);
+        (end > time).then_some((key, end))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::time::parse_rfc3339;
+
+    fn split(by: GroupBy, since: &str, until: &str) -> Vec<(String, u64)> {
+        let whole = parse_rfc3339(since).unwrap()..parse_rfc3339(until).unwrap();
+        let periods = by.periods(whole, TimeZone::get("Europe/Berlin").unwrap()).unwrap();
+        periods.into_iter().map(|(key, period)| (key, period.end.since_ms(period.start) / 60_000)).collect()
+    }
+
+    #[test]
+    fn local_days_and_hours_follow_daylight_saving_time() {
+        let days = split(GroupBy::Day, "2026-10-24T21:00:00Z", "2026-10-25T23:30:00Z");
+        let expected = [("2026-10-24", 60), ("2026-10-25", 25 * 60), ("2026-10-26", 30)];
+        assert_eq!(days, expected.map(|(key, minutes)| (key.to_owned(), minutes)));
+        let hours = split(GroupBy::Hour, "2026-10-25T00:15:00Z", "2026-10-25T02:00:00Z");
+        let expected = [("2026-10-25T02:00:00+02:00", 45), ("2026-10-25T02:00:00+01:00", 60)];
+        assert_eq!(hours, expected.map(|(key, minutes)| (key.to_owned(), minutes)));
+    }
+}

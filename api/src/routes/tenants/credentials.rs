@@ -1,0 +1,177 @@
+//! Console credentials: users change their own password and two-factor authentication (TOTP), and administrators reset
+//! a lost second factor.
+
+use std::time::Instant;
+
+use axum::Json;
+use axum::http::StatusCode;
+use axum::response::IntoResponse;
+use serde::Deserialize;
+use tandem_state::config::{ConfigChange, PlainPassword, Resource, Secret, User};
+use tandem_state::{Command, TenantId};
+use utoipa::ToSchema;
+
+use super::session::{ConsoleSession, NO_STORE, check_backoff, totp_step};
+use crate::api::Api;
+use crate::change::{SmallJson, WriteRequest, execute};
+use crate::config_edge::HostEnv;
+use crate::login::{self, ThrottleKey};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::NoContent;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::views::SecondFactorView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(password), Access::Console, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(generate_totp), Access::Console, BodyLimit::None, ListKind::No);
+    table.route(handler!(set_totp), Access::Console, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(reset_totp), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(reset_provider_totp), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
+
+/// A password change.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PasswordBody {
+    /// Current password. Omit it if the user has no password yet. Example: `"a-long-one-please"`.
+    #[serde(default)]
+    present: String,
+    /// New password. At least 10 characters. Common passwords are refused. Example: `"another-long-one"`.
+    password: String,
+}
+
+/// Change your password
+///
+/// Ends all of the user's sessions, including this one.
+#[utoipa::path(put, path = "/v1/session/password", tag = "session", request_body = PasswordBody,
+    responses((status = 204, description = "The password is changed; log in again")))]
+pub(crate) async fn password(
+    api: Shared,
+    session: ConsoleSession,
+    SmallJson(body): SmallJson<PasswordBody>,
+) -> Result<StatusCode, Problem> {
+    let user = session.user()?;
+    let throttle_keys = [ThrottleKey::TrustedBrowser(user.email.clone())];
+    check_backoff(&api, &throttle_keys)?;
+    if !user.password_hash.is_none() && !login::verify_password(Some(user), body.present, None).await? {
+        api.login_throttle.record_failure(&throttle_keys, Instant::now());
+        return Err(Problem::invalid("present", "the current password is wrong"));
+    }
+    let mut now = User { password: PlainPassword(Some(body.password)), ..user.clone() };
+    let completed = now.complete(Some(user), "", &HostEnv);
+    completed?;
+    session.update_user(&api, now).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Generate a TOTP secret
+///
+/// Starts the setup of two-factor authentication. The secret takes effect only after you confirm it with a code in `PUT
+/// /v1/session/second-factor`.
+#[utoipa::path(post, path = "/v1/session/second-factor", tag = "session",
+    responses((status = 200, body = SecondFactorView)))]
+pub(crate) async fn generate_totp(session: ConsoleSession) -> Result<impl IntoResponse, Problem> {
+    let (secret, uri) = login::generate_totp(&session.user()?.email).ok_or_else(Problem::internal)?;
+    Ok(([NO_STORE], Json(SecondFactorView { secret, uri })))
+}
+
+/// A request to enable, replace or disable two-factor authentication.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = FactorBody)]
+pub(crate) struct TotpBody {
+    /// TOTP secret. The secret from `POST /v1/session/second-factor`. Omit it to disable two-factor authentication.
+    /// Example: `"GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"`.
+    secret: Option<String>,
+    /// New code. A current code for the new secret. Example: `"287082"`.
+    #[serde(default)]
+    code: String,
+    /// Current code. A code for the existing second factor. Required if the user has one. Example: `"081804"`.
+    #[serde(default)]
+    present: String,
+    /// Password. The user's password. Required if the user has one. Example: `"a-long-one-please"`.
+    #[serde(default)]
+    password: String,
+}
+
+const WRONG_CODE: &str = "the authentication code is wrong or was already used";
+
+/// Set your second factor
+///
+/// Enables, replaces or disables two-factor authentication (TOTP) for the logged-in user.
+#[utoipa::path(put, path = "/v1/session/second-factor", tag = "session", request_body = TotpBody,
+    responses((status = 204, description = "The change applies from the next login")))]
+pub(crate) async fn set_totp(
+    api: Shared,
+    session: ConsoleSession,
+    SmallJson(body): SmallJson<TotpBody>,
+) -> Result<StatusCode, Problem> {
+    let (user, now_s) = (session.user()?, session.view.time.0 / 1_000);
+    let throttle_keys = [ThrottleKey::TrustedBrowser(user.email.clone())];
+    check_backoff(&api, &throttle_keys)?;
+    let wrong = |field: &str, why: &str| {
+        api.login_throttle.record_failure(&throttle_keys, Instant::now());
+        Problem::invalid(field, why)
+    };
+    if !user.password_hash.is_none() && !login::verify_password(Some(user), body.password, None).await? {
+        return Err(wrong("password", "the password is wrong"));
+    }
+    if !user.totp.is_none() && totp_step(user, &body.present, &session.view).is_none() {
+        return Err(wrong("present", WRONG_CODE));
+    }
+    let secret = body.secret.unwrap_or_default();
+    let step = login::verify_totp(&secret, &body.code, now_s, 0);
+    if !secret.is_empty() && step.is_none() {
+        return Err(wrong("code", WRONG_CODE));
+    }
+    let totp_used = step.unwrap_or_default();
+    session.update_user(&api, User { totp: Secret(secret), totp_used, ..user.clone() }).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Reset a user's second factor
+///
+/// Removes a lost second factor. The password alone then works until the user enrols again. You cannot reset your own.
+#[utoipa::path(delete, path = "/v1/tenants/{tenant}/users/{key}/second-factor", tag = "users",
+    params(("tenant" = String, Path), ("key" = String, Path)),
+    responses((status = 204, description = "The second factor is removed")))]
+pub(crate) async fn reset_totp(
+    api: Shared,
+    Path((tenant, email)): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
+    let (owner, _) = order.session.tenant(&tenant)?;
+    remove_totp(&api, order, (owner, &tenant), &email).await
+}
+
+/// Reset a provider user's second factor
+///
+/// Removes the lost second factor of an operator or reseller. The password alone then works until the user enrols
+/// again. You cannot reset your own.
+#[utoipa::path(delete, path = "/v1/users/{key}/second-factor", tag = "users", params(("key" = String, Path)),
+    responses((status = 204, description = "The second factor is removed")))]
+pub(crate) async fn reset_provider_totp(
+    api: Shared,
+    Path(email): Path<String>,
+    order: WriteRequest,
+) -> Result<NoContent, Problem> {
+    order.session.require_operator()?;
+    remove_totp(&api, order, (TenantId::PROVIDER, ""), &email).await
+}
+
+async fn remove_totp(
+    api: &Api,
+    WriteRequest { session, key }: WriteRequest,
+    (owner, name): (TenantId, &str),
+    email: &str,
+) -> Result<NoContent, Problem> {
+    session.require_other_user(email)?;
+    let user = session.view.find::<User>(owner, &User::normalize_key(email));
+    let user = user.ok_or_else(|| Problem::not_found(format!("no user {email}")))?;
+    let changes =
+        vec![ConfigChange::put(name, User { totp: Secret::default(), totp_used: 0, ..user.clone() })];
+    let done = execute(api, &session, key, Command::Configure { changes }).await?;
+    Ok(NoContent { position: done.position })
+}

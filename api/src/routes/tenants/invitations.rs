@@ -1,0 +1,125 @@
+//! Invitations: an administrator sends a user a link with which to choose a password.
+
+use std::time::Instant;
+
+use serde::Serialize;
+use tandem_state::commerce::Allowance;
+use tandem_state::config::{ConfigChange, Resource, Token, User};
+use tandem_state::{Command, TenantId};
+use utoipa::ToSchema;
+
+use crate::api::Api;
+use crate::change::{WriteRequest, execute};
+use crate::guards::{allowance, users};
+use crate::login::ThrottleKey;
+use crate::password_link::{PasswordLink, Purpose, has_mail_relay};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::session::Session;
+use crate::token::{self, owner_name};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(of_tenant), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(of_provider), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
+
+/// An invitation for a user. Its link appears only in this response and in the e-mail.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct UserInvitationView {
+    /// Link. The address at which the user chooses a password. It works once, within a week. Empty for an unconfirmed
+    /// user of a tenant on probation, who gets it only by e-mail. The example is shortened.
+    /// Example: `"https://n1.example.com:8080/#reset=tandem_5f0c1d2e3a4b"`.
+    link: String,
+    /// Mailed. A mail relay has accepted the e-mail with the link.
+    mailed: bool,
+    /// Mail error. Why the e-mail was not sent. `null` if it was sent. Example: `"no mail relay is configured"`.
+    mail_error: Option<String>,
+}
+
+type Invited = Result<JsonResponse<UserInvitationView>, Problem>;
+
+/// Invite a user
+///
+/// Sends the user a link with which to choose a password, and revokes the user's earlier invitation. The link is also
+/// returned, so you can pass it on if the e-mail fails. You cannot invite yourself.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/users/{key}/invitation", tag = "users",
+    params(("tenant" = String, Path), ("key" = String, Path)),
+    responses((status = 201, body = UserInvitationView)))]
+pub(crate) async fn of_tenant(
+    api: Shared,
+    Path((tenant, email)): Path<(String, String)>,
+    request: WriteRequest,
+) -> Invited {
+    let (owner, _) = request.session.tenant(&tenant)?;
+    invite(&api, request, owner, &email).await
+}
+
+/// Invite a provider user
+///
+/// Sends an operator or a reseller a link with which to choose a password, and revokes the user's earlier invitation.
+/// The link is also returned, so you can pass it on if the e-mail fails. You cannot invite yourself.
+#[utoipa::path(post, path = "/v1/users/{key}/invitation", tag = "users", params(("key" = String, Path)),
+    responses((status = 201, body = UserInvitationView)))]
+pub(crate) async fn of_provider(api: Shared, Path(email): Path<String>, request: WriteRequest) -> Invited {
+    request.session.require_operator()?;
+    invite(&api, request, TenantId::PROVIDER, &email).await
+}
+
+async fn invite(
+    api: &Api,
+    WriteRequest { session, key }: WriteRequest,
+    owner: TenantId,
+    email: &str,
+) -> Invited {
+    let view = &*session.view;
+    let user = view.find::<User>(owner, &User::normalize_key(email));
+    let user = user.ok_or_else(|| Problem::not_found(format!("no user {email}")))?;
+    session.require_other_user(&user.email)?;
+    let earlier = Purpose::Invitation.links_of(view, owner, &user.email);
+    if earlier.is_empty() {
+        token::check_quota(&session, owner)?;
+    }
+    throttle(api, &session, owner, &user.email)?;
+    let link = PasswordLink::new(api, view, (owner, user), Purpose::Invitation)?;
+    let revoked = earlier.iter().map(|old| ConfigChange::remove::<Token>(owner_name(view, owner), &old.id));
+    let changes = revoked.chain([link.put(view, owner)]).collect();
+    token::purge(api, owner).await;
+    let done = execute(api, &session, key, Command::Configure { changes }).await?;
+    if api.cluster.view().find::<Token>(owner, &link.token.id).is_none() {
+        return Err(Problem::conflict(
+            "an earlier request with this Idempotency-Key sent the invitation; to get a new link, use a new key",
+        ));
+    }
+    let mail_error = send(api, &session, owner, &link).await.err();
+    // Opening the link confirms the address.
+    let is_shown = !user.unconfirmed || users::may_vouch(&session, owner);
+    let link = if is_shown { link.url } else { String::new() };
+    let view = UserInvitationView { link, mailed: mail_error.is_none(), mail_error };
+    Ok(JsonResponse::created(done.position, view))
+}
+
+/// Keeps tenants from sending bulk mail through the provider's relays.
+fn throttle(api: &Api, session: &Session, owner: TenantId, email: &str) -> Result<(), Problem> {
+    // Several tenants can have an unconfirmed user with this address, and must not delay each other.
+    let keys =
+        [ThrottleKey::Recipient(format!("{owner} {email}")), ThrottleKey::Sender(session.identity.owner)];
+    if session.is_operator() || api.link_limits.throttle.admit(&keys, Instant::now()) {
+        return Ok(());
+    }
+    let wait_s = api.link_limits.throttle.backoff(&keys, Instant::now()).as_secs();
+    let wait_s = u32::try_from(wait_s + 1).unwrap_or(u32::MAX);
+    Err(Problem::too_many("too many invitations were sent; try again later", wait_s))
+}
+
+/// Only operators get the relay's error, because it names the provider's servers.
+async fn send(api: &Api, session: &Session, owner: TenantId, link: &PasswordLink) -> Result<(), String> {
+    if !has_mail_relay(&session.view) {
+        return Err("no mail relay is configured".to_owned());
+    }
+    allowance::take(api, session, owner, Allowance::Mails).await.map_err(|problem| problem.detail)?;
+    let hidden = || "the provider's mail relay did not accept the e-mail".to_owned();
+    link.send(api).await.map_err(|why| if session.is_operator() { why } else { hidden() })
+}

@@ -1,0 +1,5 @@
+//! Accounts, rates and invoices.
+
+pub(super) mod account;
+pub(super) mod invoice;
+pub(super) mod rates;

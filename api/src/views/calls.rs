@@ -1,0 +1,6 @@
+//! Active calls and their control, queues, conferences and call flows.
+
+pub(super) mod call;
+pub(super) mod explain;
+pub(super) mod parking;
+pub(crate) mod stream;

@@ -1,0 +1,7 @@
+//! Sign-up, orders, payments and a customer's standing.
+
+pub mod catalog;
+pub mod order;
+pub mod payment;
+pub mod signup;
+pub mod standing;

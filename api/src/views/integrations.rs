@@ -1,0 +1,4 @@
+//! Other systems: webhooks, CRMs, object stores and STIR/SHAKEN.
+
+pub(crate) mod crm;
+pub mod webhook;

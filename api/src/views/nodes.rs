@@ -1,0 +1,8 @@
+//! The cluster and its nodes: membership, health, backups, alerts and the audit log.
+
+pub(super) mod alert;
+pub(super) mod audit;
+pub(super) mod cluster;
+pub mod cluster_time;
+pub mod task;
+pub(super) mod trace;

@@ -1,0 +1,5 @@
+//! DIDs: the inventory, porting and emergency settings.
+
+pub mod emergency;
+pub mod inventory;
+pub mod port;

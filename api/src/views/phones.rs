@@ -1,0 +1,6 @@
+//! Desk phones and browsers: provisioning, registrations and line tests.
+
+pub(super) mod ban;
+pub mod line_test;
+pub(super) mod phone_model;
+pub(super) mod registration;
