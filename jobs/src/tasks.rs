@@ -29,7 +29,7 @@ pub(crate) trait Tasks: Job<RemoteError> {
         _error: &RemoteError,
         _failures: u32,
     ) -> impl Future<Output = Result<bool, String>> + Send {
-        async { Ok(false) }
+        std::future::ready(Ok(false))
     }
 }
 
