@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde_json::Value;
-use tandem_cluster::{Cluster, SentAlerts, Status};
+use tandem_cluster::{SentAlerts, Status};
 use tandem_integrations::Egress;
 use tandem_integrations::webhook::{self, Message};
 use tandem_state::alerts::Alert;

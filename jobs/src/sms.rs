@@ -5,7 +5,7 @@ use std::time::Duration;
 use tandem_integrations::{Egress, sms};
 use tandem_state::TenantId;
 use tandem_state::config::SmsGateway;
-use tandem_state::sms::{Sms, SmsAction};
+use tandem_state::sms::SmsAction;
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
@@ -31,9 +31,10 @@ impl Job for Sms {
 
     fn keys(&self) -> Vec<Task> {
         let view = self.0.cluster().view();
-        let Sms { outbound, fragments, seen, early_receipts, queue, .. } = &view.sms;
-        metrics::gauge!("tandem_sms_queued").set(u32::try_from(queue.len()).unwrap_or(u32::MAX));
-        let has_rows = outbound.len() + fragments.len() + seen.len() + early_receipts.len() > 0;
+        let sms = &view.sms;
+        metrics::gauge!("tandem_sms_queued").set(u32::try_from(sms.queue().len()).unwrap_or(u32::MAX));
+        let has_rows =
+            sms.outbound().len() + sms.fragments().len() + sms.seen().len() + sms.early_receipts().len() > 0;
         let gateways =
             view.all_of::<SmsGateway>(TenantId::PROVIDER).map(|one| Task::Gateway(one.name.clone()));
         gateways.chain(has_rows.then_some(Task::Expiry)).collect()

@@ -192,8 +192,9 @@ fn a_browser_call_survives_an_owner_that_is_cut_off_before_its_keys_are_replicat
 #[cfg(feature = "faults")]
 fn lose_owner_before_keys_are_replicated(is_killed: bool) {
     crate::support::namespace::isolated(move || {
-        let nft =
-            |rules: &str| assert!(std::process::Command::new("nft").arg(rules).status().unwrap().success());
+        let nft = |rules: &str| {
+            assert!(std::process::Command::new("nft").arg(rules).status().expect("nft").success())
+        };
         // Chromium gathers ICE candidates on the interface of the default route.
         for setting in [
             "link add lan type veth",
@@ -228,7 +229,7 @@ fn lose_owner_before_keys_are_replicated(is_killed: bool) {
         talk.both_hear();
 
         // The next owner keeps the second certificate and its keys.
-        let owner = talk.demo.items(1, "/v1/calls")[0]["node"].as_str().unwrap().to_owned();
+        let owner = talk.demo.items(1, "/v1/calls")[0]["node"].as_str().expect("a node").to_owned();
         assert_eq!(talk.demo.cli(1, &["node", "drain", &owner]).0, 0);
         talk.both_hear();
     });

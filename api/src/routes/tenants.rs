@@ -18,6 +18,7 @@ use tandem_state::config::{Tenant, UserRole};
 
 use super::Shared;
 use super::resources::{self, MergePatch, Replacement, ResourceRow};
+use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing, Page};

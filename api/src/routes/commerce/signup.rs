@@ -210,9 +210,11 @@ async fn confirm(
     let like = Token { user: email, extension: FIRST_EXTENSION.to_owned(), ..Token::default() };
     let (cookies, session) = create_session(&api, &view, id, &like, None, tls).await?;
     let checkout_url = match payment {
-        Some(payment) => {
-            await_gateway(&api, id, payment).await.payment(id, payment).map(|one| one.checkout_url.clone())
-        }
+        Some(payment) => await_gateway(&api, id, payment)
+            .await
+            .commerce
+            .payment(id, payment)
+            .map(|one| one.checkout_url.clone()),
         None => None,
     };
     let (payment, checkout_url) =

@@ -14,6 +14,7 @@ use tandem_state::{Command, State};
 use utoipa::{IntoParams, ToSchema};
 
 use self::available::{Buyer, NumberQuery};
+use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};

@@ -46,7 +46,7 @@ pub(crate) async fn put(
     let (tenant, _) = session.tenant(&tenant)?;
     let pays_manually = match body.auto_pay {
         Some(auto_pay) => !auto_pay,
-        None => api.consistent_view().await?.customer(tenant).pays_manually,
+        None => api.consistent_view().await?.commerce.customer(tenant).pays_manually,
     };
     let (auto_top_up, default_card) = (body.auto_top_up, body.default_card.unwrap_or_default());
     let action = TenantAction::SetPaymentSettings { auto_top_up, pays_manually, default_card };

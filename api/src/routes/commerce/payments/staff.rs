@@ -83,7 +83,8 @@ pub(crate) async fn refund(
     let (tenant, _) = session.tenant(&tenant)?;
     session.require_reseller(tenant)?;
     let id = parse_id(&id)?;
-    let amount = body.amount.or(api.consistent_view().await?.payment(tenant, id).map(Payment::refundable));
+    let amount =
+        body.amount.or(api.consistent_view().await?.commerce.payment(tenant, id).map(Payment::refundable));
     let is_exhausted = body.amount.is_none() && amount == Some(Money(0));
     let action =
         TenantAction::RefundPayment { payment: id, amount: amount.unwrap_or_default(), reason: body.reason };

@@ -32,7 +32,7 @@ pub(crate) async fn cancel_unpaid(api: &Api, session: &Session, name: &str) -> R
         execute(api, session, None, Action::Tenant(tenant, action).into()).await?;
     }
     for id in payments {
-        if !wait_until(api, tenant, id, has_ended).await.payment(tenant, id).is_none_or(has_ended) {
+        if !wait_until(api, tenant, id, has_ended).await.commerce.payment(tenant, id).is_none_or(has_ended) {
             break;
         }
     }
