@@ -5,6 +5,8 @@
 
 #[path = "workspace/alert_coverage.rs"]
 mod alert_coverage;
+#[path = "workspace/console_steps.rs"]
+mod console_steps;
 
 use serde_json::Value;
 use std::collections::BTreeSet;

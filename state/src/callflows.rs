@@ -10,6 +10,8 @@ use std::sync::Arc;
 use crate::config::{Callflow, Common, InnerNetwork};
 use crate::ids::TenantId;
 
+pub use tandem_callflow::Step;
+
 impl Common {
     /// Whether the provider's `inner_networks` allow a tenant's URL to reach this private address.
     pub fn allows_inner_address(&self, address: IpAddr) -> bool {

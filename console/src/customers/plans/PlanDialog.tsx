@@ -1,5 +1,6 @@
 import { Divider } from "@mantine/core";
 import { api, useCurrent } from "../../api";
+import type { KindKey } from "../../flows/model/kind";
 import { FieldRow, FormDialog, MoneyField, MultiSelectField, NumberField, PickerField, TextField } from "../../kit";
 import { SwitchField, useForm } from "../../kit";
 import { CLASS_OPTIONS, type Plan, amountErrors, nameError } from "../account";
@@ -27,7 +28,7 @@ export const FEATURES = Object.entries({
   hold: "Hold step",
   set: "Change setting step",
   hangup: "Hang up step",
-}).map(([value, label]) => ({ value, label }));
+} satisfies Record<KindKey, string>).map(([value, label]) => ({ value, label }));
 
 export const NEW_PLAN: Plan = { free_classes: ["domestic"] };
 
