@@ -18,6 +18,8 @@ use tandem_transport::http::{HttpClient, HttpClientError};
 use self::icalendar::{BusyInterval, Owner};
 use crate::runner::{Failure, Job};
 
+/// The state machine version from which a calendar stores its last error.
+const ERROR_SINCE: u16 = 3;
 /// The timeout of one HTTP request.
 const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
 /// How far ahead events are read. They still apply while the calendar server is down.
@@ -87,7 +89,7 @@ impl Fetched {
         // A time that has passed is cleared too, because BLF follows only changes of the state.
         updated.busy_until = icalendar::until(&self.busy, now).unwrap_or_default();
         // An earlier state machine version would refuse the whole command.
-        if view.apply_version >= 3 {
+        if view.apply_version >= ERROR_SINCE {
             updated.calendar.as_mut()?.error = self.error;
         }
         let name = view.tenant(source.tenant)?.name.clone();

@@ -15,6 +15,9 @@ use crate::privacy::Person;
 use crate::tables::{Effect, Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 
+/// The state machine version from which the log position at which a DID was added is stored.
+const ADDED_AT_SINCE: u16 = 5;
+
 subject_tables! {
     /// The replicated tables of the number inventory.
     pub struct Numbers {
@@ -36,7 +39,7 @@ impl Subject for Numbers {
         if change.removes(Kind::Number) {
             self.added_at.remove(change.key);
         } else if (change.kind, change.effect) == (Kind::Number, Effect::Created)
-            && common.apply_version >= 5
+            && common.apply_version >= ADDED_AT_SINCE
             && is_did()
         {
             self.added_at.insert(change.key.to_owned(), common.position);

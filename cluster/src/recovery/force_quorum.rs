@@ -29,6 +29,9 @@ use crate::security::encryption::Encryption;
 use crate::security::storage_key::DataDirectory;
 use crate::storage::segment::SegmentError;
 
+/// The state machine version from which a forced quorum is noted in the state.
+const RECOVERY_NOTED_SINCE: u16 = 5;
+
 /// A summary of a stopped node's data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SurvivorInfo {
@@ -272,7 +275,7 @@ impl OfflineNode {
             payload: EntryPayload::Membership(single_voter.map_err(|e| raft(&e))?),
         };
         let mut entries = vec![entry];
-        if self.state.apply_version >= 5 {
+        if self.state.apply_version >= RECOVERY_NOTED_SINCE {
             let log_id = LogId::new(RaftLeaderId::new(term, me), self.last.index + 2);
             entries.push(Entry { log_id, payload: EntryPayload::Normal(self.note_recovery().into()) });
         }

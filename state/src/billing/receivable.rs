@@ -16,6 +16,9 @@ use crate::ids::*;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
+/// The state machine version from which a refund is used at once.
+const REFUNDS_USED_SINCE: u16 = 4;
+
 /// The unpaid part of an invoice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Receivable {
@@ -99,7 +102,7 @@ impl State {
 
     /// Uses a credit that is also a line of the next invoice: a refund of a call or a fee, or a re-rating.
     pub(crate) fn use_refund(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        if self.apply_version < 4 {
+        if self.apply_version < REFUNDS_USED_SINCE {
             return;
         }
         let covered = self.billing.covered(&self.common, tenant);

@@ -19,6 +19,9 @@ use crate::phones::endpoint::endpoints;
 use crate::tables::{FIRST_APPLY_VERSION, State};
 use crate::trunks::CarrierResponse;
 
+/// The state machine version from which a CDR lists the carriers that were tried.
+const CARRIERS_SINCE: u16 = 3;
+
 impl Calls {
     /// The trunk on which the call arrived.
     fn inbound_trunk(&self, call: &Call) -> String {
@@ -136,7 +139,7 @@ pub(super) fn close_call(
         if with_endpoints == Some(attempt.number) {
             cdr.endpoints = std::mem::take(&mut endpoints);
         }
-        if state.apply_version < 3 {
+        if state.apply_version < CARRIERS_SINCE {
             cdr.carriers.clear();
         }
         if !attempt.is_stream() {

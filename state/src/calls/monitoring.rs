@@ -10,6 +10,9 @@ use crate::config::{Common, User};
 use crate::event::{EventKind, MonitorEvent};
 use crate::ids::*;
 
+/// The state machine version from which the audit record of a supervisor's step names the tenant.
+const AUDITS_TENANT_SINCE: u16 = 5;
+
 impl Call {
     /// The monitor session that the current call-flow step describes, if any.
     fn requested_monitor(&self) -> Option<MonitorSession> {
@@ -36,7 +39,7 @@ pub fn audited_extension(common: &Common, tenant: TenantId, number: &str) -> Str
 /// The audit record of a supervisor's step.
 fn audit(common: &Common, call: &Call, verb: &str, session: &MonitorSession) -> Publication {
     let (supervisor, MonitorSession { call: of, agent, .. }) = (&call.from.number, session);
-    if common.apply_version < 5 {
+    if common.apply_version < AUDITS_TENANT_SINCE {
         return Publication::Audit(format!("extension {supervisor} {verb} {agent} in call {of}"));
     }
     let supervisor = audited_supervisor(common, call.tenant, supervisor);

@@ -20,6 +20,8 @@ use crate::outcome::Refusal;
 use crate::queues::{QueueStage, Queued, Queues};
 use crate::tables::State;
 
+/// The state machine version from which a tick releases the scheduled calls that wait after a restore.
+const RELEASE_SINCE: u16 = 5;
 /// The number of tries for a wake-up call, fax or queue callback. Other scheduled calls are tried once.
 const TRIES: u32 = 3;
 /// The interval between tries.
@@ -69,7 +71,7 @@ impl State {
     /// Runs on each tick: dispatches the due calls, drops expired callbacks, and serves the queues that have callbacks.
     pub(crate) fn run_scheduler(&mut self, step: &mut ApplyStep<'_>) {
         let now = step.now;
-        if self.apply_version >= 5 {
+        if self.apply_version >= RELEASE_SINCE {
             super::after_restore::release_scheduled_calls(self, now);
         }
         let open = self.config().appointments.iter().filter(|(_, one)| one.is_due(now));

@@ -8,12 +8,14 @@ use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::tables::State;
 
+/// The state machine version from which a tenant on probation needs confirmed addresses.
+const CONFIRMATION_SINCE: u16 = 5;
 /// The `limit` of the event about an e-mail that probation withholds.
 const UNCONFIRMED_RECIPIENT: &str = "unconfirmed_recipient";
 
 /// Whether an address that the tenant enters counts only after its owner has confirmed it.
 pub fn needs_confirmation(state: &State, tenant: TenantId) -> bool {
-    state.apply_version >= 5 && state.commerce.customer(tenant).probation.is_some()
+    state.apply_version >= CONFIRMATION_SINCE && state.commerce.customer(tenant).probation.is_some()
 }
 
 /// Whether an e-mail to this address may contain text that the tenant has written.

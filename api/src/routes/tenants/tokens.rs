@@ -22,6 +22,8 @@ use crate::session::Session;
 use crate::token;
 use crate::views::{NewTokenView, TokenView};
 
+/// The state machine version from which a token stores its creator.
+const CREATOR_SINCE: u16 = 5;
 /// Validity of a one-time token.
 const ONE_TIME_TTL_MS: u64 = 24 * 3_600_000;
 
@@ -228,7 +230,10 @@ pub(crate) async fn issue(
 
 /// The user behind a session or behind its token. Empty before the state can store it.
 fn creator(session: &Session) -> String {
-    let own = session.view.token_by_hash(&session.token_hash).filter(|_| session.view.apply_version >= 5);
+    let own = session
+        .view
+        .token_by_hash(&session.token_hash)
+        .filter(|_| session.view.apply_version >= CREATOR_SINCE);
     own.map(|(_, own)| if own.user.is_empty() { own.creator.clone() } else { own.user.clone() })
         .unwrap_or_default()
 }

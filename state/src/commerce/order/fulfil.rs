@@ -13,6 +13,9 @@ use crate::numbers::inventory::NumberState;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
+/// The state machine version from which undoing an order does not refund fees that were credited in full.
+const SKIPS_CREDITED_SINCE: u16 = 4;
+
 impl Commerce {
     fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
         self.order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("order {id}")))
@@ -231,7 +234,7 @@ fn undo_order(
     order: Order,
 ) -> Result<(), Refusal> {
     take_back_items(state, step, tenant, &order)?;
-    let charged = order.finished.filter(|_| state.apply_version >= 4);
+    let charged = order.finished.filter(|_| state.apply_version >= SKIPS_CREDITED_SINCE);
     let is_owed = |payer: &TenantId| charged.is_none_or(|at| !state.is_credited_in_full(*payer, at));
     let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
     book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |payer, fee| {

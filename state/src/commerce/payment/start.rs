@@ -12,6 +12,8 @@ use crate::config::{Common, Invoice};
 use crate::outcome::Refusal;
 use crate::tables::State;
 
+/// The state machine version from which references are compared without case and spacing.
+const NORMALIZES_REFERENCE_SINCE: u16 = 4;
 /// The largest payment, in millionths: above any real one in any currency, and far below an overflow.
 const AMOUNT_MAX: Money = Money(1_000_000_000_000_000);
 pub(super) const REFUNDS_MAX: usize = 50;
@@ -227,7 +229,7 @@ pub(super) fn create_payment(
 
 /// A bank transfer's reference without case and spacing.
 fn comparable_reference(common: &Common, reference: &str) -> String {
-    if common.apply_version < 4 {
+    if common.apply_version < NORMALIZES_REFERENCE_SINCE {
         return reference.to_owned();
     }
     reference.split_whitespace().collect::<String>().to_lowercase()
