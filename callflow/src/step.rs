@@ -270,50 +270,45 @@ pub enum MailboxAction {
 }
 
 /// Calls a macro with one row for each kind of step: its number in the Raft log, which is never reused, its name in
-/// call flows, and the type of its settings.
+/// call flows, the type of its settings, and the state machine version from which a cluster accepts it.
 macro_rules! for_each_kind {
     ($then:ident) => {
         $then! {
-            1 menu Menu,
-            2 dial Dial,
-            3 voicemail Voicemail,
-            4 play Play,
-            5 hangup Hangup,
-            6 mailbox Mailbox,
-            7 schedule Schedule,
-            8 collect Collect,
-            9 say Say,
-            10 http Http,
-            11 transfer Transfer,
-            12 follow Follow,
-            13 hold Hold,
-            14 queue QueueStep,
-            15 set Setting,
-            16 room ConferenceStep,
-            17 supervise Supervise,
-            18 fax Fax,
-            19 stream Stream,
+            1 menu Menu since 1,
+            2 dial Dial since 1,
+            3 voicemail Voicemail since 1,
+            4 play Play since 1,
+            5 hangup Hangup since 1,
+            6 mailbox Mailbox since 1,
+            7 schedule Schedule since 1,
+            8 collect Collect since 1,
+            9 say Say since 1,
+            10 http Http since 1,
+            11 transfer Transfer since 1,
+            12 follow Follow since 1,
+            13 hold Hold since 1,
+            14 queue QueueStep since 1,
+            15 set Setting since 1,
+            16 room ConferenceStep since 1,
+            17 supervise Supervise since 1,
+            18 fax Fax since 1,
+            19 stream Stream since 4,
         }
     };
 }
 
-/// The state machine version from which a cluster accepts the kind of step with this number.
-const fn introduced_in(number: u32) -> u16 {
-    if number <= 18 { 1 } else { 4 }
-}
-
 macro_rules! table {
-    ($($number:tt $name:ident $type:ident,)*) => {
+    ($($number:tt $name:ident $type:ident since $since:tt,)*) => {
         /// The settings of a step of any kind.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
         enum StepSettings {
-            $(#[n($number, since = introduced_in($number))] $type(#[n(1)] $type),)*
+            $(#[n($number, since = $since)] $type(#[n(1)] $type),)*
         }
 
         /// The replicated state of a running step.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
         pub enum StepState {
-            $(#[n($number, since = introduced_in($number))] $type(#[n(1)] <$type as Kind>::StepState),)*
+            $(#[n($number, since = $since)] $type(#[n(1)] <$type as Kind>::StepState),)*
         }
 
         /// One step of a call flow. It has exactly one key that names the kind of step and holds its settings, and
@@ -368,7 +363,7 @@ macro_rules! table {
             /// The state machine version from which a cluster accepts the kind with this name.
             pub fn kind_since(kind: &str) -> u16 {
                 match kind {
-                    $(stringify!($name) => introduced_in($number),)*
+                    $(stringify!($name) => $since,)*
                     _ => 1,
                 }
             }

@@ -27,7 +27,7 @@ pub struct InvariantViolation {
 type Checked = Result<(), InvariantViolation>;
 
 macro_rules! resources {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         impl State {
             /// 3: every resource belongs to an existing tenant or to the provider, and its references resolve.
             fn resources_have_an_owner(&self) -> Checked {

@@ -76,7 +76,7 @@ const FIRST_TABLES: [u64; 53] = [
 const RESOURCES: u64 = 100;
 
 macro_rules! resources {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         fn write_resources(of: &Resources, to: &mut RowWriter<'_>) -> std::io::Result<()> {
             $(of.$list.write_rows(RESOURCES + $number, to)?;)*
             Ok(())

@@ -14,7 +14,7 @@ use crate::ids::TenantId;
 use crate::tables::State;
 
 macro_rules! file {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         /// An apply file: the whole replicated configuration, or a part of it. Resources that a list omits stay, unless
         /// pruned.
         #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, ToSchema)]
@@ -71,7 +71,7 @@ fn append<T>(list: &mut Option<Vec<T>>, more: Option<Vec<T>>) {
 }
 
 macro_rules! tenant_spec {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         /// A tenant and its resources in an apply file. Resources that a list omits stay, unless pruned.
         #[derive(Debug, Clone, Default, PartialEq, Serialize, ToSchema)]
         #[schema(as = TenantFile)]

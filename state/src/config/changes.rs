@@ -28,7 +28,7 @@ const REFERRERS_SHOWN: usize = 5;
 const NAMES_REFERRER_SINCE: u16 = 2;
 
 macro_rules! by_kind {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         impl State {
             fn put_any(
                 &mut self,

@@ -35,7 +35,7 @@ pub struct StoredVersion {
 }
 
 macro_rules! by_kind {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         impl StoredVersion {
             fn is_current(&self, state: &State) -> bool {
                 *self == match self.kind {

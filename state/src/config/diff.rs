@@ -75,7 +75,7 @@ struct Planner<'a> {
 }
 
 macro_rules! each {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         impl Planner<'_> {
             fn tenant_resources(&mut self, of: &PlanOwner<'_>, tenant: &TenantSpec) -> Result<(), PlanError> {
                 $(
@@ -105,7 +105,7 @@ macro_rules! each {
 crate::for_each_tenant_resource!(each);
 
 macro_rules! each_of_provider {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         impl Planner<'_> {
             fn provider_resources(&mut self, file: &ApplyFile) -> Result<(), PlanError> {
                 let of = PlanOwner { id: Some(TenantId::PROVIDER), name: "", domain: "" };

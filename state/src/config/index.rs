@@ -45,7 +45,7 @@ impl State {
 }
 
 macro_rules! all_resources {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         impl Common {
             pub(crate) fn rebuild_references(&mut self) {
                 self.index = ConfigIndex::default();

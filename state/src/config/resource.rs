@@ -1,9 +1,9 @@
 //! The resource types of the configuration, and the [`Resource`] trait that defines their behaviour.
 //!
-//! To add a resource type, define the type and add a row to `for_each_tenant_resource` or
-//! `for_each_provider_resource`. The same type is stored, read from the apply file, and accepted, returned and
-//! described by the API. Its table, snapshot section, change handling, diff, reference checks, access rights and API
-//! routes are generated from the row.
+//! A resource type is a type and a row in `for_each_tenant_resource` or `for_each_provider_resource`. The same type is
+//! stored, read from the apply file, and accepted, returned and described by the API. Its table, snapshot section,
+//! change handling, diff and reference checks are generated from the row. Its API routes also need a row of `served!`
+//! in `api`, with their roles, and a scenario in `tests/openapi`. Its page in the console is written by hand.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -83,8 +83,8 @@ pub use crate::trunks::trunk::{
 pub use crate::webhook::Webhook;
 
 /// Calls a macro with one row for each resource type of a tenant. A row has the type's number, which is never reused;
-/// the name of its list in the apply file and in API paths; and the Rust type. A type comes before the types that refer
-/// to it.
+/// the name of its list in the apply file and in API paths; the Rust type; and the state machine version from which a
+/// cluster accepts it. A type comes before the types that refer to it.
 #[macro_export]
 macro_rules! for_each_tenant_resource {
     ($then:ident) => {
@@ -93,62 +93,66 @@ macro_rules! for_each_tenant_resource {
     ($then:ident; $($before:tt)*) => {
         $then! {
             $($before)*
-            58 locations Location,
-            3 extensions Extension,
-            23 queues Queue,
-            24 rooms Conference,
-            50 stream_tokens StreamToken,
-            7 flows Callflow,
-            4 numbers Number,
-            5 devices Device,
-            49 chat_groups ChatGroup,
-            39 addons Addon,
-            40 prices ResalePrice,
-            41 webhooks Webhook,
-            47 identity_providers IdentityProvider,
-            42 crms Crm,
-            44 contacts Contact,
-            52 microsoft_apps MicrosoftApp,
-            22 users User,
+            58 locations Location since 5,
+            3 extensions Extension since 1,
+            23 queues Queue since 1,
+            24 rooms Conference since 1,
+            50 stream_tokens StreamToken since 4,
+            7 flows Callflow since 1,
+            4 numbers Number since 1,
+            5 devices Device since 1,
+            49 chat_groups ChatGroup since 4,
+            39 addons Addon since 3,
+            40 prices ResalePrice since 3,
+            41 webhooks Webhook since 4,
+            47 identity_providers IdentityProvider since 4,
+            42 crms Crm since 4,
+            44 contacts Contact since 4,
+            52 microsoft_apps MicrosoftApp since 4,
+            22 users User since 1,
         }
     };
 }
 
-/// Like `for_each_tenant_resource`, for the provider's top-level resource types. Users appear in both lists.
+/// Like `for_each_tenant_resource`, for the provider's top-level resource types. Some appear in both lists.
 #[macro_export]
 macro_rules! for_each_provider_resource {
     ($then:ident) => {
-        $crate::for_each_provider_resource!([$then] 22 users User, 41 webhooks Webhook, 47 identity_providers IdentityProvider,);
+        $crate::for_each_provider_resource!([$then]
+            22 users User since 1,
+            41 webhooks Webhook since 4,
+            47 identity_providers IdentityProvider since 4,
+        );
     };
     ([$($then:tt)*] $($before:tt)*) => {
         $($then)*! {
             $($before)*
-            6 trunks Trunk,
-            11 mail_relays MailRelay,
-            12 inner_networks InnerNetwork,
-            15 rate_decks RateDeck,
-            17 plans Plan,
-            18 issuers Issuer,
-            20 cdr_feeds CdrFeed,
-            21 spend_caps SpendCap,
-            30 exchange_rates ExchangeRate,
-            31 number_suppliers NumberSupplier,
-            32 number_ranges NumberRange,
-            33 products Product,
-            34 handsets Handset,
-            35 redirect_services RedirectService,
-            36 payment_gateways PaymentGateway,
-            37 dunning_policies DunningPolicy,
-            38 signup_pages SignupPage,
-            46 sms_gateways SmsGateway,
-            45 speech_services SpeechService,
-            48 push_services PushService,
-            43 crm_templates CrmTemplate,
-            56 hep_collectors HepCollector,
-            53 retention Retention,
-            57 denied_phones DeniedPhone,
-            55 stir_shaken StirShaken,
-            54 object_stores ObjectStore,
+            6 trunks Trunk since 1,
+            11 mail_relays MailRelay since 1,
+            12 inner_networks InnerNetwork since 1,
+            15 rate_decks RateDeck since 1,
+            17 plans Plan since 1,
+            18 issuers Issuer since 1,
+            20 cdr_feeds CdrFeed since 1,
+            21 spend_caps SpendCap since 1,
+            30 exchange_rates ExchangeRate since 3,
+            31 number_suppliers NumberSupplier since 3,
+            32 number_ranges NumberRange since 3,
+            33 products Product since 3,
+            34 handsets Handset since 3,
+            35 redirect_services RedirectService since 3,
+            36 payment_gateways PaymentGateway since 3,
+            37 dunning_policies DunningPolicy since 3,
+            38 signup_pages SignupPage since 3,
+            46 sms_gateways SmsGateway since 4,
+            45 speech_services SpeechService since 4,
+            48 push_services PushService since 4,
+            43 crm_templates CrmTemplate since 4,
+            56 hep_collectors HepCollector since 4,
+            53 retention Retention since 4,
+            57 denied_phones DeniedPhone since 4,
+            55 stir_shaken StirShaken since 4,
+            54 object_stores ObjectStore since 4,
         }
     };
 }
@@ -158,23 +162,24 @@ macro_rules! for_each_provider_resource {
 macro_rules! for_each_resource {
     ($then:ident) => {
         $crate::for_each_provider_resource!([$crate::for_each_tenant_resource] $then;
-            1 tenants Tenant,
-            2 tokens Token,
-            8 objects Object,
-            9 messages VoicemailMessage,
-            25 recordings Recording,
-            10 mails Mail,
-            13 watches Subscription,
-            14 texts InstantMessage,
-            16 rate_tables RateTable,
-            19 invoices Invoice,
-            26 appointments ScheduledCall,
-            51 system_prompts SystemPrompt,
+            1 tenants Tenant since 1,
+            2 tokens Token since 1,
+            8 objects Object since 1,
+            9 messages VoicemailMessage since 1,
+            25 recordings Recording since 1,
+            10 mails Mail since 1,
+            13 watches Subscription since 1,
+            14 texts InstantMessage since 1,
+            16 rate_tables RateTable since 1,
+            19 invoices Invoice since 1,
+            26 appointments ScheduledCall since 1,
+            51 system_prompts SystemPrompt since 4,
         );
     };
 }
 
-/// The metadata, validation and hooks of a resource type.
+/// The metadata, validation and hooks of a resource type. Its number, list name and version are in its row of
+/// `for_each_resource`.
 pub trait Resource:
     Clone + Debug + Default + PartialEq + Record + Serialize + DeserializeOwned + ToSchema + Send + Sync + 'static
 {
@@ -445,28 +450,18 @@ pub trait ResourceTable: Resource + Into<AnyResource> {
     fn rows_mut(of: &mut Resources) -> &mut Rows<Self>;
 }
 
-/// The state machine version from which a cluster accepts the resource type with this number.
-const fn introduced_in(number: u32) -> u16 {
-    match number {
-        ..=26 => 1,
-        27..=40 => 3,
-        41..=57 => 4,
-        _ => 5,
-    }
-}
-
 macro_rules! list {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         /// A resource type.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
         pub enum Kind {
-            $(#[n($number, since = introduced_in($number))] $type,)*
+            $(#[n($number, since = $since)] $type,)*
         }
 
         /// A resource of any kind.
         #[derive(Debug, Clone, PartialEq, Eq, Record)]
         pub enum AnyResource {
-            $(#[n($number, since = introduced_in($number))] $type(#[n(1)] $type),)*
+            $(#[n($number, since = $since)] $type(#[n(1)] $type),)*
         }
 
         /// The tables of all resource types.

@@ -11,8 +11,9 @@ use std::path::PathBuf;
 
 use crate::{sample_log, sample_log_v3, sample_log_v4, sample_log_v5};
 
+use tandem_callflow::Step;
 use tandem_encoding::{ApplyVersion, DecodeError, Record, decode, encode};
-use tandem_state::config::ConfigChange;
+use tandem_state::config::{ConfigChange, Kind};
 use tandem_state::tables::{FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION};
 use tandem_state::{Batch, Command, EventKind, State};
 
@@ -121,6 +122,16 @@ fn variants<T: Record>() -> BTreeSet<u8> {
     let is_known =
         |number: &u8| !matches!(decode::<T>(&[number << 1], NEWEST), Err(DecodeError::UnknownVariant { .. }));
     (1..64).filter(is_known).collect()
+}
+
+/// A row that is copied with its version would send a node of that version an entry that it cannot decode.
+#[test]
+fn a_closed_version_gains_no_resource_type_and_no_step() {
+    let types =
+        |version| (1..64u8).filter(|n| decode::<Kind>(&[n << 1], ApplyVersion(version)).is_ok()).count();
+    let steps = |version| Step::KINDS.iter().filter(|kind| Step::kind_since(kind) <= version).count();
+    assert_eq!([1, 2, 3, 4].map(types), [26, 26, 37, 54]);
+    assert_eq!([1, 2, 3, 4].map(steps), [18, 18, 18, 19]);
 }
 
 /// The variant number in a value's encoding.

@@ -146,7 +146,7 @@ fn schema_of<T: Resource>() -> ResourceSchema {
 
 /// Describes the operations of each type, and defines `add_to` and `schemas`.
 macro_rules! routes_of {
-    ($scope:expr, $root:literal, $owner:literal, $params:tt; $($list:ident $type:ident,)*) => {
+    ($scope:expr, $root:literal, $owner:literal, $params:tt; $($list:ident $type:ident since $since:tt,)*) => {
         $(describe!($root, $owner, $params; $list $type);)*
 
         pub(super) fn add_to(table: &mut RouteTable) {
@@ -210,7 +210,7 @@ mod of_tenants {
     use super::*;
 
     macro_rules! rows {
-        ($($number:tt $list:ident $type:ident,)*) => {
+        ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
             routes_of!(Owner::Tenant, "/v1/tenants/{tenant}/", " of a tenant", [("tenant" = String, Path),];
                 $($list $type,)*);
         };
@@ -223,7 +223,7 @@ mod of_provider {
     use super::*;
 
     macro_rules! rows {
-        ($($number:tt $list:ident $type:ident,)*) => {
+        ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
             routes_of!(Owner::Provider, "/v1/", " of the provider", []; $($list $type,)*);
         };
     }
