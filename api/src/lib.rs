@@ -71,4 +71,5 @@ pub use switch::{
     BindingStatus, BindingsFuture, ControlError, ControlFuture, HangupError, HangupFuture, NoSwitch,
     PhoneSocket, Switch, TraceFuture, TraceSelection, TracedMessage,
 };
+pub use tandem_callflow::ReasonCode;
 pub use tls::Certificate;

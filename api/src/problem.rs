@@ -6,6 +6,7 @@ use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::{Deserialize, Serialize};
+use tandem_callflow::{Reason, ReasonCode};
 use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{ProposeError, ReadError, StoreFileError};
 use tandem_import::ImportError;
@@ -15,7 +16,7 @@ use utoipa::ToSchema;
 
 use self::code::Class;
 pub use self::code::ErrorCode;
-use crate::refusal_text::{missing_prompt, reword};
+use crate::refusal_text::{REFUSED_EARLIER, missing_prompt, render};
 use crate::switch::HangupError;
 
 /// An error response (RFC 9457), sent as `application/problem+json`.
@@ -30,6 +31,11 @@ pub struct Problem {
     #[serde(default)]
     #[schema(value_type = String, required = true)]
     pub code: ErrorCode,
+    /// Reason. For some errors with the code `invalid_value`, a stable identifier of what is wrong with the value.
+    /// Later releases add reasons, also to errors that have none. Example: `"bad_email"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub reason: Option<ReasonCode>,
     /// Title. A short summary, which is the same for all errors of this type. Example: `"Invalid value"`.
     #[schema(value_type = String)]
     pub title: Box<str>,
@@ -58,6 +64,7 @@ impl Problem {
             kind: format!("urn:tandem:problem:{name}"),
             title: title.into(),
             code,
+            reason: None,
             status,
             detail: detail.into(),
             field: None,
@@ -146,8 +153,8 @@ impl Problem {
     }
 
     /// 422 with a reason from the replicated state's validation.
-    pub(crate) fn refused_value(field: impl Into<String>, stored_reason: &str) -> Problem {
-        Problem::invalid(field, reword(stored_reason))
+    pub(crate) fn refused_value(field: impl Into<String>, why: &Reason) -> Problem {
+        Problem { reason: why.code(), ..Problem::invalid(field, render(why)) }
     }
 
     /// 422: the idempotency key was used for a different request.
@@ -211,13 +218,15 @@ impl From<ImportError> for Problem {
 
 impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Problem {
-        let text = refusal.to_string();
+        let has_lost_text = refusal.has_lost_text();
+        let text = if has_lost_text { REFUSED_EARLIER.to_owned() } else { refusal.to_string() };
         let code = match refusal {
             Refusal::NoTenant(_)
             | Refusal::NoExtension(_)
             | Refusal::NoSuch(_)
             | Refusal::NoBinding
             | Refusal::NoCall => return Problem::not_found(missing_prompt(&text).unwrap_or(text)),
+            Refusal::Invalid { field, .. } if has_lost_text => return Problem::invalid(field, text),
             Refusal::Invalid { field, why } => return Problem::refused_value(field, &why),
             Refusal::NotInForce { needs, current } => {
                 let detail = format!(
@@ -335,6 +344,27 @@ mod tests {
         let expected = serde_json::json!({"type": "urn:tandem:problem:conflict", "code": "active_calls", "status": 409,
             "title": "Conflict with the current state", "detail": "tenant acme has active calls"});
         assert_eq!(problem, expected);
+    }
+
+    #[test]
+    fn an_invalid_value_has_the_code_and_the_text_of_its_reason() {
+        let error = tandem_state::config::check_email("email", "ann").unwrap_err();
+        let problem = serde_json::to_value(Problem::from(error)).unwrap();
+        assert_eq!(problem["code"], "invalid_value");
+        assert_eq!(problem["reason"], "bad_email");
+        assert_eq!(problem["detail"], "\"ann\" is not an e-mail address");
+    }
+
+    #[test]
+    fn a_refusal_without_its_text_keeps_its_code_and_field_and_says_what_to_do() {
+        for refusal in [
+            Refusal::Invalid { field: "name".into(), why: "is empty".into() },
+            Refusal::Conflict("out of stock".into()),
+            Refusal::PaymentRequired("1.50 GBP is missing".into()),
+        ] {
+            let again = Problem::from(refusal.without_text());
+            assert_eq!(again, Problem { detail: REFUSED_EARLIER.to_owned(), ..Problem::from(refusal) });
+        }
     }
 
     #[test]

@@ -1,7 +1,17 @@
-//! Rewords the texts of refused configuration for users.
+//! The texts of refusals for users.
 //!
-//! A refusal is kept in the replicated state for retries, so its text is part of the state hash. Changing that text in
-//! `state` or `callflow` would make replicas of different releases diverge, and the API replaces it instead.
+//! A check has its own text. The table here is only for a refusal that state machine versions 1 to 4 have stored in a
+//! snapshot, which has nothing but its former text. It gets no new rows.
+
+use tandem_callflow::Reason;
+
+/// For a retry whose refusal the state has kept without a text.
+pub(crate) const REFUSED_EARLIER: &str = "an earlier attempt of this request was refused, and its cause may be gone; \
+    send it again with a new Idempotency-Key";
+
+pub(crate) fn render(why: &Reason) -> String {
+    why.text().map_or_else(|| reword(why), str::to_owned)
+}
 
 /// A fragment of a stored text, and what users see in its place.
 const REWORDED: &[(&str, &str)] = &[
@@ -120,7 +130,7 @@ const REWORDED: &[(&str, &str)] = &[
 ];
 
 /// Replaces the known fragments in one pass. The longest fragment at a position wins.
-pub(crate) fn reword(stored: &str) -> String {
+fn reword(stored: &str) -> String {
     let (mut text, mut rest) = (String::new(), stored);
     loop {
         let matches = REWORDED.iter().filter_map(|(old, new)| Some((rest.strip_prefix(old)?, new)));
@@ -159,6 +169,15 @@ mod tests {
     fn fragments_are_replaced_and_values_are_kept() {
         assert_eq!(reword("\"é\" is none of the steps"), "\"é\" is not a step of this flow");
         assert_eq!(reword("no tenant acme"), "no tenant acme");
+    }
+
+    #[test]
+    fn only_a_stored_text_is_reworded() {
+        let fresh = Reason::from("\"is no tenant\" is taken");
+        assert_eq!(render(&fresh), "\"is no tenant\" is taken");
+        let stored = tandem_encoding::encode(&"is no tenant".to_owned());
+        let stored: Reason = tandem_encoding::decode(&stored, tandem_encoding::ApplyVersion(4)).unwrap();
+        assert_eq!(render(&stored), "is not a tenant");
     }
 
     #[test]

@@ -6,6 +6,7 @@ use crate::duration::Span;
 use crate::prompt::Prompt;
 use crate::step::Action;
 use crate::variables::MaskedDigits;
+use crate::{Reason, reason};
 
 /// The longest entry of a secret. Further digits are dropped.
 pub(crate) const SECRET_DIGITS_MAX: usize = 40;
@@ -21,15 +22,19 @@ pub struct DtmfInput {
 }
 
 /// Validates the settings that `menu` and `collect` share.
-pub(crate) fn check(prompt: &Prompt, tries: u32, timeout: Span) -> Result<(), String> {
+pub(crate) fn check(prompt: &Prompt, tries: u32, timeout: Span) -> Result<(), Reason> {
     if prompt.name().is_empty() {
-        return Err("has no prompt".to_owned());
+        return Err("has no prompt".into());
     }
     if !(1..=10).contains(&tries) {
-        return Err("tries are 1 to 10".to_owned());
+        return Err(reason!(OutOfRange, "`tries` must be 1 to 10", was = "tries are 1 to 10"));
     }
     let is_valid = (Span::seconds(1)..=Span::seconds(60)).contains(&timeout);
-    if is_valid { Ok(()) } else { Err("the timeout is 1s to 60s".to_owned()) }
+    if is_valid {
+        Ok(())
+    } else {
+        Err(reason!(OutOfRange, "`timeout` must be 1s to 60s", was = "the timeout is 1s to 60s"))
+    }
 }
 
 impl DtmfInput {

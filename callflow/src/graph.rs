@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::step::{Action, Event, Step, StepState, WebhookRequest};
 use crate::variables::Variables;
+use crate::{Reason, reason};
 
 /// The most steps in one call flow.
 pub const STEPS_MAX: usize = 200;
@@ -13,41 +14,67 @@ pub type Then = BTreeMap<String, String>;
 
 /// Validates a call flow: its steps, transitions and variables, and that no loop can spin. The error has the invalid
 /// field and the reason.
-pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'static str, String)> {
-    let wrong = |why: String| Err(("steps", why));
+pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'static str, Reason)> {
+    let wrong = |why: Reason| Err(("steps", why));
     if steps.len() > STEPS_MAX {
-        return wrong(format!("are more than {STEPS_MAX}"));
+        return wrong(format!("are more than {STEPS_MAX}").into());
     }
     if !steps.contains_key(start) {
-        return Err(("start", format!("{start:?} is none of the steps")));
+        return Err((
+            "start",
+            reason!(
+                UnknownStep,
+                "{start:?} is not a step of this flow",
+                was = "{start:?} is none of the steps"
+            ),
+        ));
     }
     for (name, step) in steps {
         if !is_name(name) {
-            return wrong(format!("{name:?}: a name has 1 to 63 of a-z, A-Z, 0-9, '-' and '_'"));
+            return wrong(reason!(
+                BadName,
+                "{name:?}: a step name must be 1 to 63 of a-z, A-Z, 0-9, '-' and '_'",
+                was = "{name:?}: a name has 1 to 63 of a-z, A-Z, 0-9, '-' and '_'"
+            ));
         }
         if let Err(why) = step.check() {
-            return wrong(format!("{name}: {why}"));
+            return wrong(why.prefixed(&format!("{name}: ")));
         }
         for (outcome, next) in &step.then {
             if !step.ends_with(outcome) {
-                return wrong(format!(
-                    "{name}: never ends with {outcome:?}; it ends with {}",
+                return wrong(reason!(
+                    UnknownOutcome,
+                    "{name}: has no outcome {outcome:?}; its outcomes are {}",
+                    was = "{name}: never ends with {outcome:?}; it ends with {}",
                     step.outcomes()
                 ));
             }
             if !steps.contains_key(next) {
-                return wrong(format!("{name}: {outcome} leads to {next:?}, which is none of the steps"));
+                return wrong(reason!(
+                    UnknownStep,
+                    "{name}: {outcome} leads to {next:?}, which is not a step of this flow",
+                    was = "{name}: {outcome} leads to {next:?}, which is none of the steps"
+                ));
             }
         }
     }
     let defined: BTreeSet<&str> = steps.values().flat_map(Step::sets_variables).collect();
     for (name, step) in steps {
         if let Some(missing) = step.reads_variables().into_iter().find(|needed| !defined.contains(needed)) {
-            return wrong(format!("{name}: no step gives the value {missing:?}"));
+            return wrong(reason!(
+                UnknownVariable,
+                "{name}: no step sets the variable {missing:?}",
+                was = "{name}: no step gives the value {missing:?}"
+            ));
         }
     }
     match find_busy_loop(steps) {
-        Some(names) => wrong(format!("go round in a circle that takes no time: {}", names.join(" -> "))),
+        Some(names) => wrong(reason!(
+            Loop,
+            "form a loop that takes no time: {}",
+            was = "go round in a circle that takes no time: {}",
+            names.join(" -> ")
+        )),
         None => Ok(()),
     }
 }
@@ -196,7 +223,7 @@ mod tests {
     }
 
     fn validation_error(start: &str, text: &str) -> String {
-        check(start, &steps(text)).unwrap_err().1
+        check(start, &steps(text)).unwrap_err().1.to_string()
     }
 
     const MENU: &str =

@@ -27,6 +27,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::{PartialSchema, ToSchema};
 
+use crate::Reason;
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -64,7 +65,7 @@ pub trait Kind: Clone + Debug + Eq + Record {
     const OUTCOMES: &'static str;
 
     /// Validates the settings.
-    fn check(&self, _then: &Then) -> Result<(), String> {
+    fn check(&self, _then: &Then) -> Result<(), Reason> {
         Ok(())
     }
 
@@ -376,7 +377,7 @@ macro_rules! table {
             }
 
             /// Validates the settings.
-            pub(crate) fn check(&self) -> Result<(), String> {
+            pub(crate) fn check(&self) -> Result<(), Reason> {
                 match &self.settings {
                     $(StepSettings::$type(step) => step.check(&self.then),)*
                 }

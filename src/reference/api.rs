@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
-use tandem_api::ErrorCode;
+use tandem_api::{ErrorCode, ReasonCode};
 
 use super::Page;
 use super::schema::{Schemas, in_api_types, kind, list, on_this_page, text};
@@ -94,11 +94,18 @@ pub(super) fn operations() -> Page {
     page.table(["Parameter", "Type", "Meaning"], common.map(parameter_row));
     page.heading(2, "Error codes");
     page.table(["Code", "Status", "Meaning"], ErrorCode::ALL.iter().map(code_row));
+    page.text("An `invalid_value` can also have a `reason`:");
+    page.table(["Reason", "Meaning"], ReasonCode::ALL.iter().map(reason_row));
     for (heading, operations) in &by_heading {
         page.heading(2, heading);
         operations.iter().for_each(|(route, operation)| describe(&mut page, route, operation));
     }
     page
+}
+
+fn reason_row((code, meaning): &(ReasonCode, &str)) -> [String; 2] {
+    let name = serde_json::to_value(code).expect("a string");
+    [format!("`{}`", name.as_str().unwrap_or_default()), (*meaning).to_owned()]
 }
 
 fn code_row((code, status, meaning): &(ErrorCode, u16, &str)) -> [String; 3] {

@@ -17,7 +17,7 @@ use crate::command::{Batch, Command, Origin, Principal, Proposal};
 use crate::config::Common;
 use crate::event::EventKind;
 use crate::ids::*;
-use crate::outcome::{Applied, Outcome, Refusal};
+use crate::outcome::{Applied, Outcome, Refusal, stored};
 use crate::tables::{NEWEST_APPLY_VERSION, State};
 
 /// The context in which one proposal is applied.
@@ -190,7 +190,7 @@ fn apply_proposal(state: &mut State, proposal: &Proposal, applied: &mut Applied)
     }
     let is_lease_command = proposal.command.is_lease_command();
     if !is_lease_command && let Some(kept) = state.nodes.deduplicate(&proposal.origin)? {
-        return kept;
+        return stored::explain(state, proposal, kept);
     }
     let Proposal { origin, principal, .. } = proposal;
     let (position, now) = (state.position, state.time);
@@ -204,9 +204,9 @@ fn apply_proposal(state: &mut State, proposal: &Proposal, applied: &mut Applied)
     let effects = step.effects;
     state.publish(&proposal.principal, effects, applied);
     if !is_lease_command {
-        state.nodes.cache_outcome(&proposal.origin, &outcome);
+        state.nodes.cache_outcome(&proposal.origin, stored::form(&state.common, &outcome));
     }
-    outcome
+    stored::explain(state, proposal, outcome)
 }
 
 /// Restricts a command to the active state machine version: fields of later versions get their defaults.

@@ -79,7 +79,7 @@ impl Subject for Billing {
 
     fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
         match kind {
-            Kind::Tenant => self.unsettled_reason(state, &state.commerce, owner),
+            Kind::Tenant => self.unsettled_reason(state, &state.commerce, owner).map(|why| why.to_string()),
             Kind::Plan => state.find::<Plan>(owner, key)?.removal_blocker(state),
             _ => None,
         }

@@ -1,6 +1,8 @@
 //! Size limits for everything in the replicated state, and helpers that check them. `apply` refuses anything larger, so
 //! that no client, phone or faulty node can make a replica grow without bound.
 
+use tandem_callflow::Reason;
+
 use crate::calls::Party;
 use crate::outcome::Refusal;
 
@@ -158,7 +160,7 @@ pub const NEW_COUNTRIES: u32 = 10;
 pub const BARRED_PER_MINUTE: u32 = 10;
 
 /// Builds the refusal for an invalid field.
-pub(crate) fn invalid(field: impl Into<String>, why: impl Into<String>) -> Refusal {
+pub(crate) fn invalid(field: impl Into<String>, why: impl Into<Reason>) -> Refusal {
     Refusal::Invalid { field: field.into(), why: why.into() }
 }
 

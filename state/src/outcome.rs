@@ -1,5 +1,8 @@
 //! The results of `apply`: replies and refusals.
 
+pub(crate) mod stored;
+
+use tandem_callflow::Reason;
 use tandem_encoding::Record;
 
 use crate::archive::Archived;
@@ -76,6 +79,9 @@ impl StoredResponse {
 }
 
 /// The reason why a command was not applied. It is a value, not an error.
+///
+/// The variant's number is its code, and its fields are the parameters. Their strings are names, which are stored and
+/// so never change. Only `Invalid`, `Conflict` and `PaymentRequired` have a text; see [`Refusal::without_text`].
 #[derive(Debug, Clone, PartialEq, Eq, Record, thiserror::Error)]
 pub enum Refusal {
     /// The request is older than the deduplication window, so its first try may or may not have been applied.
@@ -175,7 +181,7 @@ pub enum Refusal {
         #[n(1)]
         field: String,
         #[n(2)]
-        why: String,
+        why: Reason,
     },
     #[error("the idempotency key was already used with a different request")]
     #[n(18)]

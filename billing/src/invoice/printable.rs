@@ -34,7 +34,7 @@ pub fn check_printable(field: &'static str, text: &str) -> Result<(), Validation
     let why = format!(
         "has {c:?} in {text:?}, which invoices cannot print; write it in Latin, Greek or Cyrillic letters"
     );
-    Err(ValidationError { field, why })
+    Err(ValidationError { field, why: why.into() })
 }
 
 /// The texts of a resource that appear on invoices, each with its field.

@@ -67,7 +67,7 @@ pub fn check_logo(url: &str) -> Result<(), ValidationError> {
     let why =
         format!("must be an intact PNG or JPEG image of at most {LOGO_PIXELS_MAX} pixels, as a data URL");
     let printed = load_logo(url).and_then(|image| render(&[Page::default()], Some(&image)));
-    printed.map(drop).ok_or(ValidationError { field: "logo", why })
+    printed.map(drop).ok_or(ValidationError { field: "logo", why: why.into() })
 }
 
 /// Returns the pages, and whether a character was replaced.

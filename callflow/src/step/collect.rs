@@ -10,6 +10,7 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::variables::is_name;
+use crate::{Reason, reason};
 
 /// Plays a prompt and stores the caller's DTMF digits in a variable, for later `say` and `http` steps. The input ends
 /// with `#`, after `most` digits, or after a pause of `timeout`. `*` discards the digits and replays the prompt. The
@@ -65,16 +66,24 @@ impl Kind for Collect {
 
     const OUTCOMES: &'static str = "done, timeout, invalid";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
+    fn check(&self, _: &Then) -> Result<(), Reason> {
         dtmf_input::check(&self.prompt, self.tries, self.timeout)?;
         if !is_name(&self.name) {
-            return Err("`as` is 1 to 32 of a-z, 0-9 and '_'".to_owned());
+            return Err(reason!(
+                BadName,
+                "`as` must be 1 to 32 of a-z, 0-9 and '_'",
+                was = "`as` is 1 to 32 of a-z, 0-9 and '_'"
+            ));
         }
         let is_valid = 1 <= self.least && self.least <= self.most && self.most <= DIGITS_MAX;
         if is_valid {
             Ok(())
         } else {
-            Err(format!("`least` and `most` are 1 to {DIGITS_MAX}, in this order"))
+            Err(reason!(
+                OutOfRange,
+                "`least` and `most` must be 1 to {DIGITS_MAX}, in this order",
+                was = "`least` and `most` are 1 to {DIGITS_MAX}, in this order"
+            ))
         }
     }
 

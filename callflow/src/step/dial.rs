@@ -7,6 +7,7 @@ use utoipa::ToSchema;
 use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
+use crate::{Reason, reason};
 
 /// Rings up to ten extensions: all together (ring group), one after another (hunt group), or staggered. The first
 /// extension to answer gets the call, and the call flow ends.
@@ -84,12 +85,20 @@ pub struct StepState {
 const TARGETS_MAX: usize = 10;
 
 /// Validates the settings that `dial` and `follow` share.
-pub(super) fn check(targets: usize, ring: Option<Span>) -> Result<(), String> {
+pub(super) fn check(targets: usize, ring: Option<Span>) -> Result<(), Reason> {
     if !(1..=TARGETS_MAX).contains(&targets) {
-        return Err(format!("`to` names 1 to {TARGETS_MAX} numbers"));
+        return Err(reason!(
+            BadList,
+            "`to` must list 1 to {TARGETS_MAX} numbers",
+            was = "`to` names 1 to {TARGETS_MAX} numbers"
+        ));
     }
     let is_invalid = |ring: Span| !(Span::seconds(1)..=Span::seconds(600)).contains(&ring);
-    if ring.is_some_and(is_invalid) { Err("`ring` is 1s to 10m".to_owned()) } else { Ok(()) }
+    if ring.is_some_and(is_invalid) {
+        Err(reason!(OutOfRange, "`ring` must be 1s to 10m", was = "`ring` is 1s to 10m"))
+    } else {
+        Ok(())
+    }
 }
 
 /// Every other dial failure falls back to `no_answer`.
@@ -102,13 +111,21 @@ impl Kind for Dial {
 
     const OUTCOMES: &'static str = "busy, declined, no_answer, unreachable";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
+    fn check(&self, _: &Then) -> Result<(), Reason> {
         check(self.to.len(), self.ring)?;
         if self.in_turn && self.delay.is_some() {
-            return Err("either `in_turn`, or a `delay`".to_owned());
+            return Err(reason!(
+                NotApplicable,
+                "`in_turn` and `delay` cannot be combined",
+                was = "either `in_turn`, or a `delay`"
+            ));
         }
         let is_invalid = |delay: Span| !(Span::seconds(1)..=Span::seconds(120)).contains(&delay);
-        if self.delay.is_some_and(is_invalid) { Err("`delay` is 1s to 2m".to_owned()) } else { Ok(()) }
+        if self.delay.is_some_and(is_invalid) {
+            Err(reason!(OutOfRange, "`delay` must be 1s to 2m", was = "`delay` is 1s to 2m"))
+        } else {
+            Ok(())
+        }
     }
 
     fn fallback_outcome(outcome: &str) -> Option<&'static str> {

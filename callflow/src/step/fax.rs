@@ -7,6 +7,7 @@ use utoipa::ToSchema;
 use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
+use crate::{Reason, reason};
 
 /// Receives a fax by T.38 or G.711 and stores it in an extension's mailbox. If the extension has an e-mail address,
 /// Tandem also sends the fax there as a PDF.
@@ -51,8 +52,16 @@ impl Kind for Fax {
 
     const OUTCOMES: &'static str = "done, failed";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
-        if self.of.is_empty() { Err("`of` names the extension whose fax it is".to_owned()) } else { Ok(()) }
+    fn check(&self, _: &Then) -> Result<(), Reason> {
+        if self.of.is_empty() {
+            Err(reason!(
+                Required,
+                "`of` must name the extension that receives the fax",
+                was = "`of` names the extension whose fax it is"
+            ))
+        } else {
+            Ok(())
+        }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

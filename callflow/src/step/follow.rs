@@ -9,6 +9,7 @@ use super::{Action, Dial, Event, Kind};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
+use crate::{Reason, reason};
 
 /// Follow-me with call screening. Records the caller's name, and then rings all numbers together, such as mobiles. A
 /// callee who answers hears the name and presses 1 to accept the call, so a mobile's own voicemail cannot take it. The
@@ -58,10 +59,14 @@ impl Kind for Follow {
 
     const OUTCOMES: &'static str = Dial::OUTCOMES;
 
-    fn check(&self, _: &Then) -> Result<(), String> {
+    fn check(&self, _: &Then) -> Result<(), Reason> {
         super::dial::check(self.to.len(), self.ring)?;
         match self.to.iter().find(|number| !is_number(number)) {
-            Some(invalid) => Err(format!("{invalid:?} is no number to dial")),
+            Some(invalid) => Err(reason!(
+                BadNumber,
+                "{invalid:?} is not a dialable number",
+                was = "{invalid:?} is no number to dial"
+            )),
             None => Ok(()),
         }
     }

@@ -8,6 +8,7 @@ use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
+use crate::{Reason, reason};
 
 /// Plays music on hold for a fixed time.
 ///
@@ -41,12 +42,16 @@ impl Kind for Hold {
 
     const OUTCOMES: &'static str = "done";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
+    fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.music.name().is_empty() {
-            return Err("no music is named".to_owned());
+            return Err("no music is named".into());
         }
         let is_valid = (Span::seconds(1)..=Span::seconds(3_600)).contains(&self.length);
-        if is_valid { Ok(()) } else { Err("`for` is 1s to 1h".to_owned()) }
+        if is_valid {
+            Ok(())
+        } else {
+            Err(reason!(OutOfRange, "`for` must be 1s to 1h", was = "`for` is 1s to 1h"))
+        }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

@@ -8,6 +8,7 @@ use super::{Action, Event, Kind};
 use crate::duration::Span;
 use crate::graph::{Then, is_name as is_outcome};
 use crate::variables::{Variables, is_name};
+use crate::{Reason, reason};
 
 /// Calls a webhook, which chooses the outcome and can set variables. Tandem sends a POST with the JSON fields `call`,
 /// `from`, `to` and `values`. The server replies with JSON such as `{"outcome": "passed", "values": {"mark": "87"}}`,
@@ -70,26 +71,42 @@ impl Kind for Http {
 
     const OUTCOMES: &'static str = "done, failed, whatever the server says";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
+    fn check(&self, _: &Then) -> Result<(), Reason> {
         let after_scheme = self.url.strip_prefix("https://").or_else(|| self.url.strip_prefix("http://"));
         let host = after_scheme
             .and_then(|after_scheme| after_scheme.split(['/', '?', '#']).next())
             .unwrap_or_default();
         if host.is_empty() || self.url.len() > URL_MAX || !self.url.bytes().all(|b| b.is_ascii_graphic()) {
-            return Err("`url` is nothing like https://exams.example/result".to_owned());
+            return Err(reason!(
+                BadUrl,
+                "`url` must be an HTTP URL of at most 500 characters, such as https://exams.example/result",
+                was = "`url` is nothing like https://exams.example/result"
+            ));
         }
         if host.contains('@') {
-            return Err("`url` has a password in it, which would be shown".to_owned());
+            return Err(reason!(
+                BadUrl,
+                "`url` must not contain a password, because the API shows it",
+                was = "`url` has a password in it, which would be shown"
+            ));
         }
         let names = || self.sends.iter().chain(&self.returns);
         if let Some(invalid) = names().find(|name| !is_name(name)) {
-            return Err(format!("{invalid:?}: a value's name is 1 to 32 of a-z, 0-9 and '_'"));
+            return Err(reason!(
+                BadName,
+                "{invalid:?}: a variable name must be 1 to 32 of a-z, 0-9 and '_'",
+                was = "{invalid:?}: a value's name is 1 to 32 of a-z, 0-9 and '_'"
+            ));
         }
         if names().count() > VARIABLES_MAX {
-            return Err(format!("`sends` and `returns` name more than {VARIABLES_MAX} values"));
+            return Err(format!("`sends` and `returns` name more than {VARIABLES_MAX} values").into());
         }
         let is_valid = (Span::seconds(1)..=Span::seconds(30)).contains(&self.timeout);
-        if is_valid { Ok(()) } else { Err("the timeout is 1s to 30s".to_owned()) }
+        if is_valid {
+            Ok(())
+        } else {
+            Err(reason!(OutOfRange, "`timeout` must be 1s to 30s", was = "the timeout is 1s to 30s"))
+        }
     }
 
     fn ends_with(&self, outcome: &str) -> bool {

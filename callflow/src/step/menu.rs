@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
+use crate::Reason;
 use crate::dtmf_input::{self, DtmfInput, SECRET_DIGITS_MAX};
 use crate::duration::Span;
 use crate::graph::Then;
@@ -63,17 +64,17 @@ impl Kind for Menu {
 
     const OUTCOMES: &'static str = "the digits of a choice, timeout, invalid";
 
-    fn check(&self, then: &Then) -> Result<(), String> {
+    fn check(&self, then: &Then) -> Result<(), Reason> {
         dtmf_input::check(&self.prompt, self.tries, self.timeout)?;
         let is_pin = |choice: &str| choice.len() <= SECRET_DIGITS_MAX && !choice.contains(['*', '#']);
         if self.secret && !choices(then).all(is_pin) {
-            return Err(format!("a secret choice has up to {SECRET_DIGITS_MAX} digits, and no * or #"));
+            return Err(format!("a secret choice has up to {SECRET_DIGITS_MAX} digits, and no * or #").into());
         }
         let longest = choices(then).map(str::len).max();
         match (self.digits, longest) {
-            (_, None) => Err("the menu has no choice: name one in `then`, such as \"1\"".to_owned()),
+            (_, None) => Err("the menu has no choice: name one in `then`, such as \"1\"".into()),
             (Some(digits), Some(longest)) if usize::try_from(digits).is_ok_and(|digits| digits < longest) => {
-                Err(format!("a choice has {longest} digits, and `digits` allows {digits}"))
+                Err(format!("a choice has {longest} digits, and `digits` allows {digits}").into())
             }
             _ => Ok(()),
         }

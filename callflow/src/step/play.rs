@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
+use crate::Reason;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
@@ -29,8 +30,8 @@ impl Kind for Play {
 
     const OUTCOMES: &'static str = "done";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
-        if self.prompt.name().is_empty() { Err("no prompt is named".to_owned()) } else { Ok(()) }
+    fn check(&self, _: &Then) -> Result<(), Reason> {
+        if self.prompt.name().is_empty() { Err("no prompt is named".into()) } else { Ok(()) }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use utoipa::{PartialSchema, ToSchema};
 
 use super::{Action, Event, Kind, ResourceRef};
+use crate::Reason;
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
@@ -183,8 +184,8 @@ impl Kind for QueueStep {
 
     const OUTCOMES: &'static str = "timeout, full, called_back, or a key";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
-        if self.queue.is_empty() { Err("no queue is named".to_owned()) } else { Ok(()) }
+    fn check(&self, _: &Then) -> Result<(), Reason> {
+        if self.queue.is_empty() { Err("no queue is named".into()) } else { Ok(()) }
     }
 
     fn ends_with(&self, outcome: &str) -> bool {

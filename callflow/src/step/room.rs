@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
+use crate::Reason;
 use crate::dtmf_input::DtmfInput;
 use crate::duration::Span;
 use crate::graph::Then;
@@ -124,8 +125,8 @@ impl Kind for ConferenceStep {
 
     const OUTCOMES: &'static str = "full, locked, refused, over";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
-        if self.0.is_empty() { Err("no room is named".to_owned()) } else { Ok(()) }
+    fn check(&self, _: &Then) -> Result<(), Reason> {
+        if self.0.is_empty() { Err("no room is named".into()) } else { Ok(()) }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

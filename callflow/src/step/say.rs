@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
+use crate::Reason;
 use crate::graph::Then;
 use crate::speech::{Sentence, Text};
 
@@ -48,8 +49,8 @@ impl Kind for Say {
         outcome == "failed"
     }
 
-    fn check(&self, _: &Then) -> Result<(), String> {
-        if self.text.is_empty() && self.speak.is_empty() { Err("`text` is empty".to_owned()) } else { Ok(()) }
+    fn check(&self, _: &Then) -> Result<(), Reason> {
+        if self.text.is_empty() && self.speak.is_empty() { Err("`text` is empty".into()) } else { Ok(()) }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

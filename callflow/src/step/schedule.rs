@@ -12,6 +12,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind};
+use crate::Reason;
 use crate::graph::Then;
 
 /// Opening hours and holidays in the tenant's time zone. As a call-flow step, it routes the call by the current time.
@@ -80,12 +81,12 @@ impl Kind for Schedule {
 
     const OUTCOMES: &'static str = "open, closed, holiday";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
+    fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.open.is_empty() {
-            return Err("`open` has no hours, such as \"Mon-Fri 09:00-17:30\"".to_owned());
+            return Err("`open` has no hours, such as \"Mon-Fri 09:00-17:30\"".into());
         }
         let longest = self.open.len().max(self.holidays.len());
-        if longest > ENTRIES_MAX { Err(format!("has more than {ENTRIES_MAX} lines")) } else { Ok(()) }
+        if longest > ENTRIES_MAX { Err(format!("has more than {ENTRIES_MAX} lines").into()) } else { Ok(()) }
     }
 
     fn fallback_outcome(outcome: &str) -> Option<&'static str> {

@@ -8,6 +8,7 @@ mod settings;
 use tandem_encoding::Record;
 
 use super::{Action, Event, Kind, ResourceRef, Step, StepSettings};
+use crate::Reason;
 use crate::duration::Span;
 use crate::graph::Then;
 
@@ -49,11 +50,11 @@ impl Kind for Stream {
 
     const OUTCOMES: &'static str = "done, failed, hangup, no_answer";
 
-    fn check(&self, then: &Then) -> Result<(), String> {
+    fn check(&self, then: &Then) -> Result<(), Reason> {
         if self.listen_only && ["hangup", "no_answer"].iter().any(|outcome| then.contains_key(*outcome)) {
-            return Err("a step with `listen_only` ends only with done or failed".to_owned());
+            return Err("a step with `listen_only` ends only with done or failed".into());
         }
-        self.validate().map_err(|(field, why)| format!("`{field}` {why}"))
+        self.validate().map_err(|(field, why)| format!("`{field}` {why}").into())
     }
 
     fn fallback_outcome(outcome: &str) -> Option<&'static str> {

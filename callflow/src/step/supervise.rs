@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind};
+use crate::Reason;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 
@@ -61,8 +62,8 @@ impl Kind for Supervise {
 
     const OUTCOMES: &'static str = "done";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
-        if self.0.is_empty() { Err("no extension is named".to_owned()) } else { Ok(()) }
+    fn check(&self, _: &Then) -> Result<(), Reason> {
+        if self.0.is_empty() { Err("no extension is named".into()) } else { Ok(()) }
     }
 
     fn numbers(&self) -> &[String] {

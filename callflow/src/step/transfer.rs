@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 
 use super::{Action, Dial, Event, Kind};
 use crate::graph::Then;
+use crate::{Reason, reason};
 
 /// Transfers the caller to a number: an extension, the number of another call flow, or a PSTN number. The call flow
 /// ends when the transfer succeeds.
@@ -34,8 +35,17 @@ impl Kind for Transfer {
 
     const OUTCOMES: &'static str = Dial::OUTCOMES;
 
-    fn check(&self, _: &Then) -> Result<(), String> {
-        if is_number(&self.to) { Ok(()) } else { Err(format!("{:?} is no number to dial", self.to)) }
+    fn check(&self, _: &Then) -> Result<(), Reason> {
+        if is_number(&self.to) {
+            Ok(())
+        } else {
+            Err(reason!(
+                BadNumber,
+                "{:?} is not a dialable number",
+                was = "{:?} is no number to dial",
+                self.to
+            ))
+        }
     }
 
     fn fallback_outcome(outcome: &str) -> Option<&'static str> {

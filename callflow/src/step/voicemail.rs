@@ -8,6 +8,7 @@ use super::{Action, Event, Kind, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
+use crate::{Reason, reason};
 
 /// Plays a greeting and a beep, and records a voicemail for an extension. The recording ends when the caller presses
 /// any key or hangs up, or at the maximum length.
@@ -59,17 +60,21 @@ impl Kind for Voicemail {
 
     const OUTCOMES: &'static str = "done";
 
-    fn check(&self, _: &Then) -> Result<(), String> {
+    fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.of.is_empty() {
-            return Err("`of` names the extension whose voicemail it is".to_owned());
+            return Err(reason!(
+                Required,
+                "`of` must name the mailbox's extension",
+                was = "`of` names the extension whose voicemail it is"
+            ));
         }
         if self.greeting.name().is_empty() {
-            return Err("the greeting is empty".to_owned());
+            return Err("the greeting is empty".into());
         }
         if (Span::seconds(5)..=Span::seconds(3_600)).contains(&self.longest) {
             return Ok(());
         }
-        Err("`longest` is 5s to 1h".to_owned())
+        Err(reason!(OutOfRange, "`longest` must be 5s to 1h", was = "`longest` is 5s to 1h"))
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

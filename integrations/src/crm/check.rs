@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
+use tandem_callflow::Reason;
 use tandem_state::config::{Crm, CrmTemplate, ValidationError};
 use tandem_state::crm::{CrmAuth, CrmAuthKind, CrmParameter, CrmRequest};
 
@@ -12,7 +13,7 @@ use super::placeholders::names;
 
 type Names = BTreeSet<String>;
 
-fn invalid(field: &'static str, why: impl Into<String>) -> ValidationError {
+fn invalid(field: &'static str, why: impl Into<Reason>) -> ValidationError {
     ValidationError { field, why: why.into() }
 }
 

@@ -75,7 +75,7 @@ async fn commit_deliveries(carrier: &Carrier, link: &Link, mut waiting: mpsc::Re
     while let Some(request) = waiting.recv().await {
         let outcome = match deliver::read(&request.body, &carrier.gateway, session) {
             Some(action) => carrier.propose(action).await,
-            None => Some(Err(Refusal::Invalid { field: String::new(), why: String::new() })),
+            None => Some(Err(Refusal::Invalid { field: String::new(), why: "".into() })),
         };
         if outcome.is_none() {
             // The cluster may still store the message. Only in another session does its repetition count as one.

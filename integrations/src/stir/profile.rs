@@ -42,7 +42,7 @@ pub fn check_certificates(
 }
 
 fn invalid(field: &'static str, why: &str) -> ValidationError {
-    ValidationError { field, why: why.to_owned() }
+    ValidationError { field, why: why.into() }
 }
 
 /// The certificates of a field that may be empty.

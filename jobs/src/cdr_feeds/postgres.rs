@@ -76,7 +76,7 @@ impl Database {
     }
 
     async fn connect(egress: &Egress, feed: &CdrFeed) -> Result<Database, RemoteError> {
-        let url = DatabaseUrl::parse(&feed.url).map_err(|error| error.why)?;
+        let url = DatabaseUrl::parse(&feed.url).map_err(|error| error.why.to_string())?;
         let tcp = egress.connect(TenantId::PROVIDER, &url.host, url.port).await;
         let tcp = tcp.map_err(|error| error.context("cannot connect to the database"))?;
         let stream = tls::negotiate(tcp, &url, &feed.ca).await?;

@@ -3,6 +3,7 @@
 mod database;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -166,7 +167,14 @@ impl Resource for CdrFeed {
             };
         }
         if !self.is_webhook() || !is_plain || self.url.len() > URI_MAX {
-            return Err(ValidationError::new("url", "is no http:// or https:// address"));
+            return Err(ValidationError::new(
+                "url",
+                reason!(
+                    BadUrl,
+                    "is not an http:// or https:// URL",
+                    was = "is no http:// or https:// address"
+                ),
+            ));
         }
         if !(16..=128).contains(&self.secret.0.len()) {
             return Err(ValidationError::new("secret", "has fewer than 16 or more than 128 bytes"));

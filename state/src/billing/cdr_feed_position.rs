@@ -1,5 +1,7 @@
 //! Tracks how far each CDR feed has been delivered.
 
+use tandem_callflow::reason;
+
 use crate::apply::ApplyStep;
 use crate::archive::{Archive, Stream};
 use crate::billing::Billing;
@@ -33,7 +35,10 @@ impl Billing {
     ) -> Outcome {
         let cdr_count = archive.count(Stream::Cdrs);
         if next > cdr_count {
-            return Err(invalid("next", "is not made yet"));
+            return Err(invalid(
+                "next",
+                reason!(UnknownReference, "does not exist yet", was = "is not made yet"),
+            ));
         }
         let known =
             self.feed_positions.get_mut(feed).ok_or_else(|| Refusal::NoSuch(format!("CDR feed {feed}")))?;

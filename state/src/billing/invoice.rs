@@ -1,6 +1,7 @@
 //! Issued invoices.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -83,6 +84,9 @@ impl Resource for Invoice {
 
     /// Only `apply` creates invoices, so any attempt to configure one is refused.
     fn check(&self) -> Result<(), ValidationError> {
-        Err(ValidationError::new("number", "is given by the switch"))
+        Err(ValidationError::new(
+            "number",
+            reason!(Reserved, "is assigned by the switch", was = "is given by the switch"),
+        ))
     }
 }

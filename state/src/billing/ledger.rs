@@ -1,5 +1,7 @@
 //! The ledger: top-ups, refunds, adjustments and re-rating. A balance changes only through a ledger entry.
 
+use tandem_callflow::reason;
+
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{Account, Billing, Correction, EntryKind, LedgerEntry, NewEntry};
@@ -28,7 +30,11 @@ impl State {
             _ => {
                 return Err(invalid(
                     "kind",
-                    "is written by the switch itself: say top_up, refund or adjustment",
+                    reason!(
+                        Reserved,
+                        "is reserved for the switch: use top_up, refund or adjustment",
+                        was = "is written by the switch itself: say top_up, refund or adjustment"
+                    ),
                 ));
             }
         };
@@ -38,7 +44,14 @@ impl State {
         check_non_blank_len("reason", &requested.reason, ACTION_MAX)?;
         check_len("cdr", &requested.cdr, ACTION_MAX)?;
         if account.balance.0.checked_add(requested.amount.0).is_none() {
-            return Err(invalid("amount", "is more than an account can have"));
+            return Err(invalid(
+                "amount",
+                reason!(
+                    OutOfRange,
+                    "exceeds the largest possible balance",
+                    was = "is more than an account can have"
+                ),
+            ));
         }
         if requested.amount < Money(0)
             && self.billing.available_credit(&self.common, &self.commerce, tenant).0

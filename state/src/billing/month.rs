@@ -1,5 +1,7 @@
 //! Monthly billing: plan subscriptions with pro rata fees, free minutes, and issuing each invoice exactly once.
 
+use tandem_callflow::{Reason, reason};
+
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{Billing, ClosedMonth, EntryKind, NewEntry, PlanSubscription};
@@ -102,16 +104,25 @@ impl Billing {
         common: &Common,
         commerce: &Commerce,
         tenant: TenantId,
-    ) -> Option<String> {
+    ) -> Option<Reason> {
         if let Some(why) = commerce.open_business(tenant) {
-            return Some(why);
+            return Some(why.into());
         }
         let account = self.accounts.get(&tenant)?;
         if account.balance != Money(0) {
-            return Some(format!("has {} in its account: put that to zero first", account.balance));
+            return Some(reason!(
+                AccountUnsettled,
+                "has {} in its account: bring the balance to zero first",
+                was = "has {} in its account: put that to zero first",
+                account.balance
+            ));
         }
         if self.reserved.contains_key(&tenant) {
-            return Some("pays for calls that are up: wait until they have ended".to_owned());
+            return Some(reason!(
+                AccountUnsettled,
+                "has active paid calls: wait until they end",
+                was = "pays for calls that are up: wait until they have ended"
+            ));
         }
         let gets_invoices = common.tenant(tenant)?.account.as_ref()?.invoices.is_some();
         let is_used =
@@ -121,9 +132,14 @@ impl Billing {
             one.state == OrderState::Completed && is_recent(one.finished) && !one.setup().is_zero()
         });
         let is_used = is_used || has_ordered || self.meters_of(tenant).next().is_some();
-        let why = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
-            `invoices` away";
-        (gets_invoices && (is_used || !account.closed_months.is_empty())).then(|| why.to_owned())
+        let why = reason!(
+            AccountUnsettled,
+            "has calls or plans that are not invoiced yet: end its plans and wait for the month's end, or remove \
+             `invoices`",
+            was = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
+                   `invoices` away"
+        );
+        (gets_invoices && (is_used || !account.closed_months.is_empty())).then_some(why)
     }
 
     /// Closes a month, which then awaits its invoice. The next month starts with the active plans at their current

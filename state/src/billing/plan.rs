@@ -1,7 +1,7 @@
 //! Plans: monthly fees, free minutes and paid features.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Step;
+use tandem_callflow::{Step, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -146,7 +146,12 @@ impl Resource for Plan {
         match self.features.iter().find(|feature| !Step::KINDS.contains(&feature.as_str())) {
             Some(odd) => Err(ValidationError::new(
                 "features",
-                format!("has {:?}, which is no step of callflows", excerpt(odd)),
+                reason!(
+                    UnknownStep,
+                    "has {:?}, which is not a call flow step",
+                    was = "has {:?}, which is no step of callflows",
+                    excerpt(odd)
+                ),
             )),
             None => Ok(()),
         }

@@ -2,6 +2,7 @@
 //! (LCR).
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_callflow::step::Schedule;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
@@ -216,7 +217,11 @@ impl Resource for RateDeck {
         if is_other && state.rate_tables(&self.name).next().is_some() {
             return Err(ValidationError::new(
                 "currency",
-                "can't change: the deck has imported price lists; make another one",
+                reason!(
+                    CurrencyMismatch,
+                    "can't change: the rate deck has imported versions; create another deck",
+                    was = "can't change: the deck has imported price lists; make another one"
+                ),
             ));
         }
         let own = Reference { kind: Kind::RateDeck, key: self.name.clone() };
@@ -225,10 +230,24 @@ impl Resource for RateDeck {
             let on = state.find::<RateDeck>(TenantId::PROVIDER, &markup.on);
             let is_on_markup = on.is_none_or(|on| on.markup.is_some() || on.name == self.name);
             if is_on_markup || users().any(|by| by.kind == Kind::RateDeck) {
-                return Err(ValidationError::new("markup", "is on a deck that has one too"));
+                return Err(ValidationError::new(
+                    "markup",
+                    reason!(
+                        Nested,
+                        "is based on a rate deck that has a markup itself",
+                        was = "is on a deck that has one too"
+                    ),
+                ));
             }
             if on.is_some_and(|on| on.currency != self.currency) {
-                return Err(ValidationError::new("markup", "is on a deck in another currency"));
+                return Err(ValidationError::new(
+                    "markup",
+                    reason!(
+                        CurrencyMismatch,
+                        "is based on a rate deck in another currency",
+                        was = "is on a deck in another currency"
+                    ),
+                ));
             }
         }
         check_currency_of_payers(state, &own, &self.currency)
@@ -281,7 +300,14 @@ pub(crate) fn check_currency(currency: &str) -> Result<(), ValidationError> {
     if currency.len() == 3 && currency.bytes().all(|b| b.is_ascii_uppercase()) {
         return Ok(());
     }
-    Err(ValidationError::new("currency", "is no ISO 4217 code, such as GBP"))
+    Err(ValidationError::new(
+        "currency",
+        reason!(
+            BadCurrency,
+            "is not an ISO 4217 code, such as GBP",
+            was = "is no ISO 4217 code, such as GBP"
+        ),
+    ))
 }
 
 /// Checks that a rate deck or plan has the currency of every tenant that uses it.
@@ -295,7 +321,12 @@ pub(crate) fn check_currency_of_payers(
     match payers.find(|(_, tenant)| tenant.currency != currency) {
         Some((_, tenant)) => Err(ValidationError::new(
             "currency",
-            format!("is another than that of tenant {}, who pays by it", tenant.name),
+            reason!(
+                CurrencyMismatch,
+                "differs from the currency of tenant {}, which uses it",
+                was = "is another than that of tenant {}, who pays by it",
+                tenant.name
+            ),
         )),
         None => Ok(()),
     }

@@ -1,6 +1,7 @@
 //! A tenant's account settings: rate decks, credit limit, spend limits, fraud thresholds, plans and invoicing.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -216,7 +217,11 @@ impl FraudThresholds {
         {
             return Err(ValidationError::new(
                 field,
-                "has a guard that blocks who does nothing: to forbid calls to outside, allow none",
+                reason!(
+                    OutOfRange,
+                    "has a fraud threshold of zero: to forbid outbound calls, leave `allow` empty",
+                    was = "has a guard that blocks who does nothing: to forbid calls to outside, allow none"
+                ),
             ));
         }
         Ok(())
@@ -250,27 +255,34 @@ impl Default for AccountSettings {
 
 impl AccountSettings {
     pub(crate) fn check(&self) -> Result<(), ValidationError> {
-        let error = |why: &str| Err(ValidationError::new("account", why));
+        let error = |why: Reason| Err(ValidationError::new("account", why));
         let SpendLimits { daily, monthly, extension_daily } = self.spend_limits;
         if self.credit_limit < Money(0) {
-            return error("has a credit limit below zero");
+            return error("has a credit limit below zero".into());
         }
         if self.balance.0.checked_add(self.credit_limit.0).is_none_or(|funds| funds < 0) {
-            return error("is opened below its credit limit");
+            return error(reason!(
+                OutOfRange,
+                "has an opening balance below its credit limit",
+                was = "is opened below its credit limit"
+            ));
         }
         if [daily, monthly, extension_daily].into_iter().flatten().any(|limit| limit < Money(0)) {
-            return error("has a spend limit below zero");
+            return error("has a spend limit below zero".into());
         }
         self.guard.check("account")?;
         if self.allow.contains(&NumberClass::Stream) {
             return error(
-                "allows `stream`, which nobody dials: its price is the rate deck's `stream_per_minute`",
+                "allows `stream`, which nobody dials: its price is the rate deck's `stream_per_minute`"
+                    .into(),
             );
         }
         if self.allow.contains(&NumberClass::Inbound) {
-            return error(
-                "allows `inbound`, which nobody dials: such calls have their prices in `inbound_rate_deck`",
-            );
+            return error(reason!(
+                NotApplicable,
+                "allows `inbound`, which is not a dialled class: inbound calls are rated by `inbound_rate_deck`",
+                was = "allows `inbound`, which nobody dials: such calls have their prices in `inbound_rate_deck`"
+            ));
         }
         if self
             .plans
@@ -278,13 +290,13 @@ impl AccountSettings {
             .enumerate()
             .any(|(at, plan)| self.plans.iter().skip(at + 1).any(|other| other == plan))
         {
-            return error("has a plan twice");
+            return error("has a plan twice".into());
         }
         self.invoices.as_ref().map_or(Ok(()), InvoiceSettings::check_details)?;
         let Some(InvoiceSettings { address, email, tax_percent, .. }) = &self.invoices else { return Ok(()) };
         check_address("account", address)?;
         if !(Money(0)..=Money(100_000_000)).contains(tax_percent) {
-            return error("has a tax that is not 0 to 100 percent");
+            return error("has a tax that is not 0 to 100 percent".into());
         }
         if email.is_empty() { Ok(()) } else { check_email("account", email) }
     }

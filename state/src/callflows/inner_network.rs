@@ -1,6 +1,7 @@
 //! The allowlist of private networks that tenants' webhooks and calendar URLs may reach (SSRF protection).
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -33,10 +34,9 @@ impl Resource for InnerNetwork {
     }
 
     fn check(&self) -> Result<(), ValidationError> {
-        self.network
-            .parse::<Network>()
-            .map(drop)
-            .map_err(|why| ValidationError::new("network", format!("is odd: {why}")))
+        self.network.parse::<Network>().map(drop).map_err(|why| {
+            ValidationError::new("network", reason!(BadNetwork, "is invalid: {why}", was = "is odd: {why}"))
+        })
     }
 }
 

@@ -9,6 +9,8 @@
 
 use std::collections::BTreeMap;
 
+use tandem_callflow::reason;
+
 use super::cdr::finish_call_at;
 use super::lifecycle::{call_info, store_changed, validate_change};
 use crate::apply::ApplyStep;
@@ -108,7 +110,7 @@ impl State {
         }
         let mut changed = validate_change(self, call, change, step.now)?;
         if changed.call.phase < CallPhase::Answered || !changed.call.is_bridged() {
-            return Err(invalid("call", "does not talk"));
+            return Err(invalid("call", reason!(NotConnected, "is not connected", was = "does not talk")));
         }
         if self.apply_version > FIRST_APPLY_VERSION && !changed.call.is_in_flow() {
             // In a planned move the caller is known to have the answer, so the successor need not send it again.

@@ -1,5 +1,7 @@
 //! Salvages CDRs that a lost node wrote and this cluster never received.
 
+use tandem_callflow::reason;
+
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::Billing;
 use crate::bounds::{invalid, truncate_party};
@@ -24,7 +26,14 @@ impl Calls {
             return Err(Refusal::NoTenant(cdr.tenant.to_string()));
         }
         if cdr.currency.len() > CURRENCY_MAX {
-            return Err(invalid("currency", "is no ISO 4217 code, such as GBP"));
+            return Err(invalid(
+                "currency",
+                reason!(
+                    BadCurrency,
+                    "is not an ISO 4217 code, such as GBP",
+                    was = "is no ISO 4217 code, such as GBP"
+                ),
+            ));
         }
         if self.active.contains_key(&cdr.call) {
             return Err(Refusal::Exists(format!("call {}", cdr.call)));

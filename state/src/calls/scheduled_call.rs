@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Value, json};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -225,13 +226,22 @@ impl Resource for ScheduledCall {
             (all + 1, own + usize::from(other.concerns_extension(self.calling_extension())))
         });
         if own >= PER_EXTENSION_MAX || all >= PER_TENANT_MAX {
-            let why = format!(
-                "is one too many: an extension has {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}"
+            let why = reason!(
+                TooMany,
+                "exceeds the limit: an extension can have {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}",
+                was = "is one too many: an extension has {PER_EXTENSION_MAX} at most, a tenant {PER_TENANT_MAX}"
             );
             return Err(ValidationError::new("id", why));
         }
         match state.is_emergency(tenant, &self.calls) {
-            true => Err(ValidationError::new("calls", "is a number for help: only people call there")),
+            true => Err(ValidationError::new(
+                "calls",
+                reason!(
+                    EmergencyNumber,
+                    "is an emergency number, which cannot be called automatically",
+                    was = "is a number for help: only people call there"
+                ),
+            )),
             false => Ok(()),
         }
     }

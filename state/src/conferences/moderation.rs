@@ -3,7 +3,7 @@
 //! As with queues, a call is a participant while its call flow is at a `room` step. A conference is mixed on the node
 //! of its longest-present participant, and other nodes hand their participants' calls over to that node.
 
-use tandem_callflow::{ConferenceStepState, StepState};
+use tandem_callflow::{ConferenceStepState, StepState, reason};
 
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
@@ -78,7 +78,14 @@ impl State {
             ConferenceChange::Lock { by, on } => {
                 by.iter().try_for_each(check_present)?;
                 let Some(by) = by.or(participants.first().copied()) else {
-                    return Err(invalid("room", "has nobody in it who could lock it"));
+                    return Err(invalid(
+                        "room",
+                        reason!(
+                            EmptyConference,
+                            "has no participants, so it cannot be locked",
+                            was = "has nobody in it who could lock it"
+                        ),
+                    ));
                 };
                 for id in participants {
                     update_participant(self, id, |participant| participant.holds_lock = *on);

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -143,7 +144,10 @@ impl Resource for Conference {
             }
         }
         if !self.moderator_pin.is_empty() && self.pin.is_empty() {
-            return Err(ValidationError::new("moderator_pin", "is never asked for where there is no `pin`"));
+            return Err(ValidationError::new(
+                "moderator_pin",
+                reason!(Required, "requires a `pin`", was = "is never asked for where there is no `pin`"),
+            ));
         }
         if !self.pin.is_empty()
             && (self.moderator_pin.starts_with(&self.pin)
@@ -151,11 +155,22 @@ impl Resource for Conference {
         {
             return Err(ValidationError::new(
                 "moderator_pin",
-                "begins like `pin`: nobody could tell which one is typed",
+                reason!(
+                    AmbiguousPin,
+                    "is ambiguous, because one PIN is a prefix of the other",
+                    was = "begins like `pin`: nobody could tell which one is typed"
+                ),
             ));
         }
         if self.calls.len() > DIAL_OUT_MAX || !self.calls.iter().all(|number| is_number(number)) {
-            return Err(ValidationError::new("calls", format!("are not up to {DIAL_OUT_MAX} numbers")));
+            return Err(ValidationError::new(
+                "calls",
+                reason!(
+                    BadList,
+                    "must be at most {DIAL_OUT_MAX} numbers",
+                    was = "are not up to {DIAL_OUT_MAX} numbers"
+                ),
+            ));
         }
         if !(2..=MEMBERS_MAX).contains(&self.members) {
             return Err(ValidationError::new("members", format!("are not 2 to {MEMBERS_MAX}")));
@@ -165,7 +180,14 @@ impl Resource for Conference {
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
         match self.calls.iter().any(|number| state.is_emergency(tenant, number)) {
-            true => Err(ValidationError::new("calls", "have a number for help: only people call there")),
+            true => Err(ValidationError::new(
+                "calls",
+                reason!(
+                    EmergencyNumber,
+                    "include an emergency number, which cannot be called automatically",
+                    was = "have a number for help: only people call there"
+                ),
+            )),
             false => Ok(()),
         }
     }

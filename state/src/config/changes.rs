@@ -302,7 +302,9 @@ fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Res
     if let Some(why) =
         state.subjects().find_map(|subject| subject.removal_blocker(state, id, Kind::Tenant, name))
     {
-        return Err(invalid(format!("tenant {name}"), why));
+        // A blocker is only a stored text. Billing also has a code and a wording for users.
+        let coded = state.billing.unsettled_reason(&state.common, &state.commerce, id);
+        return Err(invalid(format!("tenant {name}"), coded.unwrap_or_else(|| why.into())));
     }
     if let Some((_, sold)) = state.resold_by(name).next() {
         return Err(invalid(format!("tenant {name}"), format!("is the reseller of {}", sold.name)));

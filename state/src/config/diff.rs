@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
+use tandem_callflow::Reason;
 
 use super::apply_file::*;
 use super::submitted::Submitted;
@@ -35,7 +36,7 @@ pub struct PlanError {
     /// The path in the file, such as `tenants.acme.extensions.101`.
     pub what: String,
     /// The problem, such as `is listed twice`.
-    pub why: String,
+    pub why: Reason,
 }
 
 /// Compares a file with the state. With `prune`, removes the resources that a list in the file omits.
@@ -211,7 +212,7 @@ impl Planner<'_> {
         let mut redacted = former.filter(|_| T::COMPLETES_SECRETS).cloned();
         redacted.iter_mut().for_each(T::redact);
         let merged = wanted.merge_over(redacted.as_ref().or(former));
-        let mut now = merged.map_err(|error| PlanError { what: path(), why: error.to_string() })?;
+        let mut now = merged.map_err(|error| PlanError { what: path(), why: error.to_string().into() })?;
         let completed = now.complete(former, of.domain, self.edge);
         completed.map_err(|ValidationError { field, why }| PlanError {
             what: format!("{}.{field}", path()),
@@ -285,7 +286,7 @@ fn unique_names(list: &str, names: impl Iterator<Item = String>) -> Result<BTree
     let mut seen = BTreeSet::new();
     for name in names {
         if seen.contains(&name) {
-            return Err(PlanError { what: format!("{list}.{name}"), why: "is listed twice".to_owned() });
+            return Err(PlanError { what: format!("{list}.{name}"), why: "is listed twice".into() });
         }
         seen.insert(name);
     }

@@ -146,7 +146,7 @@ impl<'a> ReferenceReport<'a> {
                     Kind::Tenant => self.references_to_tenant(owner, key),
                     _ => self.references_to(owner, &Reference { kind: *kind, key: key.clone() }),
                 };
-                Refusal::Invalid { field, why }
+                Refusal::Invalid { field, why: why.into() }
             }
             other => other,
         }

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -367,11 +368,11 @@ pub trait ResourceEnv {
 pub struct ValidationError {
     pub field: &'static str,
     /// The problem, such as `is not 1 to 15 digits`.
-    pub why: String,
+    pub why: Reason,
 }
 
 impl ValidationError {
-    pub(crate) fn new(field: &'static str, why: impl Into<String>) -> ValidationError {
+    pub(crate) fn new(field: &'static str, why: impl Into<Reason>) -> ValidationError {
         ValidationError { field, why: why.into() }
     }
 }
@@ -401,7 +402,15 @@ pub fn check_email(field: &'static str, address: &str) -> Result<(), ValidationE
     if address.len() <= 254 && address.split_once('@').is_some_and(fits) {
         return Ok(());
     }
-    Err(ValidationError::new(field, format!("{:?} is no e-mail address", excerpt(address))))
+    Err(ValidationError::new(
+        field,
+        reason!(
+            BadEmail,
+            "{:?} is not an e-mail address",
+            was = "{:?} is no e-mail address",
+            excerpt(address)
+        ),
+    ))
 }
 
 /// A read-only numeric field that the API adds to a resource.

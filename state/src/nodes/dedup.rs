@@ -30,12 +30,12 @@ impl Nodes {
     }
 
     /// Caches an outcome, unless this proposal removed the proposing node.
-    pub(crate) fn cache_outcome(&mut self, origin: &Origin, outcome: &Outcome) {
+    pub(crate) fn cache_outcome(&mut self, origin: &Origin, outcome: Outcome) {
         let Some(window) = self.windows.get_mut(&origin.node) else { return };
         if window.incarnation != origin.incarnation {
             return;
         }
-        window.outcomes.insert(origin.seq, outcome.clone());
+        window.outcomes.insert(origin.seq, outcome);
         if window.outcomes.len() > OUTCOMES_MAX
             && let Some((lowest, _)) = window.outcomes.get_min().cloned()
         {

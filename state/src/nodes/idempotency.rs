@@ -8,7 +8,7 @@ use crate::apply::ApplyStep;
 use crate::bounds::{KEY_KEPT_MS, KEYS_MAX, NODE_KEY_KEPT_MS, NODE_KEYS_MAX, check_non_blank_len};
 use crate::command::{Principal, Proposal};
 use crate::nodes::{CachedOutcome, Nodes, is_node};
-use crate::outcome::{Outcome, Refusal};
+use crate::outcome::{Outcome, Refusal, stored};
 use crate::tables::State;
 
 impl State {
@@ -37,7 +37,11 @@ impl State {
         let expires = step.now.plus_ms(kept_ms);
         self.nodes.put_idempotency_key(
             row,
-            CachedOutcome { body_hash: key.body_hash, outcome: outcome.clone(), expires },
+            CachedOutcome {
+                body_hash: key.body_hash,
+                outcome: stored::form(&self.common, &outcome),
+                expires,
+            },
         );
         outcome
     }

@@ -4,7 +4,7 @@
 //! none is lost or left behind. Offers are made in Raft log order, so all nodes agree on them and no agent is offered
 //! two callers. The call's owner then rings the agents that the offer names.
 
-use tandem_callflow::{QueueStepState, StepState};
+use tandem_callflow::{QueueStepState, StepState, reason};
 
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
@@ -65,7 +65,10 @@ impl State {
     ) -> Outcome {
         self.check_extension_exists(tenant, number)?;
         if !self.is_agent(tenant, number) {
-            return Err(invalid("number", "serves no queue"));
+            return Err(invalid(
+                "number",
+                reason!(NotAnAgent, "is not an agent of any queue", was = "serves no queue"),
+            ));
         }
         if let Some(Absence::Paused(why)) = absence {
             check_len("absence", why, DISPLAY_NAME_MAX)?;

@@ -321,7 +321,7 @@ mod tests {
         let agents = serde_json::to_value(&queue).unwrap()["agents"].clone();
         assert_eq!(agents, json!(["101", {"extension": "102", "tier": 2}, "103"]));
         let twice = Queue { agents: vec![queue.agents[0].clone(), queue.agents[0].clone()], ..queue };
-        assert_eq!(twice.check().map_err(|unfit| unfit.why), Err("name 101 twice".to_owned()));
+        assert_eq!(twice.check().map_err(|unfit| unfit.why), Err("name 101 twice".into()));
     }
 
     #[test]

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use tandem_callflow::reason;
+
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
@@ -37,8 +39,8 @@ impl State {
         let mut call = self.calls.active().get(&id).cloned().ok_or(crate::outcome::Refusal::NoCall)?;
         let Some(status) = call.recording.as_ref().filter(|status| !status.legs.is_empty()) else {
             let why = match self.recording_quota(call.tenant) {
-                Some(_) => "does not talk",
-                None => "can't be recorded: its tenant has no `recording`",
+                Some(_) => reason!(NotConnected, "is not connected", was = "does not talk"),
+                None => "can't be recorded: its tenant has no `recording`".into(),
             };
             return Err(invalid("call", why));
         };

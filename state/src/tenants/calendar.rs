@@ -1,6 +1,7 @@
 //! Calendar-based do not disturb (DND), from iCalendar, CalDAV or Microsoft Graph.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -45,7 +46,11 @@ impl Calendar {
         {
             return Err(ValidationError::new(
                 "calendar",
-                "has an `except` that is no list of up to 100 numbers",
+                reason!(
+                    BadList,
+                    "has an `except` that is not a list of up to 100 numbers",
+                    was = "has an `except` that is no list of up to 100 numbers"
+                ),
             ));
         }
         self.auth.as_ref().map_or(Ok(()), Login::check)
@@ -56,11 +61,15 @@ impl Calendar {
         let is_url = is_web && self.url.len() <= URI_MAX && !self.url.contains(char::is_whitespace);
         let why = match self.mailbox.is_empty() {
             true if is_url => return Ok(()),
-            true => "has a `url` that is no http:// or https:// address",
+            true => reason!(
+                BadUrl,
+                "has a `url` that is not an http:// or https:// URL",
+                was = "has a `url` that is no http:// or https:// address"
+            ),
             false if self.url.is_empty() && self.auth.is_none() => {
                 return check_email("calendar", &self.mailbox);
             }
-            false => "has a `mailbox`, so it takes no `url` and no `auth`",
+            false => "has a `mailbox`, so it takes no `url` and no `auth`".into(),
         };
         Err(ValidationError::new("calendar", why))
     }

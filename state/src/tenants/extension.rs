@@ -6,6 +6,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tandem_callflow::reason;
 use tandem_encoding::{DecodeError, Reader, Record, Shape, Writer};
 use utoipa::ToSchema;
 
@@ -280,14 +281,22 @@ impl Resource for Extension {
         if self.refuses.len() > BLOCKLIST_MAX || !self.refuses.iter().all(is_caller) {
             return Err(ValidationError::new(
                 "refuses",
-                format!("is no list of up to {BLOCKLIST_MAX} numbers, or `anonymous`"),
+                reason!(
+                    BadList,
+                    "is not a list of up to {BLOCKLIST_MAX} numbers, or `anonymous`",
+                    was = "is no list of up to {BLOCKLIST_MAX} numbers, or `anonymous`"
+                ),
             ));
         }
         let is_key = |key: &str| (1..=2).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_digit());
         if !self.speed_dials.iter().all(|(key, number)| is_key(key) && is_number(number)) {
             return Err(ValidationError::new(
                 "speed_dials",
-                "has something else than numbers by one or two digits",
+                reason!(
+                    BadList,
+                    "must map codes of one or two digits to numbers",
+                    was = "has something else than numbers by one or two digits"
+                ),
             ));
         }
         if !self.email.is_empty() {
@@ -302,7 +311,10 @@ impl Resource for Extension {
             return Err(ValidationError::new("pin", "is not 4 to 12 digits"));
         }
         if self.asks_pin && pin.is_empty() {
-            return Err(ValidationError::new("asks_pin", "wants a `pin`"));
+            return Err(ValidationError::new(
+                "asks_pin",
+                reason!(Required, "requires a `pin`", was = "wants a `pin`"),
+            ));
         }
         self.calendar.as_deref().map_or(Ok(()), Calendar::check)?;
         self.pbx.as_deref().map_or(Ok(()), Pbx::check)?;
@@ -385,9 +397,14 @@ impl Resource for Extension {
         self.check_teams_number(state, tenant)?;
         let other = self.pbx.as_deref().and_then(|pbx| state.find_did(&pbx.when_down));
         match other.map(|(_, number)| &number.to) {
-            Some(NumberTarget::Extension(own)) if *own == self.number => {
-                Err(ValidationError::new("pbx", "has a `when_down` that leads to it"))
-            }
+            Some(NumberTarget::Extension(own)) if *own == self.number => Err(ValidationError::new(
+                "pbx",
+                reason!(
+                    Loop,
+                    "has a `when_down` that forwards to itself",
+                    was = "has a `when_down` that leads to it"
+                ),
+            )),
             _ => Ok(()),
         }
     }

@@ -1,7 +1,7 @@
 //! Call forwarding of an extension: unconditional, on busy, on no answer and when unreachable.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Span;
+use tandem_callflow::{Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -65,11 +65,18 @@ impl Forward {
             if !is_number(to) {
                 return Err(ValidationError::new(
                     "forward",
-                    "leads to what is neither a number nor voicemail",
+                    reason!(
+                        BadNumber,
+                        "must forward to a number or to `voicemail`",
+                        was = "leads to what is neither a number nor voicemail"
+                    ),
                 ));
             }
             if to == own {
-                return Err(ValidationError::new("forward", "leads to the extension itself"));
+                return Err(ValidationError::new(
+                    "forward",
+                    reason!(Loop, "forwards to the extension itself", was = "leads to the extension itself"),
+                ));
             }
         }
         let fits = |after: Span| (Span::seconds(5)..=Span::seconds(120)).contains(&after);

@@ -1,5 +1,7 @@
 //! Password strength: rejects passwords that a brute-force attack finds in its first few thousand attempts.
 
+use tandem_callflow::{Reason, reason};
+
 const CHARACTERS_MIN: usize = 10;
 const BYTES_MAX: usize = 256;
 
@@ -36,20 +38,20 @@ const COMMON: [&str; 28] = [
 ];
 
 /// Why a password is too weak for this extension number, or `None` if it is acceptable.
-pub(crate) fn weakness(password: &str, number: &str) -> Option<&'static str> {
+pub(crate) fn weakness(password: &str, number: &str) -> Option<Reason> {
     if password.len() > BYTES_MAX {
-        return Some("is longer than 256 bytes");
+        return Some("is longer than 256 bytes".into());
     }
     if password.chars().count() < CHARACTERS_MIN {
-        return Some("has fewer than 10 characters");
+        return Some("has fewer than 10 characters".into());
     }
     if !number.is_empty() && password.replace(number, "").is_empty() {
-        return Some("is the number");
+        return Some("is the number".into());
     }
     let plain = password.to_lowercase();
     let word = plain.trim_end_matches(|c: char| !c.is_alphabetic());
     if is_sequence(password) || COMMON.contains(&word) || COMMON.contains(&plain.as_str()) {
-        return Some("is one that everybody tries first");
+        return Some(reason!(WeakPassword, "is too common", was = "is one that everybody tries first"));
     }
     None
 }
@@ -86,7 +88,7 @@ mod tests {
         ] {
             assert!(weakness(weak, "101").is_some(), "{weak}");
         }
-        assert_eq!(weakness(&"ab".repeat(200), "101"), Some("is longer than 256 bytes"));
+        assert_eq!(weakness(&"ab".repeat(200), "101"), Some("is longer than 256 bytes".into()));
         for good in ["a-long-one-please", "xk27-fjw9-pq", "phones-Secret-1", "ten letters"] {
             assert_eq!(weakness(good, "101"), None, "{good}");
         }

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -68,7 +69,14 @@ impl Pbx {
             return Err(ValidationError::new("pbx", "has an address that is not like 203.0.113.7:5060"));
         }
         if self.burst > 0 && self.channels.is_none() {
-            return Err(ValidationError::new("pbx", "has a burst, and no `channels` that it goes beyond"));
+            return Err(ValidationError::new(
+                "pbx",
+                reason!(
+                    Required,
+                    "has a `burst` but no `channels`",
+                    was = "has a burst, and no `channels` that it goes beyond"
+                ),
+            ));
         }
         match self.when_down.is_empty() || check_e164("pbx", &self.when_down).is_ok() {
             true => Ok(()),

@@ -1,6 +1,7 @@
 //! The tenant resource: one of the provider's customers, with its SIP domain, limits and dial rules.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -211,12 +212,23 @@ impl Resource for Tenant {
         if !is_host(&self.domain) {
             return Err(ValidationError::new(
                 "domain",
-                "is no host name in lower case, such as acme.example",
+                reason!(
+                    BadHost,
+                    "is not a lower-case host name, such as acme.example",
+                    was = "is no host name in lower case, such as acme.example"
+                ),
             ));
         }
         let in_zone = |b: u8| b.is_ascii_alphanumeric() || b"_+-/".contains(&b);
         if !(1..=NAME_MAX).contains(&self.timezone.len()) || !self.timezone.bytes().all(in_zone) {
-            return Err(ValidationError::new("timezone", "is no IANA name, such as Europe/London"));
+            return Err(ValidationError::new(
+                "timezone",
+                reason!(
+                    BadTimeZone,
+                    "is not an IANA time zone, such as Europe/London",
+                    was = "is no IANA name, such as Europe/London"
+                ),
+            ));
         }
         self.main_number.as_ref().map_or(Ok(()), |did| crate::config::check_e164("main_number", did))?;
         let location = self.default_location.as_ref();
@@ -282,7 +294,7 @@ impl Resource for Tenant {
                 return Err(ValidationError::new("currency", why));
             }
             if let Some(why) = state.billing.unsettled_reason(&state.common, &state.commerce, id) {
-                return Err(ValidationError::new("currency", format!("can't be changed: the tenant {why}")));
+                return Err(ValidationError::new("currency", why.prefixed("can't be changed: the tenant ")));
             }
         }
         if let Some((id, _)) = former {
@@ -306,17 +318,28 @@ impl Resource for Tenant {
         if let Some(why) = loses_account
             .and_then(|(id, _)| state.billing.unsettled_reason(&state.common, &state.commerce, id))
         {
-            return Err(ValidationError::new("account", format!("can't be taken away: the tenant {why}")));
+            let why = why.after("can't be removed: the tenant ", "can't be taken away: the tenant ");
+            return Err(ValidationError::new("account", why));
         }
-        let error = |why: &str| Err(ValidationError::new("reseller", why));
+        let error = |why: Reason| Err(ValidationError::new("reseller", why));
         match state.tenant_by_name(&self.reseller).map(|(_, seller)| seller) {
             _ if self.reseller.is_empty() => Ok(()),
-            None => error("is no tenant"),
-            Some(_) if self.account.is_none() => error("needs an `account`, by which the tenant pays"),
-            Some(seller) if seller.account.is_none() => error("has no `account`, by which he pays"),
-            Some(seller) if !seller.reseller.is_empty() => error("has a reseller himself"),
-            Some(seller) if seller.name == self.name => error("is the tenant itself"),
-            Some(_) if state.resold_by(&self.name).next().is_some() => error("can't be had by a reseller"),
+            None => error(reason!(UnknownReference, "is not a tenant", was = "is no tenant")),
+            Some(_) if self.account.is_none() => error(reason!(
+                Required,
+                "requires the tenant to have an `account`",
+                was = "needs an `account`, by which the tenant pays"
+            )),
+            Some(seller) if seller.account.is_none() => {
+                error(reason!(Required, "has no `account`", was = "has no `account`, by which he pays"))
+            }
+            Some(seller) if !seller.reseller.is_empty() => {
+                error(reason!(Nested, "has a reseller itself", was = "has a reseller himself"))
+            }
+            Some(seller) if seller.name == self.name => error("is the tenant itself".into()),
+            Some(_) if state.resold_by(&self.name).next().is_some() => {
+                error(reason!(Nested, "can't be set on a reseller", was = "can't be had by a reseller"))
+            }
             Some(_) => Ok(()),
         }
     }
@@ -337,22 +360,38 @@ impl Resource for Tenant {
 
 impl DialRules {
     fn check(&self) -> Result<(), ValidationError> {
-        let error = |why: &str| Err(ValidationError::new("dial_rules", why));
+        let error = |why: Reason| Err(ValidationError::new("dial_rules", why));
         let digits = |text: &str, max: usize| text.len() <= max && text.bytes().all(|b| b.is_ascii_digit());
         let dialled =
             |text: &str| text.len() <= 8 && text.bytes().all(|b| b.is_ascii_digit() || b"*#".contains(&b));
         if self.country.is_empty() || !digits(&self.country, 3) {
-            return error("country is no country code of 1 to 3 digits, without '+'");
+            return error(reason!(
+                BadCountry,
+                "country is not a country code of 1 to 3 digits, without '+'",
+                was = "country is no country code of 1 to 3 digits, without '+'"
+            ));
         }
         if !dialled(&self.international) {
-            return error("international is no prefix of at most 8 digits");
+            return error(reason!(
+                BadNumber,
+                "international is not a prefix of at most 8 digits",
+                was = "international is no prefix of at most 8 digits"
+            ));
         }
         if !dialled(&self.national) {
-            return error("national is no prefix of at most 8 digits");
+            return error(reason!(
+                BadNumber,
+                "national is not a prefix of at most 8 digits",
+                was = "national is no prefix of at most 8 digits"
+            ));
         }
         let fits = |number: &String| !number.is_empty() && digits(number, 8);
         if self.emergency.len() > 16 || !self.emergency.iter().all(fits) {
-            return error("emergency is no list of at most 16 numbers of 1 to 8 digits");
+            return error(reason!(
+                BadList,
+                "emergency is not a list of at most 16 numbers of 1 to 8 digits",
+                was = "emergency is no list of at most 16 numbers of 1 to 8 digits"
+            ));
         }
         Ok(())
     }

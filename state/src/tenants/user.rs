@@ -3,6 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -168,7 +169,11 @@ impl Resource for User {
             return Err(ValidationError::new("name", why));
         }
         if !(self.password_hash.is_none() || is_password_hash(&self.password_hash.0)) {
-            let why = "is no PHC string of Argon2id with 19 to 64 MiB, 1 to 4 passes and 1 to 4 lanes";
+            let why = reason!(
+                BadPasswordHash,
+                "is not a PHC string of Argon2id with 19 to 64 MiB, 1 to 4 passes and 1 to 4 lanes",
+                was = "is no PHC string of Argon2id with 19 to 64 MiB, 1 to 4 passes and 1 to 4 lanes"
+            );
             return Err(ValidationError::new("password_hash", why));
         }
         let is_base32 = |text: &str| text.bytes().all(|b| matches!(b, b'A'..=b'Z' | b'2'..=b'7'));
@@ -179,25 +184,50 @@ impl Resource for User {
             return Err(ValidationError::new("queues", "are for supervisors"));
         }
         match (self.role, &self.tenant) {
-            (UserRole::Reseller, None) => {
-                Err(ValidationError::new("tenant", "is missing: which one is this reseller?"))
-            }
-            (UserRole::Operator, None) if self.extension.is_some() => {
-                Err(ValidationError::new("tenant", "is missing: whose is this extension?"))
-            }
-            (role, Some(_)) if !role.is_provider_role() => {
-                Err(ValidationError::new("tenant", "is for resellers and operators: others stand in theirs"))
-            }
+            (UserRole::Reseller, None) => Err(ValidationError::new(
+                "tenant",
+                reason!(
+                    Required,
+                    "is required for a reseller: name the reseller's own tenant",
+                    was = "is missing: which one is this reseller?"
+                ),
+            )),
+            (UserRole::Operator, None) if self.extension.is_some() => Err(ValidationError::new(
+                "tenant",
+                reason!(Required, "is required for this role", was = "is missing: whose is this extension?"),
+            )),
+            (role, Some(_)) if !role.is_provider_role() => Err(ValidationError::new(
+                "tenant",
+                reason!(
+                    NotApplicable,
+                    "is only for resellers and operators",
+                    was = "is for resellers and operators: others stand in theirs"
+                ),
+            )),
             _ => Ok(()),
         }
     }
 
     fn check_owner(&self, is_provider: bool) -> Result<(), ValidationError> {
         match (is_provider, self.role.is_provider_role()) {
-            (true, false) => Err(ValidationError::new("role", format!("{} stands in a tenant", self.role))),
-            (false, true) => {
-                Err(ValidationError::new("role", format!("{} stands beside the tenants", self.role)))
-            }
+            (true, false) => Err(ValidationError::new(
+                "role",
+                reason!(
+                    NotApplicable,
+                    "{} must be listed within a tenant",
+                    was = "{} stands in a tenant",
+                    self.role
+                ),
+            )),
+            (false, true) => Err(ValidationError::new(
+                "role",
+                reason!(
+                    NotApplicable,
+                    "{} must be listed at the top level, outside the tenants",
+                    was = "{} stands beside the tenants",
+                    self.role
+                ),
+            )),
             (true, _) if self.unconfirmed => {
                 Err(ValidationError::new("unconfirmed", "is for a tenant's users"))
             }
@@ -217,7 +247,14 @@ impl Resource for User {
                 return Err(ValidationError::new("password", why));
             }
             if is_derived_from_email(&password, &self.email) {
-                return Err(ValidationError::new("password", "is the address, or a part of it"));
+                return Err(ValidationError::new(
+                    "password",
+                    reason!(
+                        WeakPassword,
+                        "must not be the e-mail address or a part of it",
+                        was = "is the address, or a part of it"
+                    ),
+                ));
             }
             self.password_hash = Secret(edge.hash_password(&password, &known.0));
         } else if self.password_hash.is_none() {
@@ -246,10 +283,16 @@ impl Resource for User {
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         let Some(name) = &self.tenant else { return Ok(()) };
         let Some((tenant, _)) = state.tenant_by_name(name) else {
-            return Err(ValidationError::new("tenant", format!("{name:?} is not there")));
+            return Err(ValidationError::new(
+                "tenant",
+                reason!(UnknownReference, "{name:?} does not exist", was = "{name:?} is not there"),
+            ));
         };
         match self.extension.as_deref().filter(|number| state.extension(tenant, number).is_none()) {
-            Some(number) => Err(ValidationError::new("extension", format!("{number} is not there"))),
+            Some(number) => Err(ValidationError::new(
+                "extension",
+                reason!(UnknownReference, "{number} does not exist", was = "{number} is not there"),
+            )),
             None => Ok(()),
         }
     }

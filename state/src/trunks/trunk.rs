@@ -15,8 +15,8 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Span;
 use tandem_callflow::step::Schedule;
+use tandem_callflow::{Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -378,7 +378,11 @@ impl Resource for Trunk {
         if let Some(wide) = self.from.iter().find(|network| network.is_wide()) {
             return Err(ValidationError::new(
                 "from",
-                format!("has {wide}: nobody's own network is as wide as that"),
+                reason!(
+                    BadNetwork,
+                    "has {wide}: the network is too wide for one carrier",
+                    was = "has {wide}: nobody's own network is as wide as that"
+                ),
             ));
         }
         for (field, prefixes) in [("prefixes", &self.prefixes), ("brings", &self.brings)] {
@@ -449,12 +453,23 @@ impl Trunk {
                 && text.bytes().all(|b| b.is_ascii_alphanumeric() || b"-.!%*_+`'~".contains(&b))
         };
         if self.country.len() > 3 || !self.country.bytes().all(|b| b.is_ascii_digit()) {
-            return Err(ValidationError::new("country", "is no country code of 1 to 3 digits, without '+'"));
+            return Err(ValidationError::new(
+                "country",
+                reason!(
+                    BadCountry,
+                    "is not a country code of 1 to 3 digits, without '+'",
+                    was = "is no country code of 1 to 3 digits, without '+'"
+                ),
+            ));
         }
         if self.codecs.len() > CODECS_MAX || !self.codecs.iter().all(|codec| is_token(codec)) {
             return Err(ValidationError::new(
                 "codecs",
-                format!("are not up to {CODECS_MAX} names such as PCMA"),
+                reason!(
+                    BadList,
+                    "must be at most {CODECS_MAX} names such as PCMA",
+                    was = "are not up to {CODECS_MAX} names such as PCMA"
+                ),
             ));
         }
         let is_own = |name: &str| OWN_HEADERS.iter().any(|own| own.eq_ignore_ascii_case(name));
@@ -463,13 +478,22 @@ impl Trunk {
             if !is_token(name) || !is_text(value) {
                 return Err(ValidationError::new(
                     "headers",
-                    format!("have {:?}, which is no header", excerpt(name)),
+                    reason!(
+                        BadHeader,
+                        "have {:?}, which is not a valid header",
+                        was = "have {:?}, which is no header",
+                        excerpt(name)
+                    ),
                 ));
             }
             if is_own(name) {
                 return Err(ValidationError::new(
                     "headers",
-                    format!("have {name}, which the switch writes itself"),
+                    reason!(
+                        Reserved,
+                        "have {name}, which is reserved for the switch",
+                        was = "have {name}, which the switch writes itself"
+                    ),
                 ));
             }
         }
@@ -493,7 +517,11 @@ impl Trunk {
         match self.srtp && self.proxies().any(|proxy| proxy.transport != Some(Transport::Tls)) {
             true => Err(ValidationError::new(
                 "srtp",
-                "needs a proxy with transport=tls: the keys stand in the messages",
+                reason!(
+                    BadTransport,
+                    "needs a proxy with transport=tls: SDES puts the keys in the SDP",
+                    was = "needs a proxy with transport=tls: the keys stand in the messages"
+                ),
             )),
             false => Ok(()),
         }

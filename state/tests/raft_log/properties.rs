@@ -135,7 +135,8 @@ proptest! {
                     again,
                     Err(Refusal::OutcomeForgotten | Refusal::StaleIncarnation | Refusal::LimitReached { .. })
                 );
-                prop_assert!(first == again || gone, "{:?} then {:?}", first, again);
+                let stored = |outcome: &Outcome| outcome.clone().map_err(|refusal| refusal.without_text());
+                prop_assert!(stored(first) == stored(again) || gone, "{:?} then {:?}", first, again);
             }
             prop_assert_eq!((state.calls.active(), state.registrations.bindings()),
                 (before.calls.active(), before.registrations.bindings()));

@@ -14,7 +14,7 @@ use crate::change::{Upload, execute};
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
-use crate::refusal_text::reword;
+use crate::refusal_text::render;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
@@ -140,7 +140,7 @@ impl Importer<'_> {
         let checked = device.complete(existing, self.domain, &HostEnv).and_then(|()| device.check());
         checked
             .map(|()| device)
-            .map_err(|ValidationError { field, why }| ("", format!("{field} {}", reword(&why))))
+            .map_err(|ValidationError { field, why }| ("", format!("{field} {}", render(&why))))
     }
 
     /// One note for each vendor whose phones cannot be provisioned.

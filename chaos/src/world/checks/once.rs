@@ -12,7 +12,7 @@ pub(super) fn applied_once(history: &History) -> CheckResult {
         let found = first.get(request).ok_or_else(|| format!("{request:?} is not in the log"))?;
         let (_, proposal, outcome) = found;
         // Renewals use compare-and-set, so a duplicate is refused.
-        if *outcome != acknowledged_outcome && !proposal.command.is_lease_command() {
+        if !is_same(outcome, acknowledged_outcome) && !proposal.command.is_lease_command() {
             return Err(format!(
                 "{request:?} had the outcome {outcome:?} but was answered {acknowledged_outcome:?}"
             ));
@@ -36,8 +36,13 @@ pub(super) fn applied_once(history: &History) -> CheckResult {
     }
 }
 
+/// The state keeps no text of a refusal, so a duplicate may lack it.
+fn is_same(one: &Outcome, other: &Outcome) -> bool {
+    one.as_ref().map_err(Refusal::without_text) == other.as_ref().map_err(Refusal::without_text)
+}
+
 fn is_valid_duplicate(before: &Outcome, again: &Outcome) -> bool {
-    before == again || matches!(again, Err(Refusal::OutcomeForgotten | Refusal::StaleIncarnation))
+    is_same(before, again) || matches!(again, Err(Refusal::OutcomeForgotten | Refusal::StaleIncarnation))
 }
 
 fn is_new_call(proposal: &tandem_state::Proposal) -> bool {

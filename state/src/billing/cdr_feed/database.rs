@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     fn why(url: &str) -> String {
-        DatabaseUrl::parse(url).unwrap_err().why
+        DatabaseUrl::parse(url).unwrap_err().why.to_string()
     }
 
     #[test]

@@ -10,7 +10,7 @@ use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::{Addon, Common, ConfigChange, Number, Plan};
 use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
-use crate::outcome::Refusal;
+use crate::outcome::{Refusal, stored};
 use crate::tables::State;
 
 /// The state machine version from which undoing an order does not refund fees that were credited in full.
@@ -110,14 +110,17 @@ pub(super) fn advance_order(state: &mut State, step: &mut ApplyStep<'_>, tenant:
             book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |_, fee| fee.negated());
             state.commerce.close_order(&state.common, step, tenant, order, OrderState::Completed);
         }
-        Err(refusal) => state.commerce.abandon_order(
-            &mut state.common,
-            &mut state.numbers,
-            step,
-            tenant,
-            order,
-            Some(&refusal.to_string()),
-        ),
+        Err(refusal) => {
+            let failure = stored::quotation(&state.common, &refusal);
+            state.commerce.abandon_order(
+                &mut state.common,
+                &mut state.numbers,
+                step,
+                tenant,
+                order,
+                Some(&failure),
+            );
+        }
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::net::IpAddr;
 
+use tandem_callflow::{Reason, reason};
+
 use super::ValidationError;
 use crate::registrations::Transport;
 
@@ -17,9 +19,9 @@ pub struct Proxy<'a> {
 impl<'a> Proxy<'a> {
     /// Parses the value of the trunk field `field`, which errors name.
     pub(super) fn parse(field: &'static str, written: &'a str) -> Result<Proxy<'a>, ValidationError> {
-        let invalid = |why: &str| ValidationError::new(field, why);
+        let invalid = |why: Reason| ValidationError::new(field, why);
         if written.is_empty() {
-            return Err(invalid("is missing"));
+            return Err(invalid("is missing".into()));
         }
         let secure = written.strip_prefix("sips:");
         let text = secure.or_else(|| written.strip_prefix("sip:")).unwrap_or(written);
@@ -30,8 +32,20 @@ impl<'a> Proxy<'a> {
             "transport=udp" if secure.is_none() => Some(Transport::Udp),
             "transport=tcp" => Some(Transport::Tcp),
             "transport=tls" => Some(Transport::Tls),
-            _ if secure.is_some() => return Err(invalid("is sips:, which goes by TLS alone")),
-            _ => return Err(invalid("has a parameter that is none of transport=udp, tcp and tls")),
+            _ if secure.is_some() => {
+                return Err(invalid(reason!(
+                    BadTransport,
+                    "uses sips:, which requires TLS",
+                    was = "is sips:, which goes by TLS alone"
+                )));
+            }
+            _ => {
+                return Err(invalid(reason!(
+                    BadTransport,
+                    "has a parameter other than transport=udp, tcp and tls",
+                    was = "has a parameter that is none of transport=udp, tcp and tls"
+                )));
+            }
         };
         let (host, port) = match host_port.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
             Some((host, rest)) => (host, rest.strip_prefix(':').or((!rest.is_empty()).then_some(rest))),
@@ -49,11 +63,11 @@ impl<'a> Proxy<'a> {
             || (host.contains(':') && !is_address)
             || is_odd_address
         {
-            return Err(invalid("is not sip:HOST, sip:HOST:PORT or the like"));
+            return Err(invalid("is not sip:HOST, sip:HOST:PORT or the like".into()));
         }
         let port = port.map(|port| port.parse().ok().filter(|port| *port > 0));
         match port {
-            Some(None) => Err(invalid("has a port that is not 1 to 65535")),
+            Some(None) => Err(invalid("has a port that is not 1 to 65535".into())),
             Some(Some(port)) => Ok(Proxy { host, port: Some(port), transport }),
             None => Ok(Proxy { host, port: None, transport }),
         }
