@@ -10,8 +10,11 @@ use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::{Addon, Common, ConfigChange, Number, Plan};
 use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
-use crate::outcome::Refusal;
+use crate::outcome::{Refusal, stored};
 use crate::tables::State;
+
+/// The state machine version from which undoing an order does not refund fees that were credited in full.
+const SKIPS_CREDITED_SINCE: u16 = 4;
 
 impl Commerce {
     fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
@@ -107,14 +110,17 @@ pub(super) fn advance_order(state: &mut State, step: &mut ApplyStep<'_>, tenant:
             book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |_, fee| fee.negated());
             state.commerce.close_order(&state.common, step, tenant, order, OrderState::Completed);
         }
-        Err(refusal) => state.commerce.abandon_order(
-            &mut state.common,
-            &mut state.numbers,
-            step,
-            tenant,
-            order,
-            Some(&refusal.to_string()),
-        ),
+        Err(refusal) => {
+            let failure = stored::quotation(&state.common, &refusal);
+            state.commerce.abandon_order(
+                &mut state.common,
+                &mut state.numbers,
+                step,
+                tenant,
+                order,
+                Some(&failure),
+            );
+        }
     }
 }
 
@@ -231,7 +237,7 @@ fn undo_order(
     order: Order,
 ) -> Result<(), Refusal> {
     take_back_items(state, step, tenant, &order)?;
-    let charged = order.finished.filter(|_| state.apply_version >= 4);
+    let charged = order.finished.filter(|_| state.apply_version >= SKIPS_CREDITED_SINCE);
     let is_owed = |payer: &TenantId| charged.is_none_or(|at| !state.is_credited_in_full(*payer, at));
     let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
     book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |payer, fee| {
