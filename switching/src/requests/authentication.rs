@@ -304,6 +304,8 @@ fn address_of_record(request: &Message) -> &str {
 #[derive(Debug, Clone, Default)]
 pub struct CallRates {
     buckets: BTreeMap<(TenantId, Option<String>), Bucket>,
+    /// Each extension's half of its tenant's rate.
+    halves: BTreeMap<(TenantId, String), Bucket>,
 }
 
 /// A token bucket, in thousandths of a call.
@@ -313,7 +315,45 @@ struct Bucket {
     at_ms: u64,
 }
 
+impl Bucket {
+    /// The bucket of `key`, refilled. It holds the calls of one second.
+    fn of<K: Ord>(buckets: &mut BTreeMap<K, Bucket>, key: K, now_ms: u64, per_second: u64) -> &mut Bucket {
+        let full = per_second * 1_000;
+        let bucket = buckets.entry(key).or_insert(Bucket { milli: full, at_ms: now_ms });
+        let refill = now_ms.saturating_sub(bucket.at_ms).saturating_mul(per_second);
+        *bucket = Bucket { milli: bucket.milli.saturating_add(refill).min(full), at_ms: now_ms };
+        bucket
+    }
+
+    /// Takes one call, if `kept` calls then remain.
+    fn take(&mut self, kept: u64) -> bool {
+        let is_enough = self.milli >= (kept + 1) * 1_000;
+        if is_enough {
+            self.milli -= 1_000;
+        }
+        is_enough
+    }
+}
+
 impl CallRates {
+    /// Takes an extension's call from its tenant's bucket. Beyond half of the tenant's rate, the extension leaves half
+    /// of the bucket to the others, so it gets only what they do not use.
+    pub fn try_acquire_shared(
+        &mut self,
+        now_ms: u64,
+        (tenant, extension): (TenantId, &str),
+        per_second: Option<u32>,
+    ) -> bool {
+        let Some(rate) = per_second.map(u64::from) else { return true };
+        let own = Bucket::of(&mut self.halves, (tenant, extension.to_owned()), now_ms, rate.div_ceil(2));
+        let kept = if own.milli >= 1_000 { 0 } else { rate / 2 };
+        let is_admitted = Bucket::of(&mut self.buckets, (tenant, None), now_ms, rate).take(kept);
+        if is_admitted {
+            own.take(0);
+        }
+        is_admitted
+    }
+
     /// Takes one call from the bucket of a tenant or extension. False if the bucket is empty.
     pub fn try_acquire(
         &mut self,
@@ -322,16 +362,7 @@ impl CallRates {
         per_second: Option<u32>,
     ) -> bool {
         let Some(per_second) = per_second.map(u64::from) else { return true };
-        let full = per_second * 1_000;
-        let of = (of.0, of.1.map(str::to_owned));
-        let bucket = self.buckets.entry(of).or_insert(Bucket { milli: full, at_ms: now_ms });
-        let refill = now_ms.saturating_sub(bucket.at_ms).saturating_mul(per_second);
-        *bucket = Bucket { milli: bucket.milli.saturating_add(refill).min(full), at_ms: now_ms };
-        let enough = bucket.milli >= 1_000;
-        if enough {
-            bucket.milli -= 1_000;
-        }
-        enough
+        Bucket::of(&mut self.buckets, (of.0, of.1.map(str::to_owned)), now_ms, per_second).take(0)
     }
 }
 

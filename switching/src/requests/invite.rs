@@ -405,18 +405,25 @@ impl RequestHandler {
             let rate = limit.max(EXTENSION_CALLS);
             made < limit && self.rates.try_acquire(ctx.now.steady_ms, (tenant, Some(caller)), Some(rate))
         });
-        (!is_within_rate || !self.is_within_limits(ctx, tenant)).then_some(Cause::LimitReached)
+        // A PBX stands for many phones.
+        let phone =
+            caller.filter(|(_, own)| own.is_none_or(|own| own.pbx.is_none())).map(|(number, _)| number);
+        (!is_within_rate || !self.is_within_limits(ctx, tenant, phone)).then_some(Cause::LimitReached)
     }
 
     /// Checks the tenant's limits. Calls per second are checked only here; `apply` checks concurrent calls again, and
     /// has the final say.
-    fn is_within_limits(&mut self, ctx: &NodeContext<'_>, tenant: TenantId) -> bool {
+    fn is_within_limits(&mut self, ctx: &NodeContext<'_>, tenant: TenantId, phone: Option<&str>) -> bool {
         let Some(config) = ctx.view.tenant(tenant) else { return false };
         let up = ctx.view.calls.count_of(tenant);
         if config.limits.calls.is_some_and(|max| up >= max) {
             return false;
         }
-        self.rates.try_acquire(ctx.now.steady_ms, (tenant, None), config.limits.calls_per_second)
+        let (now_ms, rate) = (ctx.now.steady_ms, config.limits.calls_per_second);
+        match phone {
+            Some(phone) => self.rates.try_acquire_shared(now_ms, (tenant, phone), rate),
+            None => self.rates.try_acquire(now_ms, (tenant, None), rate),
+        }
     }
 
     /// Rejects the INVITE and has one CDR written with the cause.

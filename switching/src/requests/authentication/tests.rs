@@ -255,6 +255,18 @@ fn a_tenant_is_limited_to_its_calls_per_second() {
 }
 
 #[test]
+fn a_flood_from_one_phone_leaves_calls_for_the_others_and_uses_the_rest() {
+    let (mut rates, mut flood) = (CallRates::default(), 0);
+    for at in (0..10_000).step_by(10) {
+        flood += u32::from(rates.try_acquire_shared(at, (TenantId(1), "101"), Some(10)));
+        if at % 500 == 250 {
+            assert!(rates.try_acquire_shared(at, (TenantId(1), "102"), Some(10)), "at {at} ms");
+        }
+    }
+    assert!((75..=90).contains(&flood), "{flood}");
+}
+
+#[test]
 fn another_nodes_nonce_is_accepted_only_from_a_phone_registered_from_that_host() {
     let made = key().issue(at("acme.example"), NOW_MS, salt(NodeId(2), u64::MAX));
     let contact = "Contact: <sip:101@192.0.2.1>";
