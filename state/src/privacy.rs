@@ -11,6 +11,7 @@ mod person;
 pub(crate) mod retention;
 #[cfg(test)]
 mod tests;
+mod trace;
 
 use std::sync::Arc;
 
@@ -32,6 +33,7 @@ pub use expiry::{Expiry, Floor};
 pub use holdings::Holdings;
 pub use person::Person;
 pub use retention::{RetainedData, Retention};
+pub use trace::TraceScope;
 
 /// A hash over a stream's blanked records, each with the chain hashes before and after it. Zeros if there are none.
 pub type Digest = [u8; 32];

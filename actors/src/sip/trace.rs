@@ -11,6 +11,7 @@ use bytes::Bytes;
 use tandem_encoding::Record;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
+use tandem_state::privacy::TraceScope;
 use tandem_state::{CallId, ClusterTime, Flow, NodeId, State};
 use tandem_switching::endpoint::dialog::DialogId;
 use tokio::task::JoinSet;
@@ -89,6 +90,31 @@ struct TraceBuffer {
     calls: VecDeque<(CallId, BTreeSet<DialogId>)>,
     /// The hashes and times of the last messages before an erasure. Their retransmissions are not shown.
     erased: BTreeMap<u64, ClusterTime>,
+    /// The ID of the latest erasure whose messages are dropped.
+    last_erasure: u64,
+}
+
+impl TraceBuffer {
+    fn forget(&mut self, scope: &TraceScope) {
+        let may_recur = |at: ClusterTime| at.plus_ms(RETRANSMISSIONS_MS) >= scope.until;
+        let TraceBuffer { messages, octets, erased, .. } = self;
+        erased.retain(|_, at| may_recur(*at));
+        let (all, mut read, mut kept) = (octets.make_contiguous(), 0_usize, 0_usize);
+        messages.retain(|message| {
+            let range = read..read + message.len;
+            read = range.end;
+            let Some(text) = all.get(range.clone()) else { return false };
+            let is_erased = scope.covers(message.at, &String::from_utf8_lossy(text));
+            if !is_erased {
+                all.copy_within(range, kept);
+                kept += message.len;
+            } else if may_recur(message.at) {
+                erased.insert(hash_of(text), message.at);
+            }
+            !is_erased
+        });
+        octets.truncate(kept);
+    }
 }
 
 #[derive(Clone)]
@@ -122,26 +148,15 @@ impl Trace {
         buffer.calls.push_back((id, dialogs));
     }
 
-    /// Drops the messages from before the latest erasure, because they may name the erased person.
+    /// Drops a tenant's messages from before each of its erasures, because they may name the erased person.
     pub(crate) fn forget_erased(&self, view: &State) {
-        if let Some((_, erasure)) = view.privacy.erasures().get_max() {
-            self.forget_until(erasure.at);
-        }
-    }
-
-    fn forget_until(&self, until: ClusterTime) {
         let mut buffer = self.lock();
-        let count = buffer.messages.iter().take_while(|message| message.at <= until).count();
-        let may_recur = |at: ClusterTime| at.plus_ms(RETRANSMISSIONS_MS) >= until;
-        let TraceBuffer { messages, octets, erased, .. } = &mut *buffer;
-        if count > 0 {
-            erased.retain(|_, at| may_recur(*at));
-        }
-        for message in messages.drain(..count) {
-            let text = octets.drain(..message.len);
-            if may_recur(message.at) {
-                erased.insert(hash_of(&text.collect::<Vec<u8>>()), message.at);
+        let known = buffer.last_erasure;
+        for (id, erasure) in view.privacy.erasures().iter().rev().take_while(|(id, _)| **id > known) {
+            if buffer.messages.front().is_some_and(|oldest| oldest.at <= erasure.at) {
+                buffer.forget(&TraceScope::of(&view.common, erasure));
             }
+            buffer.last_erasure = buffer.last_erasure.max(*id);
         }
     }
 
@@ -351,13 +366,31 @@ mod tests {
         assert_eq!(by_call.call_ids, found.call_ids);
     }
 
+    fn forget(trace: &Trace, until: u64, domain: &str) {
+        trace.lock().forget(&TraceScope::new(ClusterTime(until), domain, std::iter::empty()));
+    }
+
+    #[test]
+    fn an_erasure_keeps_the_messages_of_other_tenants() {
+        let trace = Trace::default();
+        let other =
+            String::from_utf8_lossy(&message("other", "101", "a", "")).replace("a.example", "b.example");
+        trace.capture(ClusterTime(1), false, &flow(), &message("own", "101", "a", ""));
+        trace.capture(ClusterTime(1), false, &flow(), other.as_bytes());
+        forget(&trace, 2, "a.example");
+        let found =
+            trace.find(NodeId(1), &TraceFilter { number: Some("101".into()), ..TraceFilter::default() });
+        assert_eq!(found.call_ids, ["other"]);
+        assert_eq!(found.messages[0].text, other);
+    }
+
     #[test]
     fn an_erasure_drops_the_messages_before_it() {
         let trace = Trace::default();
         for (at, call_id) in [(1, "before"), (2, "during"), (3, "after")] {
             trace.capture(ClusterTime(at), false, &flow(), &message(call_id, "101", "a", ""));
         }
-        trace.forget_until(ClusterTime(2));
+        forget(&trace, 2, "a.example");
         let found =
             trace.find(NodeId(1), &TraceFilter { number: Some("101".into()), ..TraceFilter::default() });
         assert_eq!(found.call_ids, ["after"]);
@@ -370,10 +403,10 @@ mod tests {
         let capture =
             |at, call_id| trace.capture(ClusterTime(at), true, &flow(), &message(call_id, "101", "a", ""));
         capture(1, "first");
-        trace.forget_until(ClusterTime(2));
+        forget(&trace, 2, "a.example");
         capture(3, "second");
         capture(5, "second");
-        trace.forget_until(ClusterTime(4));
+        forget(&trace, 4, "a.example");
         capture(6, "first");
         capture(7, "new");
         let found =

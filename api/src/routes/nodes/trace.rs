@@ -3,6 +3,7 @@
 use std::net::IpAddr;
 
 use serde::Deserialize;
+use tandem_state::privacy::TraceScope;
 use utoipa::IntoParams;
 
 use crate::lists::{Listed, Listing};
@@ -35,7 +36,7 @@ pub(crate) struct TraceQuery {
 ///
 /// Returns the recent SIP messages of a call, number or host, from all nodes and for all legs of the matching calls. At
 /// least one filter is required. Messages are kept only in memory, for a few minutes on a busy node. Credentials are
-/// masked. Each erasure of a person's data clears the trace.
+/// masked. An erasure of a person's data removes that tenant's messages.
 #[utoipa::path(get, path = "/v1/sip/trace", tag = "calls", params(TraceQuery),
     responses((status = 200, body = List<SipMessageView>)))]
 pub(crate) async fn trace(api: Shared, session: Session, list: Listing) -> Listed {
@@ -50,9 +51,11 @@ pub(crate) async fn trace(api: Shared, session: Session, list: Listing) -> Liste
         return Err(Problem::bad_parameter("call", "give at least one of call, number and ip"));
     }
     let mut found = api.switch.trace(filter).await;
-    // The state forgets an erased number, so the trace cannot tell that person's messages from the others.
-    let erased_at = session.view.privacy.erasures().get_max().map(|(_, erasure)| erasure.at);
-    found.retain(|message| Some(message.at) > erased_at);
+    // A node may not have applied an erasure that is still open.
+    for (_, erasure) in session.view.privacy.open_erasures() {
+        let scope = TraceScope::of(&session.view.common, erasure);
+        found.retain(|message| !scope.covers(message.at, &message.text));
+    }
     let items = found.iter().map(|message| SipMessageView::of(&session.view, message)).collect();
     list.whole(items).await
 }
