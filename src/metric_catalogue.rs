@@ -649,6 +649,9 @@ const NODES: &[Metric] = &[
     gauge("tandem_alerts", "The cluster's present alerts of each kind, without tenants' own integrations.")
         .by(&["kind"]),
     gauge("tandem_alerts_critical", "Like `tandem_alerts`, but only the critical alerts.").by(&["kind"]),
+    gauge("tandem_share_rows", "The rows of all tenants and of the provider in a shared table.")
+        .by(&["share"]),
+    gauge("tandem_share_rows_limit", "The most rows that a shared table can hold.").by(&["share"]),
     gauge(
         "tandem_tls_certificate_remaining_seconds",
         "The time until the certificate that `setting` names in `tandem.toml` expires.",

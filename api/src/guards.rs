@@ -10,11 +10,15 @@ pub(crate) mod users;
 
 use tandem_state::TenantId;
 use tandem_state::commerce::recipients;
-use tandem_state::config::{AnyResource, ConfigChange, Device, Handset, Kind};
+use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind};
+use tandem_state::shares::SHARES_SINCE;
 
 use crate::api::Api;
 use crate::problem::Problem;
 use crate::session::Session;
+
+/// The most concurrent calls that an admin gives one extension, unless the tenant has a limit of its own.
+const EXTENSION_CALLS_MAX: u32 = 100;
 
 /// Refuses changes that the session may not make although its role allows the route.
 pub(crate) async fn check_changes(
@@ -32,6 +36,7 @@ fn check_change(session: &Session, change: &ConfigChange) -> Result<(), Problem>
         ConfigChange::Put { resource: AnyResource::Device(device), .. } => {
             check_stock(session, owner, &device.mac)
         }
+        ConfigChange::Put { resource: AnyResource::Extension(one), .. } => check_calls(session, owner, one),
         ConfigChange::Put { resource: AnyResource::User(user), .. } => {
             users::keep_an_admin(session, owner, &user.email, Some(user.role))
         }
@@ -47,6 +52,21 @@ fn owner_of(session: &Session, change: &ConfigChange) -> Option<TenantId> {
         return Some(TenantId::PROVIDER);
     }
     session.view.tenant_by_name(tenant).map(|(id, _)| id)
+}
+
+/// An extension's `calls` is also its call rate, so a high one lets one phone use up a node.
+fn check_calls(session: &Session, tenant: TenantId, wanted: &Extension) -> Result<(), Problem> {
+    let view = &session.view;
+    let own = view.tenant(tenant).and_then(|tenant| tenant.limits.calls);
+    let most = own.unwrap_or(0).max(EXTENSION_CALLS_MAX);
+    let former = view.extension(tenant, &wanted.number).and_then(|former| former.calls);
+    if view.apply_version < SHARES_SINCE || wanted.calls <= former.max(Some(most)) {
+        return Ok(());
+    }
+    Err(Problem::invalid(
+        "calls",
+        format!("only your provider can allow an extension more than {most} calls"),
+    ))
 }
 
 /// A new device takes the handset with its MAC address from the stock, so the tenant must have ordered it.

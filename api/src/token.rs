@@ -13,8 +13,8 @@ use crate::session::Session;
 const PREFIX: &str = "tandem_";
 /// Maximum number of expired tokens that each new token deletes.
 const PURGED_MAX: usize = 100;
-/// The number of tokens and links at which only an operator can add one to a tenant. All tenants share the cluster's
-/// limit with the sessions, so one tenant must not be able to exhaust it.
+/// The number of tokens and links at which only an operator can add one to a tenant. It is less than the tenant's
+/// share of tokens, which leaves room for its sessions.
 const TENANT_TOKENS_MAX: usize = 500;
 
 /// The system's random number generator failed.
@@ -52,9 +52,11 @@ pub(crate) fn owner_name(view: &State, owner: TenantId) -> &str {
     view.tenant(owner).map_or("", |tenant| &tenant.name)
 }
 
-/// The changes that delete an owner's expired tokens.
+/// The changes that delete an owner's expired tokens. From version 5 the leader's tick does that, and a second removal
+/// would be refused.
 pub(crate) fn purge_expired(view: &State, owner: TenantId) -> impl Iterator<Item = ConfigChange> {
-    let expired = view.all_of::<Token>(owner).filter(|token| !token.is_unexpired(view.time)).take(PURGED_MAX);
+    let purged = if view.apply_version >= tandem_state::shares::SHARES_SINCE { 0 } else { PURGED_MAX };
+    let expired = view.all_of::<Token>(owner).filter(|token| !token.is_unexpired(view.time)).take(purged);
     expired.map(move |token| ConfigChange::remove::<Token>(owner_name(view, owner), &token.id))
 }
 

@@ -6,8 +6,9 @@ mod members;
 pub(crate) mod own;
 mod sent;
 
-use tandem_state::TenantId;
 use tandem_state::alerts::{self, Alert, AlertKind, AlertSeverity};
+use tandem_state::shares::Share;
+use tandem_state::{State, TenantId};
 
 pub use self::board::AlertBoard;
 pub(crate) use self::board::PeerAlert;
@@ -25,6 +26,7 @@ pub(crate) fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> Vec<Ale
     all.extend(reported);
     let all = alerts::sorted(all);
     set_gauges(&all);
+    set_table_gauges(&view);
     all
 }
 
@@ -36,6 +38,14 @@ pub(crate) fn of_tenants(node: &Node, is_wanted: impl Fn(TenantId) -> bool) -> V
         node.shared.alerts.list(node.shared.now()).into_iter().filter(|alert| is_wanted(alert.tenant)),
     );
     alerts::sorted(all)
+}
+
+fn set_table_gauges(view: &State) {
+    for share in Share::ALL {
+        let Some((rows, limit)) = share.in_cluster(view) else { continue };
+        metrics::gauge!("tandem_share_rows", "share" => share.name()).set(rows as f64);
+        metrics::gauge!("tandem_share_rows_limit", "share" => share.name()).set(f64::from(limit));
+    }
 }
 
 fn set_gauges(all: &[Alert]) {

@@ -31,6 +31,7 @@ runbooks! {
     "power-cut",
     "quorum-lost",
     "restore",
+    "share-full",
     "site-cut-off",
     "trunk-failing",
     "work-lost",

@@ -85,7 +85,9 @@ pub fn of_state(state: &State, is_wanted: impl Fn(Option<TenantId>) -> bool) -> 
         systems::integrations(state).filter(|alert| is_wanted(alert.tenant)).collect();
     if is_wanted(None) {
         alerts.extend(systems::of_provider(state));
+        alerts.extend(crate::shares::alerts::of_cluster(state));
     }
+    alerts.extend(crate::shares::alerts::of_tenants(state, |tenant| is_wanted(Some(tenant))));
     let calls = state.emergency.calls().all().filter(|call| is_wanted(Some(call.tenant)));
     alerts.extend(crate::emergency::calls::alerts(state, calls, state.time));
     let tenants = state.index().by_name.values().filter(|tenant| is_wanted(Some(**tenant)));

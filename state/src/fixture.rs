@@ -39,6 +39,7 @@ pub(crate) fn tenant(name: &str) -> Tenant {
         speech: None,
         main_number: None,
         default_location: None,
+        shares: None,
     }
 }
 

@@ -206,7 +206,8 @@ fn tables_are_bounded(
 ) -> Checked {
     ensure(9, nodes.records().len() <= NODES_MAX, || "nodes".to_owned())?;
     ensure(9, nodes.windows().len() <= WINDOWS_MAX, || "windows".to_owned())?;
-    ensure(9, common.config().tokens.len() <= TOKENS_MAX, || "tokens".to_owned())?;
+    let tokens_max = crate::shares::Share::Tokens.terms().cluster.map_or(TOKENS_MAX, |rows| rows as usize);
+    ensure(9, common.config().tokens.len() <= tokens_max, || "tokens".to_owned())?;
     let clients = nodes.idempotency().len().saturating_sub(*nodes.node_keys());
     ensure(9, registrations.failures().len() <= AUTH_FAILURES_MAX, || "failed authentications".to_owned())?;
     ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;

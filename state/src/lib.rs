@@ -30,6 +30,7 @@
 //!   [`object_store`], [`line_test`], [`stir`], [`hep`], [`microsoft`]: one for each kind of connection to another system
 //! - [`counterparts`]: the last error of each such connection
 //! - [`privacy`]: retention, and the erasure of one person's data
+//! - [`shares`]: how much of each table one tenant may hold
 //! - [`alerts`]: the table of alerts, and those that the state shows
 
 pub mod alerts;
@@ -67,6 +68,7 @@ pub mod push;
 pub mod queues;
 pub mod recordings;
 pub mod registrations;
+pub mod shares;
 pub mod sms;
 pub mod snapshot;
 pub mod speech;

@@ -4,6 +4,7 @@ pub mod clock;
 pub(crate) mod cluster_key;
 pub(crate) mod dedup;
 pub(crate) mod idempotency;
+mod key_owners;
 pub mod lease;
 pub(crate) mod lifecycle;
 mod liveness;
@@ -23,6 +24,7 @@ use crate::outcome::Outcome;
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
+pub use key_owners::KeyOwners;
 pub use record::{
     DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, PhoneAccess, Role, ServiceAddress, is_node_name,
 };
@@ -47,6 +49,8 @@ subject_tables! {
             key_expiries: OrdMap<(ClusterTime, Principal, String), ()>,
             /// The number of idempotency keys that belong to nodes.
             node_keys: usize,
+            /// The idempotency keys of each owner.
+            key_owners: KeyOwners,
             /// Not replicated, and never read by `apply`: the names of present and former nodes. Only the views that the
             /// cluster publishes have them. Use [`crate::nodes::Nodes::node_name`].
             names: OrdMap<NodeId, String>,
@@ -97,6 +101,9 @@ pub struct CachedOutcome {
     pub outcome: Outcome,
     #[n(3)]
     pub expires: ClusterTime,
+    /// The tenant, or the provider, towards whose share the key counts. `None` for a node's key.
+    #[n(40, since = 5)]
+    pub owner: Option<TenantId>,
 }
 
 pub(crate) fn is_node(principal: &Principal) -> bool {
@@ -120,20 +127,32 @@ impl Nodes {
 
     pub(crate) fn put_idempotency_key(&mut self, row: (Principal, String), kept: CachedOutcome) {
         self.key_expiries.insert((kept.expires, row.0.clone(), row.1.clone()), ());
+        self.key_owners.add(&row, &kept);
         let of_node = usize::from(is_node(&row.0));
         if self.idempotency.insert(row, kept).is_none() {
             self.node_keys += of_node;
         }
     }
 
-    /// Removes an expired idempotency key.
+    /// The number of idempotency keys that belong to API clients.
+    pub(crate) fn client_keys(&self) -> usize {
+        self.idempotency.len().saturating_sub(self.node_keys)
+    }
+
+    pub(crate) fn keys_of(&self, owner: TenantId) -> usize {
+        self.key_owners.count_of(owner)
+    }
+
+    /// Removes an idempotency key that has expired or makes way.
     pub(crate) fn remove_idempotency_key(
         &mut self,
         (expires, principal, key): (ClusterTime, Principal, String),
     ) {
         let of_node = usize::from(is_node(&principal));
         self.key_expiries.remove(&(expires, principal.clone(), key.clone()));
-        if self.idempotency.remove(&(principal, key)).is_some() {
+        let row = (principal, key);
+        if let Some(kept) = self.idempotency.remove(&row) {
+            self.key_owners.remove(row, &kept);
             self.node_keys = self.node_keys.saturating_sub(of_node);
         }
     }
@@ -149,6 +168,8 @@ impl Nodes {
         let keys = self.idempotency.iter();
         self.key_expiries =
             keys.map(|((by, key), kept)| ((kept.expires, by.clone(), key.clone()), ())).collect();
+        self.key_owners = KeyOwners::default();
+        self.idempotency.iter().for_each(|(row, kept)| self.key_owners.add(row, kept));
         self.node_keys = self.idempotency.keys().filter(|(principal, _)| is_node(principal)).count();
     }
 }

@@ -61,6 +61,8 @@ subject_tables! {
             53 seen: OrdMap<(String, String), (ClusterTime, u64)> => Owner::Provider,
             /// Receipts that have overtaken the commit of their message's reference, by gateway and reference.
             54 early_receipts: OrdMap<(String, String), (ClusterTime, ReceiptResult)> => Owner::Provider,
+            /// The parts that each tenant has received: the minute since the Unix epoch, and that minute's parts.
+            85 received_parts: OrdMap<TenantId, (u64, u32)> => Owner::Key(|tenant| tenant),
         }
         derived {
             /// The messages that are queued or being sent, by gateway, tenant and age.

@@ -269,6 +269,7 @@ fn put_tenant(name: &str) -> ConfigChange {
         speech: None,
         main_number: None,
         default_location: None,
+        shares: None,
     })
 }
 

@@ -143,7 +143,10 @@ impl CallPorts {
             // Only voicemail is checked here. The Raft log has already checked the quota of a call recording.
             Effect::Record { metadata, .. }
                 if matches!(*metadata, StoredAudio::Message(_))
-                    && !self.calls.node.cluster.view().has_storage(self.tenant, 0) =>
+                    && !tandem_state::shares::has_mailbox_room(
+                        &self.calls.node.cluster.view(),
+                        self.tenant,
+                    ) =>
             {
                 slot.answer(call::Input::FlowEvent(Event::MailboxFull));
             }

@@ -287,8 +287,8 @@ async fn store_received(
     folder: &Path,
 ) -> io::Result<()> {
     let state = faxes.cluster.view();
-    if !state.has_storage(fax_call.tenant, 0) {
-        return Err(io::Error::other("the tenant's storage quota is exhausted"));
+    if !tandem_state::shares::has_mailbox_room(&state, fax_call.tenant) {
+        return Err(io::Error::other("the tenant's storage quota or share of voicemail is exhausted"));
     }
     let pdf = copy_to_store(&faxes.cluster, &folder.join("fax.pdf")).await.inspect_err(|error| {
         tracing::error!(alert = "audio_lost", call = %fax_call.call, %error, "cannot store a received fax");

@@ -30,6 +30,9 @@ impl Customer<'_> {
         self.check_time_zone(wanted)?;
         self.check_dial_rules(wanted)?;
         wanted.limits = self.limits(wanted.limits)?;
+        if wanted.shares.is_some() && self.changes(wanted, |tenant| &tenant.shares) {
+            return Err(Problem::invalid("shares", "only your provider can change shares"));
+        }
         wanted.recording = wanted.recording.as_ref().map(|quota| self.recording(quota)).transpose()?;
         Ok(())
     }
@@ -146,6 +149,15 @@ impl Customer<'_> {
             }
         };
         Ok(Limits {
+            customers_calls: providers("customers_calls", |limits| limits.customers_calls)?,
+            customers_calls_per_second: providers("customers_calls_per_second", |limits| {
+                limits.customers_calls_per_second
+            })?,
+            customers_registrations: providers("customers_registrations", |limits| {
+                limits.customers_registrations
+            })?,
+            customers_storage_mb: providers("customers_storage_mb", |limits| limits.customers_storage_mb)?,
+            customers_sms_per_day: providers("customers_sms_per_day", |limits| limits.customers_sms_per_day)?,
             mails_per_day: providers("mails_per_day", |limits| limits.mails_per_day)?,
             speech_per_day: providers("speech_per_day", |limits| limits.speech_per_day)?,
             calls: limit("calls", |limits| limits.calls)?,

@@ -112,6 +112,7 @@ impl Work for Calls {
             speech: None,
             main_number: None,
             default_location: None,
+            shares: None,
         };
         let extensions = (1..=PHONES_MAX).map(|nth| {
             let extension = extension((100 + nth).to_string());

@@ -32,6 +32,7 @@ pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
         speech: None,
         main_number: None,
         default_location: None,
+        shares: None,
     })
 }
 

@@ -361,6 +361,7 @@ pub(crate) fn tenant(name: &str) -> Command {
             speech: None,
             main_number: None,
             default_location: None,
+            shares: None,
         })],
     }
 }

@@ -83,6 +83,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   stir_certificate_expiring: ["STIR/SHAKEN certificate", () => "/stir-shaken"],
   backup_too_old: ["Backup too old", () => "/object-stores"],
   erasure_stalled: ["Erasure stalled", cluster],
+  share_nearly_full: ["Share nearly full", (alert) => `${ofTenant()(alert)}${alert.tenant ? "?tab=shares" : ""}`],
 };
 
 /** During an upgrade, a newer node can report a kind that this console does not know. */

@@ -116,6 +116,8 @@ kinds! {
         "Two survivors were forced apart, and both run",
     ErasureStalled "erasure_stalled" "TandemErasureStalled" Ticket 0 "erasure-stalled"
         "An erased person's data is still on a disk after 12 hours",
+    ShareNearlyFull "share_nearly_full" "TandemShareNearlyFull" Escalating 0 "share-full"
+        "A shared table, or a tenant's share of one, is 80% full",
     FeedBacklog "feed_backlog" "TandemFeedBacklog" Ticket 0 "integration-failing"
         "A CDR feed has not delivered a CDR for five minutes",
     JobFailing "job_failing" "TandemJobFailing" Ticket 0 "integration-failing"

@@ -18,6 +18,7 @@ use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::phones::endpoint::remember_endpoints;
+use crate::shares::{Share, TenantShares};
 use crate::tables::{FIRST_APPLY_VERSION, State};
 use crate::trunks::CarrierResponse;
 use crate::trunks::channels::check_pbx_channels;
@@ -90,7 +91,8 @@ impl State {
         let used = self.calls.count_of(new_call.tenant);
         let is_called_back =
             || !self.emergency.calls().called_back_at(call.tenant, &call.to.number).is_empty();
-        if let Some(limit) = limits.calls.filter(|_| !is_emergency && !is_called_back())
+        let share = || TenantShares::of(&self.common, &self.commerce, new_call.tenant).limit(Share::Calls);
+        if let Some(limit) = limits.calls.or_else(share).filter(|_| !is_emergency && !is_called_back())
             && used >= limit
         {
             return Err(step.limit_hit(new_call.tenant, "calls", limit));
@@ -271,7 +273,14 @@ pub(crate) fn store_changed(
         step,
         &mut call,
     );
-    state.recordings.sync_recording(&state.common, &state.calls, &state.conferences, step, &mut call);
+    state.recordings.sync_recording(
+        &state.common,
+        &state.commerce,
+        &state.calls,
+        &state.conferences,
+        step,
+        &mut call,
+    );
     state.calls.sync_monitor(&state.common, step, &mut call);
     let (entered, id) = (room(&call), call.id);
     let former_step = state.calls.active.get(&id).and_then(Call::streaming_step);

@@ -18,6 +18,7 @@ use crate::config::{
 };
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
+use crate::shares::SHARES_SINCE;
 use crate::tables::State;
 
 /// A public sign-up page, and the settings of the tenants that it creates. Sign-up is off while there is none.
@@ -55,7 +56,8 @@ pub struct SignupPage {
     /// Account. The rate deck, limits and invoicing of new tenants. Required.
     #[n(9)]
     pub account: Box<AccountSettings>,
-    /// Limits. The limits of new tenants on calls, registrations and storage.
+    /// Limits. The limits of new tenants on calls, registrations and storage. If omitted, they are 30 calls, 10 calls
+    /// per second, 500 registrations and 1,000 MB.
     #[n(10)]
     pub limits: Limits,
     /// Plans. The plans to choose from. If omitted, these are all public plans in the currency. Example: `["basic"]`.
@@ -250,6 +252,17 @@ impl Commerce {
     }
 }
 
+/// The limits of a tenant whose sign-up page names none.
+fn default_limits() -> Limits {
+    Limits {
+        calls: Some(30),
+        calls_per_second: Some(10),
+        registrations: Some(500),
+        storage_mb: Some(1_000),
+        ..Limits::default()
+    }
+}
+
 /// Creates a tenant on probation, with its first order and payment. Returns the payment's ID, or 0.
 pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Signup) -> Result<u64, Refusal> {
     let page = state.find::<SignupPage>(TenantId::PROVIDER, &signup.page);
@@ -262,7 +275,11 @@ pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Sign
     if state.index().by_name.contains_key(&signup.tenant.name) {
         return Err(Refusal::Exists(format!("tenant {}", signup.tenant.name)));
     }
-    let first = ConfigChange::tenant(signup.tenant.clone());
+    let mut settings = signup.tenant.clone();
+    if state.apply_version >= SHARES_SINCE && settings.limits == Limits::default() {
+        settings.limits = default_limits();
+    }
+    let first = ConfigChange::tenant(settings);
     state.change_all(step, std::iter::once(&first).chain(&signup.changes))?;
     let (tenant, now, terms) = (state.last_tenant, step.now, page.probation);
     let until = (terms.days > 0).then(|| now.plus_ms(u64::from(terms.days) * DAY_MS));

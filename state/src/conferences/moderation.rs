@@ -44,7 +44,14 @@ impl State {
         let first =
             self.conferences.participants_of(&self.calls, tenant, room).next().map(|(call, _)| call.clone());
         if let Some(mut first) = first {
-            self.recordings.sync_recording(&self.common, &self.calls, &self.conferences, step, &mut first);
+            self.recordings.sync_recording(
+                &self.common,
+                &self.commerce,
+                &self.calls,
+                &self.conferences,
+                step,
+                &mut first,
+            );
             self.put_call(first);
         }
     }

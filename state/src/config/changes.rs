@@ -41,7 +41,7 @@ macro_rules! by_kind {
                 }
             }
 
-            fn remove_any(
+            pub(crate) fn remove_any(
                 &mut self,
                 step: &mut ApplyStep<'_>,
                 tenant: &str,
@@ -75,9 +75,9 @@ impl State {
         }
         let before = self.clone();
         let outcome = self.change_all(step, changes.iter());
-        if outcome.is_err() {
+        if let Err(refusal) = &outcome {
             *self = before;
-            step.effects.clear();
+            step.effects.retain(|effect| crate::shares::is_event_of(&self.common, refusal, effect));
         }
         outcome
     }
@@ -199,6 +199,7 @@ fn put_one<T: ResourceTable>(
     submitted
         .check_against_state(state, id)
         .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
+    let has_share = crate::shares::admit(state, step, id, submitted)?;
     let former = state.find::<T>(id, submitted.key());
     let kept = former.map(|former| {
         let mut kept = submitted.clone();
@@ -210,7 +211,7 @@ fn put_one<T: ResourceTable>(
         Some(former) if former == submitted => return Ok(None),
         Some(_) if T::IS_IMMUTABLE => return Err(Refusal::Exists(name)),
         None if submitted.is_update_only() => return Err(Refusal::NoSuch(name)),
-        None if T::rows(&state.config).len() >= T::MAX => {
+        None if !has_share && T::rows(&state.config).len() >= T::MAX => {
             let limit = u32::try_from(T::MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: format!("{}s", T::NOUN), limit });
         }

@@ -21,6 +21,8 @@ pub struct ConfigIndex {
     pub references: OrdMap<(TenantId, Reference, Reference), ()>,
     /// The customers of each reseller, by the reseller's name.
     pub customers: OrdMap<(String, TenantId), ()>,
+    /// How much of each share each tenant uses.
+    pub usage: crate::shares::Usage,
 }
 
 impl State {
@@ -108,6 +110,7 @@ impl Common {
 
     pub(crate) fn take_resource<T: ResourceTable>(&mut self, tenant: TenantId, key: &str) -> Option<Arc<T>> {
         let former = T::rows_mut(&mut self.config).remove(&(tenant, key.to_owned()))?;
+        self.index.usage.remove::<T>(tenant, &former);
         if T::IS_TENANT {
             self.index.by_name.remove(key);
         }
@@ -128,6 +131,7 @@ impl Common {
     }
 
     pub(crate) fn index_references<T: ResourceTable>(&mut self, tenant: TenantId, one: &T) {
+        self.index.usage.add(tenant, one);
         if let Some(claim) = one.claim() {
             self.index.claims.insert((T::KIND, claim.to_owned()), (tenant, one.key().to_owned()));
         }

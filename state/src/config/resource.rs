@@ -3,7 +3,7 @@
 //! To add a resource type, define the type and add a row to `for_each_tenant_resource` or
 //! `for_each_provider_resource`. The same type is stored, read from the apply file, and accepted, returned and
 //! described by the API. Its table, snapshot section, change handling, diff, reference checks, access rights and API
-//! routes are generated from the row.
+//! routes are generated from the row. The compiler then asks for its share, in `shares/bound.rs`.
 
 use std::fmt::Debug;
 use std::sync::Arc;

@@ -9,6 +9,7 @@ use crate::bounds::{KEY_KEPT_MS, KEYS_MAX, NODE_KEY_KEPT_MS, NODE_KEYS_MAX, chec
 use crate::command::{Principal, Proposal};
 use crate::nodes::{CachedOutcome, Nodes, is_node};
 use crate::outcome::{Outcome, Refusal};
+use crate::shares::TenantShares;
 use crate::tables::State;
 
 impl State {
@@ -24,6 +25,14 @@ impl State {
                 Err(Refusal::KeyReused)
             };
         }
+        let owner = super::key_owners::owner_of(&self.common, &proposal.principal);
+        let displaced = owner.and_then(|owner| {
+            let shares = TenantShares::of(&self.common, &self.commerce, owner);
+            self.nodes.key_owners.displaced(shares, owner, self.nodes.client_keys())
+        });
+        if let Some(oldest) = displaced {
+            self.nodes.remove_idempotency_key(oldest);
+        }
         let Some(kept_ms) = self.nodes.new_key_lifetime(&proposal.principal)? else {
             return self.dispatch(step, &proposal.command);
         };
@@ -37,7 +46,7 @@ impl State {
         let expires = step.now.plus_ms(kept_ms);
         self.nodes.put_idempotency_key(
             row,
-            CachedOutcome { body_hash: key.body_hash, outcome: outcome.clone(), expires },
+            CachedOutcome { body_hash: key.body_hash, outcome: outcome.clone(), expires, owner },
         );
         outcome
     }
@@ -49,7 +58,7 @@ impl Nodes {
         if is_node(principal) {
             return Ok((self.node_keys < NODE_KEYS_MAX).then_some(NODE_KEY_KEPT_MS));
         }
-        if self.idempotency.len() - self.node_keys >= KEYS_MAX {
+        if self.client_keys() >= KEYS_MAX {
             let limit = u32::try_from(KEYS_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "idempotency_keys".to_owned(), limit });
         }
@@ -124,8 +133,12 @@ mod tests {
     /// Like [`started`], but keys of node 9 fill the limit for nodes.
     fn full_of_nodes_keys() -> State {
         let mut state = started();
-        let kept =
-            CachedOutcome { body_hash: [0; 32], outcome: Ok(Reply::Done), expires: ClusterTime(9_000_000) };
+        let kept = CachedOutcome {
+            body_hash: [0; 32],
+            outcome: Ok(Reply::Done),
+            expires: ClusterTime(9_000_000),
+            owner: None,
+        };
         for number in 0..NODE_KEYS_MAX {
             state.nodes.put_idempotency_key((Principal::Node(NodeId(9)), number.to_string()), kept.clone());
         }

@@ -13,6 +13,7 @@ impl State {
     pub(crate) fn tick(&mut self, step: &mut ApplyStep<'_>) -> Outcome {
         self.registrations.expire_bindings(&self.nodes, step);
         self.nodes.expire_keys(step);
+        crate::shares::expire_tokens(self, step);
         self.registrations.expire_auth_failures(step);
         self.tick_queues(step);
         self.run_scheduler(step);

@@ -8,9 +8,11 @@ use super::holdings::remove_holdings;
 use super::{Digest, Person};
 use crate::apply::{ApplyStep, Publication};
 use crate::archive::{ArchiveRecord, Stream};
+use crate::bounds::DAY_MS;
 use crate::ids::{ClusterTime, FileHash, NodeId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::Privacy;
+use crate::shares::{Share, TenantShares};
 use crate::tables::State;
 
 /// The most rows. The oldest completed erasure makes way for a new one.
@@ -60,6 +62,10 @@ impl State {
         if self.privacy.open_erasures().count() >= ERASURES_MAX as usize {
             return Err(Refusal::LimitReached { name: "open erasures".to_owned(), limit: ERASURES_MAX });
         }
+        let (own, all) =
+            (self.privacy.recent_erasures_of(tenant, step.now), self.privacy.open_erasures().count());
+        let shares = TenantShares::of(&self.common, &self.commerce, tenant);
+        shares.check(Share::ErasuresPerDay, own, all).map_err(|shortage| shortage.refuse(step))?;
         let files = remove_holdings(self, step, &person)?;
         let id = self.privacy.last_erasure().saturating_add(1);
         step.effects.push(Publication::Audit(format!("start erasure {id} in tenant {}", person.tenant_name)));
@@ -72,6 +78,12 @@ impl State {
 }
 
 impl Privacy {
+    /// The tenant's erasures that are open or less than a day old. Each makes every node read its whole archive.
+    pub(crate) fn recent_erasures_of(&self, tenant: TenantId, now: ClusterTime) -> usize {
+        let own = self.erasures.values().filter(|one| one.tenant == tenant);
+        own.filter(|one| one.completed.is_none() || now.since_ms(one.at) < DAY_MS).count()
+    }
+
     /// The first report of the latest erasure sets the digests. A report of an earlier one cannot, because its node may
     /// have fetched records that a peer had already blanked for the latest.
     pub(super) fn report_erasure(

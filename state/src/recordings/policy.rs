@@ -9,12 +9,14 @@ use crate::apply::{ApplyStep, Publication};
 use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
 use crate::calls::{Call, CallPhase, Calls};
+use crate::commerce::Commerce;
 use crate::conferences::Conferences;
 use crate::config::{Common, Queue, Recording, RecordingMode, RecordingQuota, Resource};
 use crate::event::{EventKind, RecordingEvent, RecordingEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
 use crate::recordings::{RecordingStatus, Recordings};
+use crate::shares::{Share, TenantShares};
 use crate::tables::State;
 
 /// Recorded minutes are counted per day, over a window of [`DAYS`] days.
@@ -54,9 +56,14 @@ impl State {
             step.effects.push(Publication::Audit(format!("{verb} call {id}")));
         }
         match (on, self.recording_quota(call.tenant)) {
-            (true, Some(quota)) => {
-                self.recordings.start_recording(&self.common, &self.calls, step, &mut call, &quota)
-            }
+            (true, Some(quota)) => self.recordings.start_recording(
+                &self.common,
+                &self.commerce,
+                &self.calls,
+                step,
+                &mut call,
+                &quota,
+            ),
             _ => self.recordings.pause_recording(step, &mut call),
         }
         self.put_call(call);
@@ -91,6 +98,7 @@ impl Recordings {
     pub(crate) fn sync_recording(
         &mut self,
         common: &Common,
+        commerce: &Commerce,
         calls: &Calls,
         conferences: &Conferences,
         step: &mut ApplyStep<'_>,
@@ -114,13 +122,14 @@ impl Recordings {
             && (conferences.records_conference(common, calls, call)
                 || requested.unwrap_or_else(|| is_always_recorded(common, calls, call)))
         {
-            self.start_recording(common, calls, step, call, &quota);
+            self.start_recording(common, commerce, calls, step, call, &quota);
         }
     }
 
     fn start_recording(
         &self,
         common: &Common,
+        commerce: &Commerce,
         calls: &Calls,
         step: &mut ApplyStep<'_>,
         call: &mut Call,
@@ -128,7 +137,7 @@ impl Recordings {
     ) {
         let (queue, interaction) = (queue_of(call).unwrap_or_default().to_owned(), call.interaction);
         let Some(status) = call.recording.as_mut().filter(|status| status.since.is_none()) else { return };
-        let kind = match self.recording_refusal(common, calls, call.tenant, step.now, quota) {
+        let kind = match self.recording_refusal(common, commerce, calls, call.tenant, step.now, quota) {
             Some(why) => RecordingEventKind::Refused(why.to_owned()),
             None => {
                 status.since = Some(step.now);
@@ -141,6 +150,7 @@ impl Recordings {
     fn recording_refusal(
         &self,
         common: &Common,
+        commerce: &Commerce,
         calls: &Calls,
         tenant: TenantId,
         now: ClusterTime,
@@ -154,6 +164,9 @@ impl Recordings {
         }
         if self.has_used_minutes(calls, tenant, now, quota) {
             return Some(MINUTES_QUOTA);
+        }
+        if !TenantShares::of(common, commerce, tenant).has_room(Share::Recordings) {
+            return Some(Share::Recordings.name());
         }
         (!common.has_storage(tenant, 0)).then_some("storage")
     }

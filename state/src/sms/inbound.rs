@@ -14,6 +14,7 @@ use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::{ConversationKey, DeliveryState, NewMessage, SmsDetails};
 use crate::outcome::Refusal;
+use crate::shares::{SHARES_SINCE, Share, TenantShares};
 use crate::sms::Sms;
 use crate::tables::State;
 
@@ -26,6 +27,7 @@ const INCOMPLETE_MAX: u32 = 10_000;
 const INCOMPLETE_PER_DID_MAX: usize = 100;
 /// An SMSC repeats an unacknowledged part within this time.
 const REDELIVERY_MS: u64 = 120_000;
+const MINUTE_MS: u64 = 60_000;
 /// Stands for the parts that never arrived.
 const GAP: &str = "[…]";
 
@@ -64,7 +66,24 @@ pub struct Concatenation {
     pub number: u8,
 }
 
+impl InboundSms {
+    /// 3GPP TS 23.040 has the receiver ignore a header with impossible numbers.
+    fn part(&self) -> Option<Concatenation> {
+        self.concatenation.filter(|part| part.total > 1 && (1..=part.total).contains(&part.number))
+    }
+}
+
 impl Sms {
+    pub(crate) fn received_in_minute(&self, tenant: TenantId, now: ClusterTime) -> u32 {
+        let counted = self.received_parts.get(&tenant).filter(|(minute, _)| *minute == now.0 / MINUTE_MS);
+        counted.map_or(0, |(_, parts)| *parts)
+    }
+
+    /// Scans the table, which has at most [`INCOMPLETE_MAX`] rows.
+    pub(crate) fn incomplete_of(&self, tenant: TenantId) -> usize {
+        self.fragments.values().filter(|fragments| fragments.tenant == tenant).count()
+    }
+
     /// Notes an arrival, and tells whether it repeats an earlier one. Within one SMPP session, equal PDUs are separate
     /// messages: a person can write "yes" twice. In the next session, the SMSC repeats one whose response was lost.
     fn is_repeated(&mut self, sms: &InboundSms, now: ClusterTime) -> bool {
@@ -106,11 +125,13 @@ pub(super) fn receive_sms(
     check_len("fingerprint", &sms.fingerprint, 128)?;
     let tenant = sms_recipient(&state.common, &state.commerce, &sms.did)
         .ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
+    if state.apply_version >= SHARES_SINCE {
+        take_share(state, step, tenant, sms)?;
+    }
     if state.sms.is_repeated(sms, step.now) {
         return Ok(());
     }
-    // 3GPP TS 23.040 has the receiver ignore a header with impossible numbers.
-    match sms.concatenation.filter(|part| part.total > 1 && (1..=part.total).contains(&part.number)) {
+    match sms.part() {
         Some(part) => add_fragment(state, step, tenant, sms, part),
         None => {
             let text = String::from_utf16_lossy(&sms.text);
@@ -118,6 +139,33 @@ pub(super) fn receive_sms(
             post_inbound_sms(state, step, tenant, (&sms.did, &sms.remote), &text, parts)
         }
     }
+}
+
+/// Counts an arrival. The gateway repeats a refused one, so this comes before the arrival is noted as seen.
+fn take_share(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    sms: &InboundSms,
+) -> Result<(), Refusal> {
+    let shares = TenantShares::of(&state.common, &state.commerce, tenant);
+    let received = state.sms.received_in_minute(tenant, step.now);
+    shares
+        .check(Share::InboundSmsPerMinute, received as usize, 0)
+        .map_err(|shortage| shortage.refuse(step))?;
+    let key = sms.part().map(|Concatenation { reference, total, .. }| FragmentKey {
+        did: sms.did.clone(),
+        remote: sms.remote.clone(),
+        reference,
+        total,
+    });
+    if let Some(key) = key.filter(|key| !state.sms.fragments.contains_key(key)) {
+        state.sms.check_room_for(&key)?;
+        let (own, all) = (state.sms.incomplete_of(tenant), state.sms.fragments.len());
+        shares.check(Share::IncompleteSms, own, all).map_err(|shortage| shortage.refuse(step))?;
+    }
+    state.sms.received_parts.insert(tenant, (step.now.0 / MINUTE_MS, received.saturating_add(1)));
+    Ok(())
 }
 
 fn add_fragment(
@@ -173,6 +221,7 @@ pub(super) fn post_inbound_sms(
     let sms = Some(details.clone());
     let id = state.chat.post_chat(
         &mut state.common,
+        &state.commerce,
         &state.archive,
         &state.registrations,
         step,

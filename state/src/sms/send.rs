@@ -190,7 +190,14 @@ fn record_sms(
         sms: Some(SmsDetails { bookings: sms.charges.clone(), ..sms.details(delivery, "") }),
         original: None,
     };
-    let id = state.chat.post_chat(&mut state.common, &state.archive, &state.registrations, step, message)?;
+    let id = state.chat.post_chat(
+        &mut state.common,
+        &state.commerce,
+        &state.archive,
+        &state.registrations,
+        step,
+        message,
+    )?;
     charge_sms(&state.common, &mut state.billing, step, id, sms);
     sms.announce(step, id, sms.details(delivery, ""));
     Ok(id)

@@ -330,3 +330,20 @@ fn an_incomplete_message_arrives_with_a_gap() {
     world.expire_after(10);
     assert_eq!(world.texts(), ["one […] three"]);
 }
+
+#[test]
+fn an_sms_beyond_the_tenants_rate_is_deferred_and_its_repetition_is_delivered() {
+    let mut world = World::new();
+    world.change_acme(|acme| acme.shares = Some([("inbound_sms_per_minute".to_owned(), 1)].into()));
+    world.receive(0, &[97], None);
+    let (gateway, did, remote, fingerprint) = ("carrier".into(), DID.into(), MOBILE.into(), "second".into());
+    let sms =
+        InboundSms { gateway, did, remote, text: vec![98], concatenation: None, fingerprint, session: 0 };
+    assert!(matches!(
+        world.run(SmsAction::Receive(sms.clone())),
+        Err(Refusal::LimitReached { limit: 1, .. })
+    ));
+    world.state.time = world.state.time.plus_ms(60_000);
+    world.run(SmsAction::Receive(sms)).unwrap();
+    assert_eq!(world.events.iter().map(|event| event.text.as_str()).collect::<Vec<_>>(), ["a", "b"]);
+}

@@ -10,6 +10,7 @@ use crate::config::{Common, Kind, Recording, VoicemailMessage};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
+use crate::shares::{Share, TenantShares};
 use crate::speech::Speech;
 use crate::tables::ResourceChange;
 
@@ -169,7 +170,10 @@ impl Speech {
         }
     }
 
-    fn pending_of(&self, tenant: TenantId) -> impl Iterator<Item = (&AudioKey, &PendingTranscript)> {
+    pub(crate) fn pending_of(
+        &self,
+        tenant: TenantId,
+    ) -> impl Iterator<Item = (&AudioKey, &PendingTranscript)> {
         let rows = self.pending.range(AudioKey::first(tenant)..);
         rows.take_while(move |(key, _)| key.tenant == tenant)
     }
@@ -186,7 +190,9 @@ impl Speech {
         if queue.contains_key(key) {
             return Ok(());
         }
-        if queue.len() >= QUEUE_MAX || self.pending_of(key.tenant).count() >= TENANT_QUEUE_MAX {
+        let (own, all) = (self.pending_of(key.tenant).count(), queue.len());
+        let room = TenantShares::of(common, commerce, key.tenant).check(Share::PendingTranscripts, own, all);
+        if all >= QUEUE_MAX || own >= TENANT_QUEUE_MAX || room.is_err() {
             return Err(QUEUE_FULL);
         }
         Allowance::Speech.take(common, commerce, key.tenant).map_err(|_| LIMIT_REACHED)?;

@@ -12,7 +12,7 @@ use crate::snapshot::RowWriter;
 /// tests can write them from outside, through `edit`.
 ///
 /// - A `stored` table is in snapshots, under its number. Numbers are unique among all subjects, and never reused.
-///   It names the [`Owner`] of its rows.
+///   It names the [`Owner`] of its rows, and needs an entry in [`crate::shares::bound::of_table`].
 /// - A `derived` table is rebuilt after a snapshot is loaded.
 /// - A `head` value is in the head of a snapshot.
 macro_rules! subject_tables {
@@ -71,6 +71,11 @@ macro_rules! subject_tables {
                 }
             }
         };
+
+        $($(const _: () = assert!(
+            $crate::shares::bound::of_table($number).is_some(),
+            "say in shares/bound.rs how much of this table one tenant may hold"
+        );)*)?
 
         impl $crate::tables::Tables for $subject {
             fn tables(&self) -> Vec<(u64, &dyn $crate::tables::Table)> {

@@ -1,5 +1,7 @@
 //! The tenant resource: one of the provider's customers, with its SIP domain, limits and dial rules.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
@@ -83,14 +85,20 @@ pub struct Tenant {
     #[n(14, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub default_location: Option<String>,
+    /// Shares. The most that the tenant may hold of the cluster's shared tables, by the name of the share, in place of
+    /// the defaults. Only an operator can change them. If omitted, an existing tenant keeps its shares; an empty object
+    /// restores the defaults. Example: `{"voicemail":80000}`.
+    #[n(40, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shares: Option<BTreeMap<String, u32>>,
 }
 
 /// A tenant's usage limits. A call or registration over a limit gets 503 with `Retry-After`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Limits {
-    /// Concurrent calls. How many calls the tenant can have at once, cluster-wide. If omitted, there is no limit.
-    /// Example: `30`.
+    /// Concurrent calls. How many calls the tenant can have at once, cluster-wide. If omitted, its share
+    /// applies: 10,000, or 30 on probation. Example: `30`.
     #[n(1)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calls: Option<u32>,
@@ -124,6 +132,31 @@ pub struct Limits {
     #[n(31, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub speech_per_day: Option<u32>,
+    /// Customers' calls. For a reseller: the most that its customers' `calls` may add up to.
+    /// Each customer then needs that limit. If omitted, the sum has no limit. Example: `500`.
+    #[n(40, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customers_calls: Option<u32>,
+    /// Customers' call rate. For a reseller: the most that its customers' `calls_per_second` may add up to.
+    /// Each customer then needs that limit. If omitted, the sum has no limit. Example: `50`.
+    #[n(41, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customers_calls_per_second: Option<u32>,
+    /// Customers' registrations. For a reseller: the most that its customers' `registrations` may add up to.
+    /// Each customer then needs that limit. If omitted, the sum has no limit. Example: `5000`.
+    #[n(42, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customers_registrations: Option<u32>,
+    /// Customers' storage. For a reseller: the most that its customers' `storage_mb` may add up to.
+    /// Each customer then needs that limit. If omitted, the sum has no limit. Example: `50000`.
+    #[n(43, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customers_storage_mb: Option<u32>,
+    /// Customers' SMS. For a reseller: the most that its customers' `sms_per_day` may add up to.
+    /// Each customer then needs that limit. If omitted, the sum has no limit. Example: `10000`.
+    #[n(44, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub customers_sms_per_day: Option<u32>,
 }
 
 /// A tenant's rules for normalising dialled numbers to E.164, and its emergency numbers.
@@ -168,6 +201,7 @@ impl Default for Tenant {
             speech: None,
             main_number: None,
             default_location: None,
+            shares: None,
         }
     }
 }
@@ -222,6 +256,7 @@ impl Resource for Tenant {
         let location = self.default_location.as_ref();
         location.map_or(Ok(()), |name| crate::config::resource::check_name("default_location", name))?;
         check_currency(&self.currency)?;
+        self.shares.as_ref().map_or(Ok(()), crate::shares::check_overrides)?;
         self.speech.as_deref().map_or(Ok(()), crate::config::SpeechSettings::check)?;
         let brand = self.brand.as_deref().map_or(Ok(()), Brand::check);
         brand.map_err(|ValidationError { field, why }| {
@@ -240,6 +275,8 @@ impl Resource for Tenant {
         self.domain.make_ascii_lowercase();
         complete_name(&mut self.main_number, former.and_then(|former| former.main_number.as_ref()));
         complete_name(&mut self.default_location, former.and_then(|former| former.default_location.as_ref()));
+        self.shares =
+            self.shares.take().or_else(|| former?.shares.clone()).filter(|shares| !shares.is_empty());
         self.language = self.language.or(former.and_then(|former| former.language));
         let former_speech = former.and_then(|former| former.speech.as_deref());
         self.speech = crate::config::SpeechSettings::completed(self.speech.take(), former_speech);

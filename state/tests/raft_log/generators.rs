@@ -140,6 +140,7 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             speech: None,
             main_number: None,
             default_location: None,
+            shares: None,
         })
     });
     let extension = (tenant_name(), number(), text(), 0u8..3).prop_map(|(tenant, number, name, digit)| {

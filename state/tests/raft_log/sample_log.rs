@@ -72,6 +72,7 @@ fn tenant(name: &str) -> Tenant {
         speech: None,
         main_number: None,
         default_location: None,
+        shares: None,
     }
 }
 

@@ -4,7 +4,7 @@ use serde_json::json;
 use tandem_state::IntegrationAction;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
-    Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, Tenant, Trunk,
+    Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, Tenant, Token, Trunk,
 };
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
@@ -94,6 +94,15 @@ fn commands() -> Vec<Command> {
         create_location("york"),
         create_location("york"),
         Command::StoreResponse(StoredResponse { status: 201, body: r#"{"key_id":"7"}"#.into() }),
+        put::<Tenant>(
+            "acme",
+            json!({"name": "acme", "domain": "acme.example", "currency": "GBP", "limits": {"customers_calls": 50},
+                "shares": {"locations": 2, "tokens": 1}}),
+        ),
+        create_location("hull"),
+        put::<Token>("acme", json!({"id": "displaced", "until": 90_000_000})),
+        put::<Token>("acme", json!({"id": "expired", "until": 1})),
+        Command::Tick,
     ]
 }
 

@@ -67,6 +67,7 @@ impl Workload for Machines {
             speech: None,
             main_number: None,
             default_location: None,
+            shares: None,
         });
         let extension = |n: u64| Extension {
             number: (100 + n).to_string(),

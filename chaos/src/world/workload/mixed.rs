@@ -73,6 +73,7 @@ fn put_tenant(name: &str, calls: Option<u32>) -> ConfigChange {
         speech: None,
         main_number: None,
         default_location: None,
+        shares: None,
     })
 }
 

@@ -124,7 +124,7 @@ impl State {
             }
             ChatAction::Delivered(tenant, id) => drop(self.take_resource::<InstantMessage>(*tenant, id)),
             ChatAction::Relay(tenant, text) => {
-                relay_to_phones(&mut self.common, &self.registrations, *tenant, text)?
+                relay_to_phones(&mut self.common, &self.commerce, &self.registrations, *tenant, text)?
             }
         }
         Ok(Reply::Done)
@@ -204,6 +204,7 @@ fn send_chat(state: &mut State, step: &mut ApplyStep<'_>, send: &SendChat) -> Ou
         let original = original.as_ref();
         state.chat.post_chat(
             &mut state.common,
+            &state.commerce,
             &state.archive,
             &state.registrations,
             step,

@@ -4,10 +4,12 @@ use tandem_encoding::Record;
 
 use super::{ConversationKey, NewMessage};
 use crate::bounds::{INSTANT_MESSAGE_BYTES_MAX, INSTANT_MESSAGES_MAX, excerpt, invalid, truncate};
+use crate::commerce::Commerce;
 use crate::config::{Common, InstantMessage, Kind, Reference, Resource as _};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
 use crate::registrations::Registrations;
+use crate::shares::{Share, TenantShares};
 
 /// The messages that wait for one extension's phones. Older ones are then only in the chat.
 const WAITING_MAX: usize = 100;
@@ -38,6 +40,7 @@ impl Common {
 /// `seq` is the message's sequence number in the archive, which makes the IDs unique.
 pub(super) fn queue_for_phones(
     common: &mut Common,
+    commerce: &Commerce,
     registrations: &Registrations,
     new: &NewMessage<'_>,
     members: &[String],
@@ -57,7 +60,7 @@ pub(super) fn queue_for_phones(
             body: truncate(&body, INSTANT_MESSAGE_BYTES_MAX).to_owned(),
             relayed: !is_direct,
         };
-        queue_text(common, registrations, new.tenant, text);
+        queue_text(common, commerce, registrations, new.tenant, text);
     }
 }
 
@@ -82,6 +85,7 @@ fn phone_form(common: &Common, new: &NewMessage<'_>) -> Option<(String, PhoneBod
 /// Queues a notification, unless that would displace a message.
 pub(super) fn relay_to_phones(
     common: &mut Common,
+    commerce: &Commerce,
     registrations: &Registrations,
     tenant: TenantId,
     text: &InstantMessage,
@@ -91,19 +95,29 @@ pub(super) fn relay_to_phones(
         return Err(Refusal::NoExtension(excerpt(&missing.key)));
     }
     if common.waiting_for_phones(tenant, &text.to).len() < WAITING_MAX {
-        queue_text(common, registrations, tenant, text.clone());
+        queue_text(common, commerce, registrations, tenant, text.clone());
     }
     Ok(())
 }
 
-fn queue_text(common: &mut Common, registrations: &Registrations, tenant: TenantId, text: InstantMessage) {
+fn queue_text(
+    common: &mut Common,
+    commerce: &Commerce,
+    registrations: &Registrations,
+    tenant: TenantId,
+    text: InstantMessage,
+) {
     let waiting = common.waiting_for_phones(tenant, &text.to);
     let displaced = waiting.first().filter(|_| waiting.len() >= WAITING_MAX).map(|oldest| oldest.id.clone());
     let is_registered = registrations.bindings_of(tenant, &text.to).next().is_some();
     let limit = if is_registered { INSTANT_MESSAGES_MAX } else { OFFLINE_MAX };
+    // People who only use the console must not stop the delivery to their own tenant's phones either.
+    let own = common.index().usage.of(tenant, Share::InstantMessages);
+    let own = if is_registered { own } else { own + own / 9 };
+    let has_room = TenantShares::of(common, commerce, tenant).check(Share::InstantMessages, own, 0).is_ok();
     if let Some(id) = displaced {
         common.take_resource::<InstantMessage>(tenant, &id);
-    } else if common.config().texts.len() >= limit {
+    } else if !has_room || common.config().texts.len() >= limit {
         return;
     }
     common.put_resource(tenant, text);
@@ -132,7 +146,7 @@ mod tests {
         for to in ["101", "102"] {
             let text =
                 InstantMessage { id: to.into(), to: to.into(), relayed: true, ..InstantMessage::default() };
-            queue_text(&mut state.common, &state.registrations, acme, text);
+            queue_text(&mut state.common, &state.commerce, &state.registrations, acme, text);
         }
         assert_eq!(["101", "102"].map(|to| state.waiting_for_phones(acme, to).len()), [1, 0]);
     }

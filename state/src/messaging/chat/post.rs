@@ -7,6 +7,7 @@ use super::{
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::archive::{Archive, Stream};
+use crate::commerce::Commerce;
 use crate::config::Common;
 use crate::ids::TenantId;
 use crate::messaging::chat::Chat;
@@ -19,6 +20,7 @@ impl Chat {
     pub(crate) fn post_chat(
         &mut self,
         common: &mut Common,
+        commerce: &Commerce,
         archive: &Archive,
         registrations: &Registrations,
         step: &mut ApplyStep<'_>,
@@ -39,7 +41,7 @@ impl Chat {
         if let Some(own) = self.memberships.get_mut(&(tenant, new.from.to_owned(), key.clone())) {
             own.read = id.number;
         }
-        queue_for_phones(common, registrations, &new, &conversation.members, seq, step.now);
+        queue_for_phones(common, commerce, registrations, &new, &conversation.members, seq, step.now);
         self.conversations.insert((tenant, key.clone()), conversation);
         publish_message(common, step, id, new);
         Ok(id)

@@ -78,9 +78,12 @@ structs! {
     Flow { node, transport, local, remote, connection }
     Tenant {
         name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech,
-        main_number, default_location
+        main_number, default_location, shares
     }
-    Limits { calls, calls_per_second, registrations; storage_mb, sms_per_day, mails_per_day, speech_per_day }
+    Limits {
+        calls, calls_per_second, registrations; storage_mb, sms_per_day, mails_per_day, speech_per_day, customers_calls,
+        customers_calls_per_second, customers_registrations, customers_storage_mb, customers_sms_per_day
+    }
     DialRules { country, international, national, emergency }
     Digests { md5, sha256 }
 }

@@ -1,0 +1,68 @@
+//! Admits new resources within their owner's share, and removes the tokens that have expired.
+
+use super::bound::{Bound, of_resource};
+use super::usage::{as_type, expiring};
+use super::{SHARES_SINCE, TenantShares, resale};
+use crate::apply::{ApplyStep, Publication};
+use crate::bounds::EXPIRED_PER_TICK_MAX;
+use crate::config::{Common, Kind, ResourceTable, Tenant};
+use crate::event::EventKind;
+use crate::ids::TenantId;
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// Refuses a new resource for which its owner has no room. Returns whether a share limits the resource's table.
+///
+/// A new session or one-time link takes the place of its owner's oldest session, so that nobody is locked out.
+pub(crate) fn admit<T: ResourceTable>(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    owner: TenantId,
+    one: &T,
+) -> Result<bool, Refusal> {
+    if state.apply_version < SHARES_SINCE {
+        return Ok(false);
+    }
+    if let Some(tenant) = as_type::<Tenant>(one) {
+        resale::check(state, tenant).map_err(|shortage| shortage.refuse(step))?;
+    }
+    let Bound::Share(share) = of_resource(T::KIND) else { return Ok(false) };
+    let room = TenantShares::of(&state.common, &state.commerce, owner).check_resources(share);
+    let Err(shortage) = room else { return Ok(true) };
+    if one.is_update_only() || state.find::<T>(owner, one.key()).is_some() {
+        return Ok(true);
+    }
+    match expiring(one).and_then(|_| state.index().usage.oldest_session(owner)) {
+        Some(id) => remove_token(state, step, owner, &id).map(|()| true),
+        None => Err(shortage.refuse(step)),
+    }
+}
+
+/// Whether this is the `limit.hit` of a refusal, for a tenant that exists.
+pub(crate) fn is_event_of(common: &Common, refusal: &Refusal, effect: &Publication) -> bool {
+    let Publication::Event(Some(tenant), EventKind::LimitHit(hit)) = effect else { return false };
+    matches!(refusal, Refusal::LimitReached { name, .. } if name == hit)
+        && common.apply_version >= SHARES_SINCE
+        && common.tenant(*tenant).is_some()
+}
+
+pub(crate) fn expire_tokens(state: &mut State, step: &mut ApplyStep<'_>) {
+    if state.apply_version < SHARES_SINCE {
+        return;
+    }
+    let expired: Vec<_> = state.index().usage.expired(step.now).take(EXPIRED_PER_TICK_MAX).collect();
+    for (owner, id) in expired {
+        // Nothing refers to a token, so its removal is never refused.
+        let _ = remove_token(state, step, owner, &id);
+    }
+}
+
+fn remove_token(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    owner: TenantId,
+    id: &str,
+) -> Result<(), Refusal> {
+    let name = state.tenant(owner).map(|tenant| tenant.name.clone()).unwrap_or_default();
+    state.remove_any(step, &name, Kind::Token, id).map(drop)
+}

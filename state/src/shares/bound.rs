@@ -1,0 +1,108 @@
+//! How much of each table one tenant may hold. A resource type or a stored table that is missing here does not compile.
+
+use super::Share;
+use crate::config::Kind;
+
+/// What keeps one tenant from filling a table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Bound {
+    /// The rows count towards this share.
+    Share(Share),
+    /// There is a limited number of rows for each row of this share.
+    Follows(Share),
+    /// A rule of the table's subject.
+    Rule(&'static str),
+    /// No tenant can add a row.
+    Provider,
+}
+
+pub const fn of_resource(kind: Kind) -> Bound {
+    match kind {
+        Kind::Extension => Bound::Share(Share::Extensions),
+        Kind::Device => Bound::Share(Share::Devices),
+        Kind::User => Bound::Share(Share::Users),
+        Kind::Token => Bound::Share(Share::Tokens),
+        Kind::Callflow => Bound::Share(Share::Flows),
+        Kind::Queue => Bound::Share(Share::Queues),
+        Kind::Conference => Bound::Share(Share::Rooms),
+        Kind::Location => Bound::Share(Share::Locations),
+        Kind::ChatGroup => Bound::Share(Share::ChatGroups),
+        Kind::StreamToken => Bound::Share(Share::StreamTokens),
+        Kind::ResalePrice => Bound::Share(Share::Prices),
+        Kind::Object => Bound::Share(Share::Files),
+        Kind::VoicemailMessage => Bound::Share(Share::Voicemail),
+        Kind::Recording => Bound::Share(Share::Recordings),
+        Kind::Subscription => Bound::Share(Share::Subscriptions),
+        Kind::InstantMessage => Bound::Share(Share::InstantMessages),
+        Kind::Contact => Bound::Share(Share::Contacts),
+        Kind::ScheduledCall => Bound::Share(Share::ScheduledCalls),
+        Kind::Webhook => Bound::Share(Share::Webhooks),
+        Kind::IdentityProvider => Bound::Share(Share::IdentityProviders),
+        Kind::Crm => Bound::Share(Share::Crms),
+        Kind::MicrosoftApp => Bound::Share(Share::MicrosoftApps),
+        Kind::Number => Bound::Share(Share::Numbers),
+        Kind::Mail => Bound::Follows(Share::Voicemail),
+        Kind::Tenant => Bound::Follows(Share::Customers),
+        Kind::Addon => Bound::Rule("only staff and orders add them"),
+        Kind::Trunk
+        | Kind::MailRelay
+        | Kind::InnerNetwork
+        | Kind::RateDeck
+        | Kind::RateTable
+        | Kind::Plan
+        | Kind::Issuer
+        | Kind::Invoice
+        | Kind::CdrFeed
+        | Kind::SpendCap
+        | Kind::ExchangeRate
+        | Kind::NumberSupplier
+        | Kind::NumberRange
+        | Kind::Product
+        | Kind::Handset
+        | Kind::RedirectService
+        | Kind::PaymentGateway
+        | Kind::DunningPolicy
+        | Kind::SignupPage
+        | Kind::SmsGateway
+        | Kind::SpeechService
+        | Kind::SystemPrompt
+        | Kind::PushService
+        | Kind::CrmTemplate
+        | Kind::HepCollector
+        | Kind::Retention
+        | Kind::DeniedPhone
+        | Kind::StirShaken
+        | Kind::ObjectStore => Bound::Provider,
+    }
+}
+
+/// The bound of a subject's stored table, by the table's number.
+pub const fn of_table(number: u64) -> Option<Bound> {
+    Some(match number {
+        1 | 2 | 6 | 8 | 9 | 13 | 14 | 15 | 62 | 66 => Bound::Provider,
+        7 => Bound::Share(Share::IdempotencyKeys),
+        37 => Bound::Share(Share::PendingTranscripts),
+        44 => Bound::Share(Share::IncompleteSms),
+        61 => Bound::Share(Share::ErasuresPerDay),
+        4 => Bound::Share(Share::Calls),
+        5 | 34 | 39 => Bound::Follows(Share::Calls),
+        3 | 16 | 41 | 42 | 46 => Bound::Follows(Share::Extensions),
+        17 => Bound::Follows(Share::Queues),
+        19 | 21 | 22 | 81 | 84 => Bound::Follows(Share::Numbers),
+        30 => Bound::Follows(Share::Flows),
+        31 | 32 => Bound::Follows(Share::Webhooks),
+        33 => Bound::Follows(Share::Users),
+        36 | 65 => Bound::Follows(Share::Recordings),
+        38 => Bound::Follows(Share::Crms),
+        53 => Bound::Follows(Share::InboundSmsPerMinute),
+        12 | 24 | 28 | 45 | 63 | 85 => Bound::Rule("a tenant has one row"),
+        18 | 20 => Bound::Rule("a tenant has one row for each day or invoice"),
+        10 | 11 => Bound::Rule("failed authentications expire, and cause bans"),
+        23 | 25 | 26 | 27 | 29 => Bound::Rule("a tenant has few pending orders, ports and payments"),
+        40 => Bound::Rule("a tenant has at most CONVERSATIONS_MAX"),
+        43 | 54 => Bound::Rule("a tenant queues at most QUEUED_PER_TENANT_MAX, and has a daily limit"),
+        72 => Bound::Rule("only staff add them, and a reseller has a quota"),
+        80 => Bound::Rule("emergency calls are never refused, and are forgotten after an hour"),
+        _ => return None,
+    })
+}
