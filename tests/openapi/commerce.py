@@ -111,6 +111,7 @@ def customer(api: Api) -> None:
     """Takes a customer from its sign-up to its termination."""
     tenant, reason = sign_up(api), api.example("StandingBody")
     assert api.call("get_tenants_tenant_standing", tenant)["probation"]
+    assert api.call("get_tenants_tenant_shares", tenant)["shares"]
     assert not api.call("post_tenants_tenant_standing_lift_probation", tenant)["probation"]
     api.call("post_tenants_tenant_standing_postpone_dunning", tenant, body={"until": "2099-01-15"})
     assert api.call("post_tenants_tenant_standing_freeze", tenant, body=reason)["frozen"]

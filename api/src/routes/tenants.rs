@@ -7,6 +7,7 @@ pub(crate) mod credentials;
 pub(crate) mod invitations;
 pub(crate) mod password_reset;
 pub(crate) mod session;
+mod shares;
 pub(crate) mod sso;
 pub(crate) mod tenant_tokens;
 pub(crate) mod tokens;
@@ -44,6 +45,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     invitations::add_to(table);
     password_reset::add_to(table);
     session::add_to(table);
+    shares::add_to(table);
     sso::add_to(table);
     tenant_tokens::add_to(table);
     tokens::add_to(table);

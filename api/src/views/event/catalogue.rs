@@ -282,7 +282,7 @@ const TENANTS: &[Event] = &[
         "A limit was reached. `limit` names it: `calls`, `calls of one extension`, `calls_per_second`, \
          `registrations`, a spend limit (ending in `spending`) or a PIN retry limit (starting with `tries \
          of the PIN`). With `mails_per_day` and `unconfirmed_recipient`, a voicemail message or fax was stored but \
-         not sent by e-mail.",
+         not sent by e-mail. Any other name is that of a share, or of a reseller's sum such as `customers_calls`.",
         &["limit"],
     ),
     ("account.low", "The tenant's balance fell below the account's `warn_below`.", &["balance"]),

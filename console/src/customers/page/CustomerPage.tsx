@@ -14,6 +14,7 @@ import { Ledger } from "./Ledger";
 import { Notices } from "./Notices";
 import { NumbersCard } from "./NumbersCard";
 import { PlanCard } from "./PlanCard";
+import { Shares } from "./Shares";
 import { Usage } from "./Usage";
 
 type Account = Schemas["AccountView"];
@@ -103,6 +104,7 @@ function Content({ customer, account }: { customer: Customer; account?: Account 
           { value: "overview", label: "Overview", content: overview },
           !!customer.account && { value: "ledger", label: "Ledger", content: <Ledger {...{ tenant, currency }} /> },
           { value: "invoices", label: "Invoices", content: invoices },
+          { value: "shares", label: "Shares", content: <Shares tenant={tenant} /> },
         ]}
       />
     </>

@@ -1,0 +1,23 @@
+//! A tenant's shares of the cluster's tables.
+
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::session::Session;
+use crate::views::tenants::shares::SharesView;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
+
+/// Get a tenant's shares
+///
+/// Returns how much the tenant holds of each table that all tenants use, and how much it may hold. An operator changes
+/// a share in the tenant's `shares`.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/shares", tag = "tenants",
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = SharesView)))]
+async fn show(session: Session, Path(tenant): Path<String>) -> Result<JsonResponse<SharesView>, Problem> {
+    Ok(session.respond(SharesView::of(&session.view, session.tenant(&tenant)?.0)))
+}
