@@ -8,6 +8,7 @@ mod order_faults;
 mod orders;
 mod payments;
 mod porting;
+mod shares;
 mod signup;
 #[path = "../support/mod.rs"]
 mod support;

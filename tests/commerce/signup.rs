@@ -17,7 +17,7 @@ const ABROAD: &str = "+493023125000";
 const SIP_PASSWORD: &str = "long-enough-102";
 
 /// Each call costs 0.60, so the probation allows one a day. A credit limit takes the place of a payment gateway.
-fn shop(relay: &MailServer) -> Value {
+pub(crate) fn shop(relay: &MailServer) -> Value {
     let server = format!("smtp://127.0.0.1:{}", relay.port);
     json!({
         "mail_relays": [{"name": "main", "server": server, "from": "service@provider.example"}],
@@ -55,7 +55,7 @@ fn assert_contains(mail: &str, parts: &[&str]) {
     assert!(parts.iter().all(|part| mail.contains(part)), "one of {parts:?} is missing in:\n{mail}");
 }
 
-fn sign_up(demo: &Demo, relay: &MailServer) {
+pub(crate) fn sign_up(demo: &Demo, relay: &MailServer) {
     let request =
         json!({"company": "Baker Ltd", "name": "Ann", "email": ANN, "number": NUMBER, "address": address()});
     send(demo, 1, "POST", "/v1/signup", &request.to_string());
