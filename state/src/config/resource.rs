@@ -3,7 +3,8 @@
 //! A resource type is a type and a row in `for_each_tenant_resource` or `for_each_provider_resource`. The same type is
 //! stored, read from the apply file, and accepted, returned and described by the API. Its table, snapshot section,
 //! change handling, diff and reference checks are generated from the row. Its API routes also need a row of `served!`
-//! in `api`, with their roles, and a scenario in `tests/openapi`. Its page in the console is written by hand.
+//! in `api`, with their roles, and a scenario in `tests/openapi`. The compiler asks for its share, in
+//! `shares/bound.rs`. Its page in the console is written by hand.
 
 use std::fmt::Debug;
 use std::sync::Arc;
