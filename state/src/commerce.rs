@@ -27,7 +27,7 @@ use imbl::OrdMap;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{RECORDS_KEPT, invalid};
-use crate::config::{Common, Kind, PaymentGateway, Product, Tenant, ValidationError};
+use crate::config::{Common, Kind, PaymentGateway, Product, SignupPage, Tenant, ValidationError};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
 use crate::privacy::Person;
@@ -81,12 +81,21 @@ subject_tables! {
 }
 
 impl Subject for Commerce {
-    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        if change.removes(Kind::Tenant) && common.apply_version >= 5 {
+            let is_own = |work: &&Work| matches!(work, Work::Mail(_, tenant, _) if *tenant == change.owner);
+            let mails: Vec<Work> = self.work.keys().filter(is_own).cloned().collect();
+            for mail in &mails {
+                self.work.remove(mail);
+            }
+        }
+    }
 
     fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
         match kind {
             Kind::Product => state.find::<Product>(owner, key)?.removal_blocker(state),
             Kind::PaymentGateway => state.find::<PaymentGateway>(owner, key)?.removal_blocker(state),
+            Kind::Tenant if state.apply_version >= 5 => sales_channel_of(state, key),
             _ => None,
         }
     }
@@ -96,6 +105,14 @@ impl Subject for Commerce {
     fn shift_times(&mut self, _: &Common, by_ms: i64) {
         self.work.shift_times(by_ms);
     }
+}
+
+/// A payment gateway or sign-up page has its reseller's name, so a later tenant of that name would get its customers.
+fn sales_channel_of(common: &Common, reseller: &str) -> Option<String> {
+    let gateway = common.all_of::<PaymentGateway>(TenantId::PROVIDER).find(|one| one.reseller == reseller);
+    let page = common.all_of::<SignupPage>(TenantId::PROVIDER).find(|one| one.reseller == reseller);
+    let gateway = gateway.map(|one| format!("is the reseller of payment gateway {}", one.name));
+    gateway.or_else(|| page.map(|one| format!("is the reseller of sign-up page {}", one.name)))
 }
 
 fn rows_of<T>(table: &Records<T>, tenant: TenantId) -> impl DoubleEndedIterator<Item = &T> {

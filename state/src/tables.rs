@@ -5,6 +5,8 @@ mod declaration;
 mod derived;
 mod shared_rows;
 mod subject;
+#[cfg(test)]
+mod tests;
 mod text_key;
 
 use std::ops::{Deref, DerefMut};

@@ -239,6 +239,6 @@ type Billable = BTreeMap<FeeItem, (u32, Money)>;
 
 impl FeeItem {
     /// The smallest value, for range scans.
-    pub(super) const FIRST: FeeItem =
+    pub(crate) const FIRST: FeeItem =
         FeeItem { kind: FeeKind::Plan, name: String::new(), number: String::new() };
 }

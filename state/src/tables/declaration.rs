@@ -1,5 +1,6 @@
 //! Declares the tables of a subject.
 
+use std::fmt::Debug;
 use std::ops::Bound;
 
 use imbl::OrdMap;
@@ -101,12 +102,12 @@ pub(crate) trait Tables {
 }
 
 /// A table that a snapshot holds in key order.
-pub(crate) trait Table {
+pub(crate) trait Table: Debug {
     fn write_rows(&self, number: u64, to: &mut RowWriter<'_>) -> std::io::Result<()>;
     fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError>;
 }
 
-impl<M: Map<Key: Record + Ord + Clone, Row: Record + Clone>> Table for M {
+impl<M: Map<Key: Record + Ord + Clone, Row: Record + Clone> + Debug> Table for M {
     fn write_rows(&self, number: u64, to: &mut RowWriter<'_>) -> std::io::Result<()> {
         self.map().iter().try_for_each(|(key, value)| to.row(number, key, value))
     }

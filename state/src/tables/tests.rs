@@ -1,0 +1,251 @@
+//! Deletes a tenant that has a row in every table. The search for what is left reads the tables' text, because the
+//! deletion itself goes by their `Owner`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use crate::billing::money::Money;
+use crate::billing::{FeeItem, Meter, Receivable};
+use crate::commerce::{NumberState, Order, OrderState, Payment, PaymentState, Topic, Work};
+use crate::config::*;
+use crate::crm::{CallStage, LogCursor};
+use crate::fixture::*;
+use crate::identity::LinkEnd;
+use crate::line_test::LineTest;
+use crate::messaging::chat::{Conversation, ConversationKey, Membership, MessageId, RateWindow};
+use crate::privacy::PrivacyAction;
+use crate::push::{PushAddress, PushBinding};
+use crate::sms::{FragmentKey, Fragments, OutboundSms, Stage};
+use crate::speech::{AudioKey, AudioKind, PendingTranscript};
+use crate::*;
+
+const ID: TenantId = TenantId(987_654_321);
+const NAME: &str = "zyxwv";
+const ZERO: ClusterTime = ClusterTime(0);
+
+/// The tables that have no row of a tenant at its deletion.
+const WITHOUT_TENANT: [(&[u64], &str); 4] = [
+    (&[1, 2, 8, 9, 11, 62], "rows of nodes, hosts and streams"),
+    (&[13, 14, 15, 53, 54], "rows of the provider's feeds, trunks, currencies and gateways"),
+    (&[22, 65, 66, 81], "rows of DIDs, files and buckets"),
+    (&[4, 5, 24, 34], "active calls and held credit, which prevent the deletion"),
+];
+
+/// The tables whose rows outlive a tenant.
+const OUTLIVING: [(&[u64], &str); 4] = [
+    (&[6, 7], "a repeated request gets its first outcome"),
+    (&[21], "a DID ages before another tenant gets it"),
+    (&[61], "an erasure must reach every node"),
+    (&[63], "the ledger stays, and is reconciled with these sums"),
+];
+
+fn numbers(list: &[(&[u64], &str)]) -> BTreeSet<u64> {
+    list.iter().flat_map(|(numbers, _)| numbers.iter().copied()).collect()
+}
+
+fn names_the_tenant(text: &str) -> bool {
+    text.contains(NAME) || text.contains(&ID.to_string())
+}
+
+/// The numbers of the stored tables whose text passes the test.
+fn tables_with(state: &State, test: fn(&str) -> bool) -> BTreeSet<u64> {
+    let tables = state.subjects().flat_map(|subject| subject.tables());
+    tables.filter(|(_, table)| test(&format!("{table:?}"))).map(|(number, _)| number).collect()
+}
+
+/// The rows of this test do not agree with each other, so the invariants are not checked.
+fn commit(state: &mut State, command: Command) {
+    let position = state.position + 1;
+    let mut proposal = propose(1, position + 100, command);
+    proposal.principal = Principal::Token("ops".into());
+    proposal.idempotency = Some(command::IdempotencyKey { key: position.to_string(), body_hash: [0; 32] });
+    state.apply_unchecked(position, &batch(0, vec![proposal])).outcomes[0].clone().unwrap();
+}
+
+macro_rules! resources {
+    ($($number:tt $list:ident $type:ident,)*) => {
+        fn fill_resources(state: &mut State) {
+            $(if $type::TENANT_OWNED {
+                state.put_resource(ID, $type::default());
+            })*
+        }
+    };
+}
+
+crate::for_each_resource!(resources);
+
+fn fill_phones(state: &mut State) {
+    let mut register = bind("101", 1);
+    if let Command::Bind { binding, .. } = &mut register {
+        binding.tenant = ID;
+    }
+    commit(state, register);
+    let (row, last) = state.registrations.bindings().iter().next().unwrap();
+    let address = PushAddress { service: "apns".into(), token: "a".into(), keys: String::new() };
+    state.push.edit().bindings.insert(row.clone(), PushBinding { last: last.clone(), address });
+    let from = IpAddr::from([192, 0, 2, 1]);
+    let (user, why, user_agent) = ("101".to_owned(), AuthFailureReason::WrongPassword, String::new());
+    let report = AuthFailureReport { from, user: user.clone(), tenant: Some(ID), why, user_agent, count: 1 };
+    let failure = AuthFailure { report, node: NodeId(1), since: ZERO, last: ZERO };
+    state.registrations.edit().failures.insert((from, user), failure);
+    state.line_tests.edit().by_id.insert("a".into(), Arc::new(LineTest { owner: ID, ..LineTest::default() }));
+    state.emergency.edit().calls.0.insert((ID, CallId(1)), Default::default());
+    state.emergency.edit().addresses.insert((ID, "+441".into()), Default::default());
+    state.queues.edit().agents.insert((ID, "101".into()), Default::default());
+    state.queues.edit().statistics.insert((ID, ZERO, StatsSubject::Agent("101".into())), Default::default());
+    state.recordings.edit().daily_ms.insert((ID, 1), 1);
+}
+
+fn fill_billing(state: &mut State) {
+    let billing = state.billing.edit();
+    billing.accounts.insert(ID, Account::default());
+    let customer = String::new();
+    let meter = Meter { monthly: Money(1), quantity: 1, first: ZERO, changed: ZERO, unit_ms: 0, customer };
+    billing.meters.insert((ID, ID, FeeItem::FIRST), meter);
+    billing.receivables.insert((ID, "1".into()), Receivable { open: Money(1), due: ZERO, attempts: 0 });
+    state.privacy.edit().expired_costs.insert(ID, Money(1));
+    state.numbers.hold_number(&state.common, "+441", NumberState::Aging, ID);
+}
+
+fn fill_commerce(state: &mut State) {
+    let order = Order {
+        id: 1,
+        state: OrderState::Completed,
+        items: Vec::new(),
+        currency: "GBP".into(),
+        reseller: None,
+        author: Principal::Node(NodeId(1)),
+        created: ZERO,
+        finished: Some(ZERO),
+        failure: String::new(),
+        awaits_payment_until: None,
+    };
+    let payment = Payment {
+        id: 2,
+        request: Default::default(),
+        state: PaymentState::Succeeded,
+        currency: "GBP".into(),
+        gateway: String::new(),
+        is_automatic: false,
+        created: ZERO,
+        finished: Some(ZERO),
+        session: String::new(),
+        checkout_url: String::new(),
+        intent: String::new(),
+        failure: String::new(),
+        is_cancelling: false,
+        refunds: Vec::new(),
+        reported_refunds: Money(0),
+        disputes: Vec::new(),
+        saved_card: String::new(),
+    };
+    let closed = crate::commerce::PortNumber {
+        number: "+442".into(),
+        to: None,
+        state: crate::commerce::PortState::Cancelled,
+        foc: None,
+        supplier_ref: String::new(),
+        reason: String::new(),
+    };
+    let port = crate::commerce::PortOrder { id: 3, numbers: vec![closed], ..Default::default() };
+    let tables = state.commerce.edit();
+    tables.orders.insert((ID, 1), Arc::new(order));
+    tables.payments.insert((ID, 2), Arc::new(payment));
+    tables.payment_references.insert("pi_1".into(), (ID, 2));
+    tables.ports.insert((ID, 3), Arc::new(port));
+    tables.customers.insert(ID, Default::default());
+    tables.work.insert(Work::Mail(4, ID, Topic::ServiceRestored), Default::default());
+}
+
+fn fill_messaging(state: &mut State) {
+    let (chat, group) = (state.chat.edit(), ConversationKey::Group("sales".into()));
+    let conversation = Conversation { thread: 1, messages: 1, last_at: ZERO, members: Vec::new() };
+    chat.conversations.insert((ID, group.clone()), conversation);
+    chat.memberships.insert((ID, "101".into(), group), Membership { joined_after: 0, read: 0 });
+    chat.senders.insert((ID, "101".into()), RateWindow { since: ZERO, messages: 1 });
+    let outbound = OutboundSms {
+        tenant: ID,
+        did: "+441".into(),
+        remote: "+442".into(),
+        extension: "101".into(),
+        text: "Hello".into(),
+        parts: 1,
+        gateway: "a".into(),
+        created: ZERO,
+        charges: Vec::new(),
+        stage: Stage::Queued,
+        claim: 0,
+        accepted: Vec::new(),
+    };
+    let sms = state.sms.edit();
+    sms.outbound.insert(MessageId { thread: 1, number: 1 }, Arc::new(outbound));
+    let key = FragmentKey { did: "+441".into(), remote: "+442".into(), reference: 1, total: 2 };
+    sms.fragments.insert(key, Fragments { tenant: ID, since: ZERO, parts: BTreeMap::new() });
+    sms.daily_parts.insert(ID, (1, 1));
+}
+
+fn fill_integrations(state: &mut State) {
+    let name = || "a".to_owned();
+    state.webhooks.edit().backlogs.insert((ID, name(), 0), Default::default());
+    state.webhooks.edit().logs.insert((ID, name()), Default::default());
+    state.crms.edit().cursors.insert((ID, name()), LogCursor { next: 0, until: 1 });
+    state.crms.edit().announced.insert((ID, name(), CallId(1)), CallStage::Started);
+    state.identities.edit().links.insert((ID, name(), LinkEnd::Subject(name())), name());
+    let audio = AudioKey::new(ID, AudioKind::Recording, "a");
+    state.speech.edit().transcripts.insert(audio.clone(), Default::default());
+    state.speech.edit().pending.insert(audio, PendingTranscript { since: ZERO, is_requested: true });
+    let error = CounterpartError { since: ZERO, at: ZERO, text: name() };
+    state.counterparts.edit().errors.insert(Counterpart::of::<Webhook>(ID, "a"), error);
+}
+
+fn filled() -> State {
+    let mut state = started().at_version(5);
+    state.last_tenant = TenantId(ID.0 - 1);
+    commit(&mut state, configure(vec![ConfigChange::tenant(tenant(NAME)), put_extension(NAME, "101")]));
+    commit(&mut state, PrivacyAction::Erase(ID, "555".into()).into());
+    for fill in [fill_phones, fill_billing, fill_commerce, fill_messaging, fill_integrations, fill_resources] {
+        fill(&mut state);
+    }
+    state
+}
+
+#[test]
+fn a_deleted_tenant_leaves_nothing_behind() {
+    let mut state = filled();
+    let mut filled_tables = tables_with(&state, names_the_tenant);
+    commit(&mut state, configure(vec![ConfigChange::remove::<Tenant>(NAME, NAME)]));
+    filled_tables.extend(tables_with(&state, names_the_tenant));
+    let all = tables_with(&state, |_| true);
+    let unfilled: BTreeSet<u64> = all.difference(&filled_tables).copied().collect();
+    assert_eq!(unfilled, numbers(&WITHOUT_TENANT), "give the tenant a row in each new table");
+
+    assert_eq!(tables_with(&state, names_the_tenant), numbers(&OUTLIVING));
+    // This covers the resources and the derived tables too.
+    (state.nodes, state.numbers, state.privacy) = Default::default();
+    state.last_tenant = TenantId(0);
+    let rest = format!("{state:?}");
+    assert!(!names_the_tenant(&rest), "{rest}");
+}
+
+#[test]
+fn a_reseller_stays_while_a_gateway_or_a_sign_up_page_has_its_name() {
+    let fills: [fn(&mut State); 2] = [
+        |state| {
+            let gateway = PaymentGateway { name: "a".into(), reseller: "acme".into(), ..Default::default() };
+            state.put_resource(TenantId::PROVIDER, gateway);
+        },
+        |state| {
+            let page = SignupPage { name: "a".into(), reseller: "acme".into(), ..Default::default() };
+            state.put_resource(TenantId::PROVIDER, page);
+        },
+    ];
+    let removal = [ConfigChange::remove::<Tenant>("acme", "acme")];
+    for fill in fills {
+        let mut state = started();
+        fill(&mut state);
+        assert!(state.clone().at_version(4).check_changes(removal.iter()).is_ok());
+        let refusal = state.at_version(5).check_changes(removal.iter()).unwrap_err().to_string();
+        assert!(refusal.contains("is the reseller of"), "{refusal}");
+    }
+}
