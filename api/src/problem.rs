@@ -119,6 +119,20 @@ impl Problem {
         Problem::new(ErrorCode::Conflict, detail)
     }
 
+    /// 409 for a restore from the trash, with each conflict in `errors`.
+    fn restore_conflicts(first: Vec<Refusal>, more: u32) -> Problem {
+        let describe = |conflict: Refusal| match Problem::from(conflict) {
+            Problem { field: Some(field), detail, .. } if !detail.contains(&field) => {
+                format!("{field}: {detail}")
+            }
+            Problem { detail, .. } => detail,
+        };
+        let mut errors: Vec<String> = first.into_iter().map(describe).collect();
+        errors.extend((more > 0).then(|| format!("{more} more conflicts")));
+        let detail = format!("nothing was restored: {}", errors.join("; "));
+        Problem { errors: errors.into(), ..Problem::conflict(detail) }
+    }
+
     /// 402.
     pub(crate) fn payment_required(detail: impl Into<String>) -> Problem {
         Problem::new(ErrorCode::PaymentRequired, detail)
@@ -226,6 +240,7 @@ impl From<Refusal> for Problem {
                 );
                 return Problem::new(ErrorCode::UpgradePending, detail);
             }
+            Refusal::RestoreConflicts { first, more } => return Problem::restore_conflicts(first, more),
             Refusal::KeyReused => return Problem::key_reused(),
             Refusal::OutcomeForgotten => ErrorCode::OutcomeUnknown,
             Refusal::StaleIncarnation

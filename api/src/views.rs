@@ -16,6 +16,7 @@ pub mod phones;
 pub(crate) mod reporting;
 mod search;
 pub mod tenants;
+pub mod trash;
 
 pub use audio::object::ObjectView;
 pub use audio::recording::{RecordedLegView, RecordingView};

@@ -48,6 +48,7 @@ struct Scan {
     stores: Rows<ObjectStore>,
     messages: Rows<VoicemailMessage>,
     recordings: Rows<Recording>,
+    trash: tandem_state::trash::TrashItems,
     moved: MovedFiles,
     wake: Option<ClusterTime>,
     rests_until: Instant,
@@ -59,6 +60,7 @@ impl Scan {
             stores: state.config().object_stores.clone(),
             messages: state.config().messages.clone(),
             recordings: state.config().recordings.clone(),
+            trash: state.trash.items().clone(),
             moved: state.object_stores.moved_files().clone(),
             wake,
             rests_until: Instant::now() + took * REST_FACTOR,
@@ -69,6 +71,7 @@ impl Scan {
         let is_same = self.stores.ptr_eq(&state.config().object_stores)
             && self.messages.ptr_eq(&state.config().messages)
             && self.recordings.ptr_eq(&state.config().recordings)
+            && self.trash.ptr_eq(state.trash.items())
             && self.moved.ptr_eq(state.object_stores.moved_files());
         self.rests_until <= Instant::now() && (!is_same || self.wake.is_some_and(|wake| wake <= state.time))
     }

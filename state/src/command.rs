@@ -453,6 +453,9 @@ pub enum Command {
     /// Stores an API response under the proposal's idempotency key, for a request that has no command of its own.
     #[n(46, since = 5)]
     StoreResponse(#[n(1)] crate::outcome::StoredResponse),
+    /// Restores or purges an entry of the trash.
+    #[n(53, since = 5)]
+    Trash(#[n(1)] crate::trash::TrashAction),
 }
 
 impl From<Action> for Command {
@@ -504,6 +507,7 @@ impl Command {
             | Command::Moderate { .. }
             | Command::SetRecording { .. }
             | Command::Privacy(_)
+            | Command::Trash(_)
             | Command::Time(_)
             | Command::Emergency(_)
             | Command::UseClusterKey { .. } => true,
@@ -552,6 +556,7 @@ impl Command {
             | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }
             | Command::Privacy(_)
+            | Command::Trash(_)
             | Command::Time(_)
             | Command::Emergency(_)
             | Command::UseClusterKey { .. } => None,

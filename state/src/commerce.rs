@@ -161,6 +161,13 @@ impl Commerce {
         }
     }
 
+    /// Forgets the cards of a restored tenant. Its deletion has removed them at the gateway.
+    pub(crate) fn forget_cards(&mut self, tenant: TenantId) {
+        if let Some(customer) = self.customers.get_mut(&tenant) {
+            customer.cards.clear();
+        }
+    }
+
     /// A new ID. It follows the clock, so that a cluster that is restored from a backup does not reuse one that a
     /// supplier or gateway has already seen.
     fn next_commerce_id(&mut self, common: &Common) -> u64 {

@@ -12,6 +12,7 @@ mod index;
 mod mentions;
 mod reference_report;
 pub(crate) mod resource;
+pub(crate) mod restore;
 mod shift;
 pub mod submitted;
 
@@ -23,6 +24,7 @@ use crate::tables::{FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION};
 
 pub use examples::with_example;
 pub use index::ConfigIndex;
+pub(crate) use index::unmovable_files;
 pub use reference_report::ReferenceReport;
 pub use resource::*;
 

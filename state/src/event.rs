@@ -218,6 +218,9 @@ pub enum EventKind {
     /// `call.emergency`
     #[n(60, since = 5)]
     Emergency(#[n(1)] Box<crate::emergency::EmergencyEvent>),
+    /// `trash.restored`, `trash.purged`
+    #[n(64, since = 5)]
+    Trash(#[n(1)] crate::trash::TrashAction, #[n(2)] crate::config::Kind),
 }
 
 impl EventKind {
@@ -296,6 +299,8 @@ impl EventKind {
             EventKind::Sms(event) => event.name(),
             EventKind::QualityReported(_) => "quality.reported",
             EventKind::Emergency(_) => "call.emergency",
+            EventKind::Trash(crate::trash::TrashAction::Restore(_), _) => "trash.restored",
+            EventKind::Trash(crate::trash::TrashAction::Purge(_), _) => "trash.purged",
             EventKind::VoicemailReceived { .. } => "voicemail.received",
         }
     }

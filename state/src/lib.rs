@@ -30,6 +30,7 @@
 //!   [`object_store`], [`line_test`], [`stir`], [`hep`], [`microsoft`]: one for each kind of connection to another system
 //! - [`counterparts`]: the last error of each such connection
 //! - [`privacy`]: retention, and the erasure of one person's data
+//! - [`trash`]: deleted tenants and resources, which can be restored for 14 days
 //! - [`alerts`]: the table of alerts, and those that the state shows
 
 pub mod alerts;
@@ -74,6 +75,7 @@ pub mod stir;
 pub mod streams;
 pub mod tables;
 pub mod tenants;
+pub mod trash;
 pub mod trunks;
 pub mod webhook;
 

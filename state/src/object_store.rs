@@ -11,7 +11,7 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::Counterpart;
-use crate::config::{Common, Kind};
+use crate::config::{Common, Kind, unmovable_files};
 use crate::counterparts::Counterparts;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::privacy::Person;
@@ -122,19 +122,21 @@ impl State {
     /// The files that each full node must have, and that a backup contains.
     pub fn local_files(&self) -> impl Iterator<Item = FileHash> {
         let movable = self.movable_files().map(|(hash, _)| hash);
-        movable.filter(|hash| self.object_stores.moved_file(*hash).is_none()).chain(self.unmovable_files())
+        movable.filter(|hash| self.object_stores.moved_file(*hash).is_none()).chain(unmovable_files(self))
+    }
+
+    /// The files that can move to a bucket, also from the trash, each with the start of its recording.
+    pub fn movable_files(&self) -> impl Iterator<Item = (FileHash, ClusterTime)> {
+        let messages = self.config().messages.values().map(|message| (message.sound, message.time));
+        let recordings =
+            self.config().recordings.values().map(|recording| (recording.sound, recording.start));
+        messages.chain(recordings).chain(self.trash.movable_files())
     }
 }
 
 impl Common {
     pub fn object_store(&self, name: &str) -> Option<&ObjectStore> {
         self.find(TenantId::PROVIDER, name)
-    }
-
-    /// The files that can move to a bucket, each with the start of its recording.
-    pub fn movable_files(&self) -> impl Iterator<Item = (FileHash, ClusterTime)> {
-        let messages = self.config().messages.values().map(|message| (message.sound, message.time));
-        messages.chain(self.config().recordings.values().map(|recording| (recording.sound, recording.start)))
     }
 }
 

@@ -254,6 +254,17 @@ pub enum Refusal {
     #[error("the account is restricted or suspended; pay the overdue invoices, or contact your provider")]
     #[n(31, since = 3)]
     Suspended,
+    /// An entry of the trash cannot be restored.
+    #[error("nothing was restored, because of conflicts")]
+    #[n(38, since = 5)]
+    RestoreConflicts {
+        /// The first conflicts.
+        #[n(1)]
+        first: Vec<Refusal>,
+        /// The number of further ones.
+        #[n(2)]
+        more: u32,
+    },
     /// The resource is not as the proposer read it. The proposer may read it again and retry with the same idempotency
     /// key.
     #[error("the resource was changed by a concurrent request")]

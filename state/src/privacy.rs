@@ -30,6 +30,7 @@ use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 pub use erasure::Erasure;
 pub use expiry::{Expiry, Floor};
 pub use holdings::Holdings;
+pub(crate) use holdings::without_person;
 pub use person::Person;
 pub use retention::{RetainedData, Retention};
 

@@ -64,6 +64,8 @@ struct SnapshotHead {
     recovered_at: Option<u64>,
     #[n(20, since = 5)]
     restored_cdrs: Option<(u64, u64)>,
+    #[n(24, since = 5)]
+    last_trash_id: u64,
 }
 
 /// The tables of format 4, in the order in which its hash covers them. Later tables follow by number.
@@ -150,6 +152,7 @@ fn write_body(state: &State, to: &mut dyn Write) -> std::io::Result<()> {
         last_commerce_id: state.commerce.last_id(),
         clock: state.clock,
         recovered_at: state.archive.recovered_at(),
+        last_trash_id: state.trash.last_id(),
     };
     write_tables(to, &head, state.subjects().flat_map(|subject| subject.tables()).collect(), state.config())
 }
@@ -207,6 +210,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         last_commerce_id,
         clock,
         recovered_at,
+        last_trash_id,
     } = SnapshotHead::take(&mut from)?;
     if apply_version > newest.0 {
         return Err(SnapshotError::UnknownApplyVersion(apply_version));
@@ -217,6 +221,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         queues: crate::queues::Queues::with_head(last_queue_position),
         billing: crate::billing::Billing::with_head(restored_cdrs),
         commerce: crate::commerce::Commerce::with_head(last_commerce_id),
+        trash: crate::trash::Trash::with_head(last_trash_id),
         ..State::default()
     };
     (state.apply_version, state.position, state.time) = (apply_version, position, time);

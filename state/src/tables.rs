@@ -13,7 +13,7 @@ use std::ops::{Deref, DerefMut};
 
 use crate::config::Common;
 
-pub(crate) use declaration::{Map, Owner, Table, Tables, remove_rows_of, subject_tables};
+pub(crate) use declaration::{Map, Owner, Table, Tables, encode_rows_of, remove_rows_of, subject_tables};
 pub(crate) use derived::Counts;
 pub use shared_rows::SharedRows;
 pub(crate) use subject::{Effect, ResourceChange, Subject};
@@ -76,6 +76,7 @@ subjects! {
     object_stores: crate::object_store::ObjectStores,
     line_tests: crate::line_test::LineTests,
     streams: crate::streams::AudioStreams,
+    trash: crate::trash::Trash,
 }
 
 impl Deref for State {

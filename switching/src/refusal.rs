@@ -136,6 +136,7 @@ pub fn cause_of_refusal(refusal: &Refusal) -> Cause {
         | Refusal::Busy(_)
         | Refusal::Invalid { .. }
         | Refusal::KeyReused
+        | Refusal::RestoreConflicts { .. }
         | Refusal::ResourceChanged
         | Refusal::StaleAttempt { .. }
         | Refusal::LeaseRenewed { .. }

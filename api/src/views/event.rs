@@ -131,6 +131,12 @@ pub struct EventView {
     /// Location. The name of an emergency call's location. Example: `"leeds"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// Trash entry. The ID of the entry that was restored or purged. Example: `17`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trash_entry: Option<u64>,
+    /// Resource type. The `kind` of that entry. Example: `"extension"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resource_kind: Option<String>,
 }
 
 /// The call that an event concerns.
@@ -184,6 +190,8 @@ impl EventView {
             tenant: event.tenant.map(|id| tenant_name(state, id)),
             callback: None,
             location: None,
+            trash_entry: None,
+            resource_kind: None,
             call: None,
             registration: None,
             party: None,
@@ -273,6 +281,10 @@ impl EventView {
             EventKind::NodeRemoved(id) => self.node = Some(node_name(state, *id)),
             EventKind::TenantChanged(name) | EventKind::TenantRemoved(name) => {
                 self.tenant = Some(name.clone())
+            }
+            EventKind::Trash(action, kind) => {
+                (self.trash_entry, self.resource_kind) =
+                    (Some(action.id()), Some(super::trash::kind_name(*kind)));
             }
             EventKind::LimitHit(name) => self.limit = Some(name.clone()),
             EventKind::CallMoved(info, moved) => {

@@ -56,6 +56,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::Time(_) => "Time",
         Command::Emergency(_) => "Emergency",
         Command::RegisterAddress(_) => "RegisterAddress",
+        Command::Trash(_) => "Trash",
         Command::SetTrunkRegistration { .. } => "SetTrunkRegistration",
         Command::JoinInteraction { .. } => "JoinInteraction",
         Command::Privacy(_) => "Privacy",

@@ -25,6 +25,7 @@ struct ScannedTables {
     objects: Rows<Object>,
     messages: Rows<VoicemailMessage>,
     recordings: Rows<Recording>,
+    trash: tandem_state::trash::TrashItems,
     rate_tables: Rows<RateTable>,
     invoices: Rows<Invoice>,
     prompts: Rows<SystemPrompt>,
@@ -38,6 +39,7 @@ impl ScannedTables {
             objects: state.config().objects.clone(),
             messages: state.config().messages.clone(),
             recordings: state.config().recordings.clone(),
+            trash: state.trash.items().clone(),
             rate_tables: state.config().rate_tables.clone(),
             invoices: state.config().invoices.clone(),
             prompts: state.config().system_prompts.clone(),
@@ -50,6 +52,7 @@ impl ScannedTables {
         self.objects.ptr_eq(&state.config().objects)
             && self.messages.ptr_eq(&state.config().messages)
             && self.recordings.ptr_eq(&state.config().recordings)
+            && self.trash.ptr_eq(state.trash.items())
             && self.rate_tables.ptr_eq(&state.config().rate_tables)
             && self.invoices.ptr_eq(&state.config().invoices)
             && self.prompts.ptr_eq(&state.config().system_prompts)

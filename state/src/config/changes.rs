@@ -78,6 +78,8 @@ impl State {
         if outcome.is_err() {
             *self = before;
             step.effects.clear();
+        } else {
+            self.trash.keep_deleted(&before, &self.common, step.principal, changes);
         }
         outcome
     }

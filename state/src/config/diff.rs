@@ -88,15 +88,12 @@ macro_rules! each {
 
             /// Summarises the resources that are removed with a tenant: ` (2 extensions, 1 number)`.
             fn contents(&self, id: TenantId) -> String {
-                let counted = |count: usize, one: &str, list: &str| match count {
-                    0 => None,
-                    1 => Some(format!("1 {one}")),
-                    _ => Some(format!("{count} {list}")),
-                };
-                let lists =
-                    [$(counted(self.state.all_of::<$type>(id).count(), $type::NOUN, stringify!($list))),*];
-                let lists: Vec<String> = lists.into_iter().flatten().collect();
-                if lists.is_empty() { String::new() } else { format!(" ({})", lists.join(", ")) }
+                summary(&[
+                    $((self.state.all_of::<$type>(id).count(), $type::NOUN, stringify!($list)),)*
+                    (self.state.all_of::<Object>(id).count(), "uploaded file", "uploaded files"),
+                    (self.state.all_of::<VoicemailMessage>(id).count(), MESSAGE, MESSAGES),
+                    (self.state.all_of::<Recording>(id).count(), "recording", "recordings"),
+                ])
             }
         }
     };
@@ -195,7 +192,10 @@ impl Planner<'_> {
         let (state, Some(id)) = (self.state, of.id) else { return Ok(()) };
         for one in state.all_of::<T>(id).filter(|one| !kept.contains(one.key())) {
             let busy = T::HAS_CALLS && has_calls(state, id, one.key());
-            self.remove((id, of.name), one, busy, "");
+            let own = Reference { kind: T::KIND, key: one.key().to_owned() };
+            let messages =
+                state.referring_to(id, &own).filter(|by| by.kind == Kind::VoicemailMessage).count();
+            self.remove((id, of.name), one, busy, &summary(&[(messages, MESSAGE, MESSAGES)]));
         }
         Ok(())
     }
@@ -252,6 +252,20 @@ impl Planner<'_> {
         self.steps.entry(stage).or_default().push((change, format!("- {name}{contents}")));
         self.busy.extend(busy.then_some(name));
     }
+}
+
+const MESSAGE: &str = "voicemail message or fax";
+const MESSAGES: &str = "voicemail messages and faxes";
+
+/// Lists counts, each with its noun in the singular and the plural. Empty if all are zero.
+fn summary(counts: &[(usize, &str, &str)]) -> String {
+    let counted = |(count, one, many): &(usize, &str, &str)| match count {
+        0 => None,
+        1 => Some(format!("1 {one}")),
+        _ => Some(format!("{count} {many}")),
+    };
+    let parts: Vec<String> = counts.iter().filter_map(counted).collect();
+    if parts.is_empty() { String::new() } else { format!(" ({})", parts.join(", ")) }
 }
 
 /// Whether this extension or number has an active call, in either direction.

@@ -24,24 +24,23 @@ pub struct ConfigIndex {
 }
 
 impl State {
-    /// The hashes of all files that resources refer to. The nodes or an object store must keep these files.
+    /// The files that resources refer to, also in the trash. The nodes or an object store must keep them.
     pub fn files(&self) -> impl Iterator<Item = FileHash> {
-        self.movable_files().map(|(hash, _)| hash).chain(self.unmovable_files())
+        self.movable_files().map(|(hash, _)| hash).chain(unmovable_files(self))
     }
+}
 
-    /// The files that never move to an object store.
-    pub fn unmovable_files(&self) -> impl Iterator<Item = FileHash> {
-        let objects = self.config.objects.values().map(|object| object.hash);
-        objects
-            .chain(self.config.rate_tables.values().map(|table| table.file))
-            .chain(self.config.system_prompts.values().map(|prompt| prompt.hash))
-            .chain(self.speech.transcripts().values().filter_map(|transcript| transcript.file))
-            .chain(self.config.invoices.values().map(|invoice| invoice.document))
-            .chain(self.config.invoices.values().filter_map(|invoice| invoice.pdf))
-            .chain(
-                self.commerce.ports().values().flat_map(|port| &port.documents).map(|document| document.file),
-            )
-    }
+/// The files that never move to an object store.
+pub(crate) fn unmovable_files(state: &State) -> impl Iterator<Item = FileHash> {
+    let objects = state.config.objects.values().map(|object| object.hash);
+    objects
+        .chain(state.config.rate_tables.values().map(|table| table.file))
+        .chain(state.config.system_prompts.values().map(|prompt| prompt.hash))
+        .chain(state.speech.transcripts().values().filter_map(|transcript| transcript.file))
+        .chain(state.config.invoices.values().map(|invoice| invoice.document))
+        .chain(state.config.invoices.values().filter_map(|invoice| invoice.pdf))
+        .chain(state.commerce.ports().values().flat_map(|port| &port.documents).map(|document| document.file))
+        .chain(state.trash.unmovable_files())
 }
 
 macro_rules! all_resources {

@@ -21,6 +21,7 @@ impl State {
         self.recordings.expire_recordings(&mut self.common, step);
         self.numbers.expire_aging_numbers(&self.common, &mut self.commerce);
         self.emergency.expire_calls(step.now);
+        self.trash.expire(&self.common);
         Ok(Reply::Done)
     }
 }

@@ -192,6 +192,14 @@ impl Numbers {
         self.held.remove(number);
     }
 
+    /// Gives a DID that returns from the trash its former age.
+    pub(crate) fn set_added_at(&mut self, number: &str, position: Option<u64>) {
+        match position {
+            Some(position) => self.added_at.insert(number.to_owned(), position),
+            None => self.added_at.remove(number),
+        };
+    }
+
     pub(crate) fn note_supplier_ref(&mut self, number: &str, reference: &str) {
         self.held.get_mut(number).into_iter().for_each(|held| reference.clone_into(&mut held.supplier_ref));
     }

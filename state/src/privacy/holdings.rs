@@ -42,7 +42,7 @@ impl Person {
         }
     }
 
-    fn has_message(&self, message: &VoicemailMessage) -> bool {
+    pub(crate) fn has_message(&self, message: &VoicemailMessage) -> bool {
         self.is_in(&message.extension) || self.is_in(&message.from)
     }
 
@@ -75,7 +75,7 @@ fn removals<T: ResourceTable>(tenant: &str, rows: &[&T]) -> impl Iterator<Item =
 }
 
 /// The extension stays in service, because DIDs, queues and phones refer to it.
-fn without_person(extension: &Extension) -> Extension {
+pub(crate) fn without_person(extension: &Extension) -> Extension {
     let (name, email, mobile, teams_number, forward, calendar, speed_dials, refuses) = Default::default();
     Extension {
         name,
@@ -158,7 +158,7 @@ pub(super) fn remove_holdings(
     state.drop_sms_of(step, person.tenant, &|number| person.is_in(number));
     let (common, subjects) = state.subjects_mut();
     subjects.for_each(|subject| subject.erase(common, person));
-    Ok(files_of(&before.speech, person.tenant, &holdings))
+    Ok([files_of(&before.speech, person.tenant, &holdings), before.trash.files_of(person)].concat())
 }
 
 fn files_of(speech: &Speech, tenant: TenantId, holdings: &Holdings<'_>) -> Vec<FileHash> {

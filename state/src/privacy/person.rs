@@ -90,6 +90,7 @@ impl State {
         person.includes_feature_codes = self.apply_version >= 5;
         person.emails = self.users_of(&person).map(|user| user.email.clone()).collect();
         person.contacts = self.contacts_of(&person).map(|contact| contact.id.clone()).collect();
+        self.trash.identify(&mut person);
         person.threads =
             conversations_with(&self.chat, &person).map(|(_, conversation)| conversation.thread).collect();
         Ok(person)

@@ -114,6 +114,14 @@ impl Common {
 }
 
 impl Speech {
+    /// Sets or removes a transcript, for audio that returns from the trash.
+    pub(crate) fn set_transcript(&mut self, key: AudioKey, transcript: Option<Transcript>) {
+        match transcript {
+            Some(transcript) => self.transcripts.insert(key, transcript),
+            None => self.transcripts.remove(&key),
+        };
+    }
+
     /// Whether the e-mail for this voicemail message still waits for the transcript.
     pub fn mail_awaits_transcript(&self, common: &Common, tenant: TenantId, message: &str) -> bool {
         let key = AudioKey::new(tenant, AudioKind::Voicemail, message);

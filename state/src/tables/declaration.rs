@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::ops::Bound;
 
 use imbl::OrdMap;
-use tandem_encoding::{DecodeError, Reader, Record};
+use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, decode, encode};
 
 use crate::ids::TenantId;
 use crate::snapshot::RowWriter;
@@ -88,6 +88,13 @@ macro_rules! subject_tables {
                     $crate::tables::remove_rows_of($crate::tables::Map::map_mut(&mut self.$stored), $owner, _tenant);
                 })*)?
             }
+
+            fn encode_rows_of(&self, _number: u64, _tenant: $crate::ids::TenantId) -> Vec<Vec<u8>> {
+                $($(if _number == $number {
+                    return $crate::tables::encode_rows_of($crate::tables::Map::map(&self.$stored), $owner, _tenant);
+                })*)?
+                Vec::new()
+            }
         }
     };
 }
@@ -99,12 +106,16 @@ pub(crate) trait Tables {
     fn table_mut(&mut self, number: u64) -> Option<&mut dyn Table>;
     /// Removes a tenant's rows from the tables whose numbers pass the filter.
     fn remove_rows_of(&mut self, tenant: TenantId, is_removed: fn(u64) -> bool);
+    /// A tenant's rows of one table, each with its key. Empty if the table is another subject's.
+    fn encode_rows_of(&self, number: u64, tenant: TenantId) -> Vec<Vec<u8>>;
 }
 
 /// A table that a snapshot holds in key order.
 pub(crate) trait Table: Debug {
     fn write_rows(&self, number: u64, to: &mut RowWriter<'_>) -> std::io::Result<()>;
     fn read_row(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError>;
+    /// Inserts a row from [`Tables::encode_rows_of`], which may be of an earlier format.
+    fn insert_encoded(&mut self, row: &[u8]) -> Result<(), DecodeError>;
 }
 
 impl<M: Map<Key: Record + Ord + Clone, Row: Record + Clone> + Debug> Table for M {
@@ -117,6 +128,12 @@ impl<M: Map<Key: Record + Ord + Clone, Row: Record + Clone> + Debug> Table for M
         if self.map().get_max().is_some_and(|(last, _)| *last >= key) {
             return Err(DecodeError::Malformed("rows are out of order"));
         }
+        self.map_mut().insert(key, value);
+        Ok(())
+    }
+
+    fn insert_encoded(&mut self, row: &[u8]) -> Result<(), DecodeError> {
+        let (key, value) = decode::<(M::Key, M::Row)>(row, ApplyVersion(super::NEWEST_APPLY_VERSION))?;
         self.map_mut().insert(key, value);
         Ok(())
     }
@@ -161,8 +178,23 @@ pub(crate) fn remove_rows_of<K: Ord + Clone, V: Clone>(
     owner: Owner<K, V>,
     tenant: TenantId,
 ) {
-    let keys: Vec<K> = match owner {
-        Owner::Provider | Owner::Call => return,
+    keys_of(table, owner, tenant).iter().for_each(|key| drop(table.remove(key)));
+}
+
+pub(crate) fn encode_rows_of<K: Record + Ord + Clone, V: Record + Clone>(
+    table: &OrdMap<K, V>,
+    owner: Owner<K, V>,
+    tenant: TenantId,
+) -> Vec<Vec<u8>> {
+    let rows = keys_of(table, owner, tenant)
+        .into_iter()
+        .filter_map(|key| table.get(&key).cloned().map(|row| (key, row)));
+    rows.map(|row| encode(&row)).collect()
+}
+
+fn keys_of<K: Ord + Clone, V: Clone>(table: &OrdMap<K, V>, owner: Owner<K, V>, tenant: TenantId) -> Vec<K> {
+    match owner {
+        Owner::Provider | Owner::Call => Vec::new(),
         Owner::Key(first) => {
             let end = tenant.0.checked_add(1).map(|next| first(TenantId(next)));
             let rows =
@@ -172,6 +204,5 @@ pub(crate) fn remove_rows_of<K: Ord + Clone, V: Clone>(
         Owner::Row(of) => {
             table.iter().filter(|(_, row)| of(row) == Some(tenant)).map(|(key, _)| key.clone()).collect()
         }
-    };
-    keys.iter().for_each(|key| drop(table.remove(key)));
+    }
 }

@@ -18,6 +18,7 @@ use crate::privacy::PrivacyAction;
 use crate::push::{PushAddress, PushBinding};
 use crate::sms::{FragmentKey, Fragments, OutboundSms, Stage};
 use crate::speech::{AudioKey, AudioKind, PendingTranscript};
+use crate::trash::TrashAction;
 use crate::*;
 
 const ID: TenantId = TenantId(987_654_321);
@@ -204,7 +205,8 @@ fn filled() -> State {
     state.last_tenant = TenantId(ID.0 - 1);
     commit(&mut state, configure(vec![ConfigChange::tenant(tenant(NAME)), put_extension(NAME, "101")]));
     commit(&mut state, PrivacyAction::Erase(ID, "555".into()).into());
-    for fill in [fill_phones, fill_billing, fill_commerce, fill_messaging, fill_integrations, fill_resources] {
+    for fill in [fill_phones, fill_billing, fill_commerce, fill_messaging, fill_integrations, fill_resources]
+    {
         fill(&mut state);
     }
     state
@@ -220,6 +222,7 @@ fn a_deleted_tenant_leaves_nothing_behind() {
     let unfilled: BTreeSet<u64> = all.difference(&filled_tables).copied().collect();
     assert_eq!(unfilled, numbers(&WITHOUT_TENANT), "give the tenant a row in each new table");
 
+    commit(&mut state, TrashAction::Purge(1).into());
     assert_eq!(tables_with(&state, names_the_tenant), numbers(&OUTLIVING));
     // This covers the resources and the derived tables too.
     (state.nodes, state.numbers, state.privacy) = Default::default();

@@ -104,6 +104,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "tenant.changed",
     "tenant.removed",
     "transcript.ready",
+    "trash.purged",
+    "trash.restored",
     "trunk.demoted",
     "trunk.restored",
     "voicemail.received",

@@ -477,6 +477,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::Configure { .. }
         | Command::ConfigureIf(_)
         | Command::StoreResponse(_)
+        | Command::Trash(_)
         | Command::Unbind { .. }
         | Command::Checkpoint { .. }
         | Command::EndCall { .. }

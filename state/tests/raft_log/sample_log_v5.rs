@@ -4,13 +4,16 @@ use serde_json::json;
 use tandem_state::IntegrationAction;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
-    Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, Tenant, Trunk,
+    Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, RateDeck, Tenant, Trunk,
 };
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::nodes::clock::TimeStep;
 use tandem_state::outcome::StoredResponse;
-use tandem_state::{Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Proposal, State, TenantId};
+use tandem_state::trash::TrashAction;
+use tandem_state::{
+    Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Principal, Proposal, State, TenantId,
+};
 
 use crate::sample_log::{create, genesis, node, node_proposal, renew};
 use crate::sample_log_v4::put;
@@ -97,8 +100,38 @@ fn commands() -> Vec<Command> {
     ]
 }
 
+/// An operator's commands. The snapshot has the last entry, a tenant with an account, so later releases must read it.
+fn deletions() -> Vec<Command> {
+    let delete = |change| Command::Configure { changes: vec![change] };
+    vec![
+        delete(ConfigChange::remove::<Location>("acme", "york")),
+        TrashAction::Restore(1).into(),
+        delete(ConfigChange::remove::<Location>("acme", "york")),
+        create_location("york"),
+        TrashAction::Restore(2).into(),
+        TrashAction::Purge(2).into(),
+        put::<RateDeck>("", json!({"name": "trial", "currency": "GBP"})),
+        put::<Tenant>(
+            "initech",
+            json!({"name": "initech", "domain": "initech.example", "currency": "GBP",
+                "account": {"rate_deck": "trial"}}),
+        ),
+        delete(ConfigChange::remove::<Tenant>("initech", "initech")),
+        TrashAction::Restore(3).into(),
+        delete(ConfigChange::remove::<Tenant>("initech", "initech")),
+    ]
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
-    [genesis(), at(2_000, raise())].into_iter().chain(commands().into_iter().zip(7..).map(one)).collect()
+    let by_operator = |(command, seq): (Command, u64)| {
+        at(
+            2_000 + seq,
+            vec![Proposal { principal: Principal::Token("ops".into()), ..node_proposal(1, seq, command) }],
+        )
+    };
+    let commands =
+        commands().into_iter().zip(7..).map(one).chain(deletions().into_iter().zip(100..).map(by_operator));
+    [genesis(), at(2_000, raise())].into_iter().chain(commands).collect()
 }

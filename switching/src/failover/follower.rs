@@ -161,6 +161,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::NodeReturned(..)
         | EventKind::TenantChanged(_)
         | EventKind::TenantRemoved(_)
+        | EventKind::Trash(..)
         | EventKind::LimitHit(_)
         | EventKind::AuthFailed(_)
         | EventKind::BanAdded(_)

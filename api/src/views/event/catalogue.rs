@@ -278,6 +278,12 @@ const TENANTS: &[Event] = &[
     ),
     ("tenant.removed", "The tenant was deleted.", &[]),
     (
+        "trash.restored",
+        "A deleted tenant or resource was restored from the [trash](../guide/trash.md).",
+        &["trash_entry", "resource_kind"],
+    ),
+    ("trash.purged", "A user has deleted an entry of the trash for good.", &["trash_entry", "resource_kind"]),
+    (
         "limit.hit",
         "A limit was reached. `limit` names it: `calls`, `calls of one extension`, `calls_per_second`, \
          `registrations`, a spend limit (ending in `spending`) or a PIN retry limit (starting with `tries \

@@ -69,6 +69,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::Time(_)
             | Command::Emergency(_)
             | Command::RegisterAddress(_)
+            | Command::Trash(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Privacy(_)

@@ -1,0 +1,149 @@
+//! Puts an entry of the trash back, through the checks of any other change.
+
+use super::changes::draft_change;
+use super::{AnyResource, ConfigChange, Extension, Kind, Reference, VoicemailMessage};
+use crate::apply::{ApplyStep, Publication};
+use crate::commerce::NumberState;
+use crate::event::EventKind;
+use crate::ids::TenantId;
+use crate::outcome::Refusal;
+use crate::speech::Transcript;
+use crate::tables::State;
+use crate::trash::{DeletedResource, TrashEntry, TrashItem};
+
+/// How many conflicts a refusal names. Outcomes are stored.
+const CONFLICTS_SHOWN: usize = 100;
+/// The table of the links of single sign-on. A link without its user would be pruned, so they return last.
+const IDENTITY_LINKS: u64 = 33;
+
+pub(crate) fn restore(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    entry: &TrashEntry,
+    items: &[&TrashItem],
+) -> Result<(), Refusal> {
+    let mut first = conflicts(state, entry, items)?;
+    if !first.is_empty() {
+        let more = u32::try_from(first.len().saturating_sub(CONFLICTS_SHOWN)).unwrap_or(u32::MAX);
+        first.truncate(CONFLICTS_SHOWN);
+        return Err(Refusal::RestoreConflicts { first, more });
+    }
+    let mut restored = state.clone();
+    let mut own = ApplyStep { effects: Vec::new(), ..*step };
+    prepare(&mut restored, entry, items)?;
+    let changes: Vec<ConfigChange> = items.iter().flat_map(|item| puts(entry, item)).collect();
+    restored.change_all(&mut own, changes.iter())?;
+    finish(&mut restored, entry, items)?;
+    // The restore has one audit record, and its voicemail is not new.
+    own.effects.retain(|effect| {
+        !matches!(effect, Publication::Audit(_) | Publication::Event(_, EventKind::VoicemailReceived { .. }))
+    });
+    step.effects.append(&mut own.effects);
+    *state = restored;
+    Ok(())
+}
+
+/// Tries the restore on a draft. A refused resource is stored all the same, so that the resources which refer to it
+/// report only their own conflicts.
+fn conflicts(state: &State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<Vec<Refusal>, Refusal> {
+    let (owner, is_tenant, mut found) = (entry.owner, entry.kind == Kind::Tenant, Vec::new());
+    if is_tenant && state.tenant_by_name(&entry.key).is_some() {
+        found.push(Refusal::Exists(entry.name()));
+    } else if !is_tenant && owner != TenantId::PROVIDER && state.tenant(owner).is_none() {
+        return Ok(vec![Refusal::Conflict(format!("tenant {} is deleted: restore it first", entry.tenant))]);
+    }
+    let mut draft = state.clone();
+    prepare(&mut draft, entry, items)?;
+    for item in items {
+        let (kind, key) = (item.resource.kind(), item.resource.key().to_owned());
+        let exists = draft.has(owner, &Reference { kind, key: key.clone() });
+        let outcome = match exists {
+            true if kind == entry.kind => Err(Refusal::Exists(entry.name())),
+            true => Err(Refusal::Exists(format!("{} {key}", kind.noun()))),
+            false => check_inventory(state, owner, item)
+                .and_then(|()| puts(entry, item).iter().try_for_each(|put| draft_change(&mut draft, put))),
+        };
+        let Err(conflict) = outcome else { continue };
+        item.resource.force_into(&mut draft, owner);
+        found.push(match conflict {
+            // Only operators restore tenants, and only they may learn who has a value.
+            Refusal::Taken { what, .. } if !is_tenant => {
+                Refusal::Conflict(format!("{what} is already in use"))
+            }
+            conflict => conflict,
+        });
+    }
+    Ok(found)
+}
+
+/// An operator may assign any number, but a restore must not bring back a DID that has gone elsewhere.
+fn check_inventory(state: &State, owner: TenantId, item: &TrashItem) -> Result<(), Refusal> {
+    let DeletedResource::Number(did) = &item.resource else { return Ok(()) };
+    let was_supplied = item.inventory.as_ref().is_some_and(|held| !held.supplier.is_empty());
+    let why = match state.numbers.held().get(&did.number) {
+        Some(held) if held.state == NumberState::Aging && held.tenant != owner => {
+            "is ageing after another tenant's use"
+        }
+        Some(held) if held.state == NumberState::PortedOut => "was ported out",
+        None if was_supplied && state.range_of(&did.number).is_none() => "has gone back to its supplier",
+        Some(_) | None => return Ok(()),
+    };
+    Err(Refusal::Conflict(format!("number {} {why}", did.number)))
+}
+
+/// Does what must precede the puts. A tenant's name leads to its old ID, and its account is there, so it gets no
+/// opening balance. All audio has a transcript for the moment, so none is sent to a speech service again.
+fn prepare(state: &mut State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<(), Refusal> {
+    if entry.kind == Kind::Tenant {
+        state.common.index.by_name.insert(entry.key.clone(), entry.owner);
+        insert_rows(state, entry, |table| table != IDENTITY_LINKS)?;
+        state.commerce.forget_cards(entry.owner);
+    }
+    for item in items {
+        if let Some((key, (sound, _))) = item.resource.audio_key(entry.owner).zip(item.resource.audio()) {
+            state.speech.set_transcript(key, Some(Transcript { sound, ..Transcript::default() }));
+        }
+    }
+    Ok(())
+}
+
+fn finish(state: &mut State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<(), Refusal> {
+    for item in items {
+        if let Some(key) = item.resource.audio_key(entry.owner) {
+            state.speech.set_transcript(key, item.transcript.as_deref().cloned());
+        }
+        if let DeletedResource::Number(did) = &item.resource {
+            state.numbers.set_added_at(&did.number, item.added_at);
+        }
+        if let Some(former) = &item.inventory {
+            let (number, in_service) = (item.resource.key(), NumberState::InService);
+            state.numbers.hold_number(&state.common, number, in_service, entry.owner).order = former.order;
+        }
+    }
+    insert_rows(state, entry, |table| table == IDENTITY_LINKS)
+}
+
+fn insert_rows(state: &mut State, entry: &TrashEntry, is_due: fn(u64) -> bool) -> Result<(), Refusal> {
+    for (number, row) in entry.rows.iter().filter(|(number, _)| is_due(*number)) {
+        let (_, mut subjects) = state.subjects_mut();
+        let table = subjects.find_map(|subject| subject.table_mut(*number));
+        table
+            .and_then(|table| table.insert_encoded(row).ok())
+            .ok_or_else(|| Refusal::Conflict(format!("the entry has an unreadable row of table {number}")))?;
+    }
+    Ok(())
+}
+
+/// The changes that create the resource again.
+fn puts(entry: &TrashEntry, item: &TrashItem) -> Vec<ConfigChange> {
+    let put = |resource: AnyResource| ConfigChange::put(entry.tenant.as_str(), resource);
+    match item.resource.to_any() {
+        // A hot-desking guest is logged out.
+        AnyResource::Extension(one) => vec![put(Extension { guest: String::new(), ..one }.into())],
+        // A put cannot create a message that has been heard.
+        AnyResource::VoicemailMessage(one) if one.heard => {
+            vec![put(VoicemailMessage { heard: false, ..one.clone() }.into()), put(one.into())]
+        }
+        other => vec![put(other)],
+    }
+}

@@ -1,0 +1,124 @@
+//! Decides what a deletion leaves in the trash, and keeps the trash within its limits.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use tandem_encoding::encode;
+
+use super::{DeletedResource, KEPT_MS, Trash, TrashEntry, TrashItem};
+use crate::command::Principal;
+use crate::config::{Common, ConfigChange, Kind, Reference};
+use crate::ids::TenantId;
+use crate::tables::State;
+
+const MIB: u64 = 1024 * 1024;
+/// The size of the entries of one tenant, of one on probation, and of the cluster.
+pub(super) const SHARE: u64 = 64 * MIB;
+const PROBATION_SHARE: u64 = 4 * MIB;
+const CLUSTER_MAX: u64 = 512 * MIB;
+/// What an item counts beyond its encoding, for its decoded form and the indexes.
+const ITEM_OVERHEAD: u64 = 512;
+/// An uploaded file counts this fraction of its size, so that uploading and deleting cannot fill the disks.
+pub(super) const FILE_DIVISOR: u64 = 16;
+
+/// Credentials, and work that would be late after a restore.
+const NEVER_KEPT: [Kind; 5] =
+    [Kind::Token, Kind::Subscription, Kind::Mail, Kind::InstantMessage, Kind::ScheduledCall];
+/// Whoever deletes one message or recording wants it gone. Imports replace rate tables and prompts as a routine.
+const NOT_KEPT_ALONE: [Kind; 4] =
+    [Kind::VoicemailMessage, Kind::Recording, Kind::RateTable, Kind::SystemPrompt];
+
+/// The tables whose rows return with a tenant: its account and unpaid invoices, queue agents and statistics, recorded
+/// minutes, orders, port orders, payments, standing, links of single sign-on, conversations, and today's SMS parts.
+/// No derived table depends on them.
+const KEPT_TABLES: [u64; 14] = [12, 20, 16, 17, 18, 23, 25, 26, 27, 28, 33, 40, 41, 45];
+
+impl Trash {
+    /// Keeps what the changes of a command have removed from `before`. A node's own removals, such as those of
+    /// retention, are final.
+    pub(crate) fn keep_deleted(
+        &mut self,
+        before: &State,
+        now: &Common,
+        by: &Principal,
+        changes: &[ConfigChange],
+    ) {
+        if now.apply_version < 5 || matches!(by, Principal::Node(_)) {
+            return;
+        }
+        let mut seen = BTreeSet::new();
+        for change in changes {
+            let ConfigChange::Remove { tenant, kind, key } = change else { continue };
+            let has_moved = *kind == Kind::Number && now.find_did(key).is_some();
+            if has_moved || NEVER_KEPT.contains(kind) || NOT_KEPT_ALONE.contains(kind) {
+                continue;
+            }
+            let tenant = if *kind == Kind::Tenant { key } else { tenant };
+            if seen.insert((tenant, *kind, key))
+                && let Some((entry, items)) = collect(before, tenant, *kind, key)
+            {
+                let owner = entry.owner;
+                self.insert(entry, items);
+                if *kind != Kind::Tenant {
+                    self.keep_share(before, owner);
+                }
+            }
+        }
+        while self.size > CLUSTER_MAX {
+            // A tenant that is larger than the limit stays until the next deletion.
+            let Some(id) = self.entries.keys().next().copied().filter(|id| *id < self.last_id) else {
+                return;
+            };
+            self.purge(id);
+        }
+    }
+
+    fn keep_share(&mut self, state: &State, owner: TenantId) {
+        let share = if state.commerce.customer(owner).probation.is_some() { PROBATION_SHARE } else { SHARE };
+        while self.sizes.get(&owner).is_some_and(|size| *size > share) {
+            let oldest = self.ids_of(owner).next();
+            let Some(id) = oldest.filter(|id| *id < self.last_id) else { return };
+            self.remove(id);
+        }
+    }
+}
+
+fn collect(state: &State, tenant: &str, kind: Kind, key: &str) -> Option<(TrashEntry, Vec<TrashItem>)> {
+    let owner = if tenant.is_empty() { TenantId::PROVIDER } else { state.tenant_by_name(tenant)?.0 };
+    let (mut rows, mut files) = (Vec::<(u64, Arc<[u8]>)>::new(), Vec::new());
+    let mut resources: Vec<DeletedResource> = if kind == Kind::Tenant {
+        for table in KEPT_TABLES {
+            let own = state.subjects().flat_map(|subject| subject.encode_rows_of(table, owner));
+            rows.extend(own.map(|row| (table, Arc::<[u8]>::from(row))));
+        }
+        files.extend(state.commerce.port_orders(owner).flat_map(|port| &port.documents).map(|one| one.file));
+        DeletedResource::all_of(state, owner)
+    } else {
+        let own = Reference { kind, key: key.to_owned() };
+        let dependents = state.referring_to(owner, &own).filter(|by| by.kind.cascades());
+        let dependents = dependents.filter_map(|by| DeletedResource::find(state, owner, by.kind, &by.key));
+        std::iter::once(DeletedResource::find(state, owner, kind, key)?).chain(dependents).collect()
+    };
+    resources.retain(|one| !NEVER_KEPT.contains(&one.kind()));
+    // Every other type is listed after the types that it refers to.
+    resources.sort_by_key(|one| one.audio().is_some());
+    let items: Vec<TrashItem> = resources.into_iter().map(|one| TrashItem::new(state, owner, one)).collect();
+    let size = items
+        .iter()
+        .map(item_size)
+        .chain(rows.iter().map(|(_, row)| length(row)))
+        .fold(0, u64::saturating_add);
+    let (tenant, key, deleted) = (tenant.to_owned(), key.to_owned(), state.time);
+    let expires = deleted.plus_ms(KEPT_MS);
+    Some((TrashEntry { owner, tenant, kind, key, deleted, expires, size, rows, files }, items))
+}
+
+fn item_size(item: &TrashItem) -> u64 {
+    let file =
+        if let DeletedResource::Object(object) = &item.resource { object.bytes / FILE_DIVISOR } else { 0 };
+    length(&encode(item)).saturating_add(ITEM_OVERHEAD).saturating_add(file)
+}
+
+fn length(bytes: &[u8]) -> u64 {
+    u64::try_from(bytes.len()).unwrap_or(u64::MAX)
+}

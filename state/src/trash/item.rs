@@ -1,0 +1,177 @@
+//! One resource in the trash.
+
+use std::sync::Arc;
+
+use tandem_encoding::Record;
+
+use crate::commerce::HeldNumber;
+use crate::config::*;
+use crate::ids::{ClusterTime, FileHash, TenantId};
+use crate::privacy::{Person, RetainedData};
+use crate::speech::{AudioKey, AudioKind, Transcript};
+use crate::tables::State;
+
+/// A deleted resource, with the rows that belong to it alone.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct TrashItem {
+    #[n(1)]
+    pub resource: DeletedResource,
+    #[n(2)]
+    pub(crate) transcript: Option<Box<Transcript>>,
+    /// A DID's row in the number inventory, before the deletion.
+    #[n(3)]
+    pub(crate) inventory: Option<Box<HeldNumber>>,
+    /// The time at which its tenant's retention ends a recording.
+    #[n(4)]
+    pub(crate) expires: Option<ClusterTime>,
+    /// The log position at which a DID was added. The oldest DID is the default caller ID.
+    #[n(5)]
+    pub(crate) added_at: Option<u64>,
+}
+
+macro_rules! by_kind {
+    ($($number:tt $list:ident $type:ident,)*) => {
+        /// A resource of any kind. It takes only its own size, unlike [`AnyResource`].
+        #[derive(Debug, Clone, PartialEq, Eq, Record)]
+        pub enum DeletedResource {
+            $(#[n($number)] $type(#[n(1)] Arc<$type>),)*
+        }
+
+        impl DeletedResource {
+            pub(super) fn find(common: &Common, owner: TenantId, kind: Kind, key: &str) -> Option<Self> {
+                let row = (owner, key.to_owned());
+                match kind {
+                    $(Kind::$type => common.config().$list.get(&row).cloned().map(Self::$type),)*
+                }
+            }
+
+            /// A tenant, and then its resources.
+            pub(super) fn all_of(common: &Common, tenant: TenantId) -> Vec<Self> {
+                let mut all = Vec::new();
+                $(
+                    let rows = common.config().$list.range((tenant, String::new())..);
+                    all.extend(rows.take_while(|(row, _)| row.0 == tenant).map(|(_, one)| Self::$type(one.clone())));
+                )*
+                all
+            }
+
+            pub fn kind(&self) -> Kind {
+                match self {
+                    $(Self::$type(_) => Kind::$type,)*
+                }
+            }
+
+            pub fn key(&self) -> &str {
+                match self {
+                    $(Self::$type(one) => <$type as Resource>::key(one),)*
+                }
+            }
+
+            /// Whether only an operator may create the resource.
+            pub fn needs_operator(&self) -> bool {
+                match self {
+                    $(Self::$type(one) => {
+                        $type::is_operator_managed(self.key()) || <$type as Resource>::needs_operator(one, None)
+                    })*
+                }
+            }
+
+            /// A feature that the resource uses, and that the tenant does not pay for.
+            pub fn missing_paid_feature(&self, state: &State, tenant: TenantId) -> Option<&'static str> {
+                match self {
+                    $(Self::$type(one) => state.missing_paid_feature::<$type>(tenant, one),)*
+                }
+            }
+
+            pub fn to_any(&self) -> AnyResource {
+                match self {
+                    $(Self::$type(one) => AnyResource::$type($type::clone(one)),)*
+                }
+            }
+
+            /// Stores the resource without any check, in a draft that will be discarded.
+            pub(crate) fn force_into(&self, draft: &mut Common, owner: TenantId) {
+                match self {
+                    $(Self::$type(one) => drop(draft.put_resource(owner, $type::clone(one))),)*
+                }
+            }
+        }
+    };
+}
+
+crate::for_each_resource!(by_kind);
+
+impl DeletedResource {
+    /// The file and the start of a voicemail message, fax or recording.
+    pub fn audio(&self) -> Option<(FileHash, ClusterTime)> {
+        match self {
+            Self::VoicemailMessage(message) => Some((message.sound, message.time)),
+            Self::Recording(recording) => Some((recording.sound, recording.start)),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn audio_key(&self, tenant: TenantId) -> Option<AudioKey> {
+        match self {
+            Self::VoicemailMessage(message) => Some(AudioKey::new(tenant, AudioKind::Voicemail, &message.id)),
+            Self::Recording(recording) => Some(AudioKey::new(tenant, AudioKind::Recording, &recording.id)),
+            _ => None,
+        }
+    }
+
+    /// Recordings are in the trash only with their tenant, and an erasure needs a tenant in service.
+    pub(super) fn names(&self, person: &Person) -> bool {
+        match self {
+            Self::Extension(extension) => person.is_in(&extension.number),
+            Self::User(user) => user.extension.as_deref().is_some_and(|number| person.is_in(number)),
+            Self::Contact(contact) => contact.numbers.iter().any(|one| person.is_in(&one.number)),
+            Self::VoicemailMessage(message) => person.has_message(message),
+            _ => false,
+        }
+    }
+}
+
+impl TrashItem {
+    pub(super) fn new(state: &State, owner: TenantId, resource: DeletedResource) -> TrashItem {
+        let transcript =
+            resource.audio_key(owner).and_then(|key| state.speech.transcripts().get(&key).cloned());
+        let (inventory, expires) = match &resource {
+            DeletedResource::Number(did) => (state.numbers.held().get(&did.number).cloned(), None),
+            DeletedResource::Recording(recording) => {
+                let keep = state.recording_quota(owner).and_then(|quota| quota.keep);
+                (None, keep.map(|keep| recording.start.plus_ms(keep.0)))
+            }
+            _ => (None, None),
+        };
+        let added_at = match &resource {
+            DeletedResource::Number(did) => state.numbers.added_at().get(&did.number).copied(),
+            _ => None,
+        };
+        TrashItem {
+            added_at,
+            resource,
+            transcript: transcript.map(Box::new),
+            inventory: inventory.map(Box::new),
+            expires,
+        }
+    }
+
+    pub(super) fn unmovable_file(&self) -> Option<FileHash> {
+        match &self.resource {
+            DeletedResource::Object(object) => Some(object.hash),
+            DeletedResource::RateTable(table) => Some(table.file),
+            _ => self.transcript.as_ref().and_then(|transcript| transcript.file),
+        }
+    }
+
+    /// The retention rule of a message and the time from which it counts, or the deadline of a recording.
+    pub(super) fn age(&self) -> Option<(Option<RetainedData>, ClusterTime)> {
+        match &self.resource {
+            DeletedResource::VoicemailMessage(fax) if fax.pages > 0 => {
+                Some((Some(RetainedData::Faxes), fax.time))
+            }
+            DeletedResource::VoicemailMessage(message) => Some((Some(RetainedData::Voicemail), message.time)),
+            _ => self.expires.map(|deadline| (None, deadline)),
+        }
+    }
+}

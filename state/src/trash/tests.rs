@@ -1,0 +1,249 @@
+use serde_json::json;
+use tandem_encoding::ApplyVersion;
+
+use super::*;
+use crate::billing::money::Money;
+use crate::commerce::NumberState;
+use crate::config::{
+    ConfigChange, Contact, Extension, Number, NumberRange, NumberTarget, Object, RateDeck, ResourceTable,
+    Retention, Tenant, Token, VoicemailMessage, diff,
+};
+use crate::fixture::*;
+use crate::nodes::clock::TimeStep;
+use crate::privacy::PrivacyAction;
+use crate::speech::{AudioKey, AudioKind, Transcript};
+use crate::{Applied, Principal};
+
+const ACME: TenantId = TenantId(1);
+const DID: &str = "+442079460100";
+const CALLER: &str = "+442079460321";
+const SOUND: FileHash = FileHash([7; 32]);
+
+fn act(state: &mut State, command: Command) -> Applied {
+    let mut proposal = propose(1, state.position + 100, command);
+    proposal.principal = Principal::Token("ops".into());
+    run(state, proposal)
+}
+
+fn change(state: &mut State, changes: Vec<ConfigChange>) {
+    act(state, configure(changes)).outcomes[0].clone().unwrap();
+}
+
+fn delete<T: ResourceTable>(state: &mut State, key: &str) -> u64 {
+    change(state, vec![ConfigChange::remove::<T>("acme", key)]);
+    state.trash.last_id
+}
+
+fn restored(state: &mut State, id: u64) -> Applied {
+    let applied = act(state, TrashAction::Restore(id).into());
+    assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
+    applied
+}
+
+/// The conflicts of a restore, which must change nothing.
+fn conflicts(state: &mut State, id: u64) -> Vec<String> {
+    let before = state.clone();
+    let applied = act(state, TrashAction::Restore(id).into());
+    assert_eq!((state.config(), &state.trash, applied.archive.len()), (before.config(), &before.trash, 0));
+    let Err(Refusal::RestoreConflicts { first, more: 0 }) = &applied.outcomes[0] else {
+        panic!("{applied:?}")
+    };
+    first.iter().map(Refusal::to_string).collect()
+}
+
+fn wait(state: &mut State, ms: u64) {
+    let to = state.time.plus_ms(ms);
+    act(state, Command::StepTime { to });
+    act(state, Command::Tick);
+}
+
+fn has_sound(state: &State) -> bool {
+    state.movable_files().any(|(file, _)| file == SOUND) && state.files().any(|file| file == SOUND)
+}
+
+fn did() -> ConfigChange {
+    let to = NumberTarget::Extension("102".into());
+    ConfigChange::put("acme", Number { number: DID.into(), to, ..Number::default() })
+}
+
+/// acme has an empty account, a DID from a range for 102, and a message for 101 that has been heard.
+fn office() -> State {
+    let mut state = with_account("0").at_version(5);
+    let range = json!({"name": "london", "first": DID, "last": "+442079460199", "aging_days": 30});
+    let range: NumberRange = serde_json::from_value(range).unwrap();
+    let message = VoicemailMessage {
+        id: "a".into(),
+        extension: "101".into(),
+        from: CALLER.into(),
+        time: state.time,
+        sound: SOUND,
+        ..VoicemailMessage::default()
+    };
+    let heard = VoicemailMessage { heard: true, ..message.clone() };
+    let messages = [message, heard].map(|one| ConfigChange::put("acme", one));
+    change(&mut state, [ConfigChange::put("", range), did()].into_iter().chain(messages).collect());
+    let transcript = Transcript { sound: SOUND, text: "Call me".into(), ..Transcript::default() };
+    state.speech.set_transcript(AudioKey::new(ACME, AudioKind::Voicemail, "a"), Some(transcript));
+    state
+}
+
+#[test]
+fn an_extension_returns_with_its_voicemail_which_is_not_announced_again() {
+    let mut state = office();
+    let before = state.clone();
+    let id = delete::<Extension>(&mut state, "101");
+    assert!(state.config().messages.is_empty() && has_sound(&state));
+    let applied = restored(&mut state, id);
+    let events: Vec<&str> = applied.events.iter().map(|event| event.kind.name()).collect();
+    assert_eq!(events, ["tenant.changed", "trash.restored"]);
+    assert_eq!((state.config(), &state.speech), (before.config(), &before.speech));
+    assert!(state.trash.entries.is_empty() && state.trash.items.is_empty());
+}
+
+#[test]
+fn a_tenant_returns_from_a_snapshot_with_its_id_account_and_did_but_without_tokens() {
+    let mut state = office();
+    let before = state.clone();
+    state.put_resource(ACME, Token { id: "ci".into(), ..Token::default() });
+    let id = delete::<Tenant>(&mut state, "acme");
+    assert_eq!(state.numbers.held().get(DID).unwrap().state, NumberState::Aging);
+    let mut state = State::decode_snapshot(&state.encode_snapshot(), ApplyVersion(5)).unwrap();
+    assert!(ledger(&restored(&mut state, id)).is_empty());
+    assert_eq!((state.config(), state.last_tenant), (before.config(), ACME));
+    assert_eq!(state.billing.accounts(), before.billing.accounts());
+    assert_eq!(state.numbers.added_at(), before.numbers.added_at());
+    assert_eq!(state.numbers.held().get(DID).unwrap().state, NumberState::InService);
+}
+
+#[test]
+fn an_opening_balance_is_not_repeated() {
+    let mut state = with_account("10").at_version(5);
+    state.billing.edit().accounts.get_mut(&ACME).unwrap().balance = Money(0);
+    let id = delete::<Tenant>(&mut state, "acme");
+    restored(&mut state, id);
+    assert_eq!(state.billing.accounts()[&ACME].balance, Money(0));
+}
+
+#[test]
+fn a_restore_names_every_conflict() {
+    let mut state = office();
+    let id = delete::<Tenant>(&mut state, "acme");
+    change(&mut state, vec![ConfigChange::tenant(tenant("acme")), put_extension("acme", "102"), did()]);
+    change(&mut state, vec![ConfigChange::remove::<RateDeck>("", "retail")]);
+    let deck = state.trash.last_id;
+    let found = conflicts(&mut state, id).join("; ");
+    for part in ["tenant acme already exists", "domain acme.example belongs to", DID] {
+        assert!(found.contains(part), "{found}");
+    }
+
+    delete::<Tenant>(&mut state, "acme");
+    let found = conflicts(&mut state, id);
+    assert!(found.len() == 2 && found[0].contains("retail") && found[1].contains("is ageing"), "{found:?}");
+    restored(&mut state, deck);
+    assert_eq!(conflicts(&mut state, id).len(), 1);
+}
+
+#[test]
+fn a_restore_replaces_nothing_and_needs_its_tenant() {
+    let mut state = office();
+    let extension = delete::<Extension>(&mut state, "101");
+    change(&mut state, vec![put_extension("acme", "101")]);
+    assert_eq!(conflicts(&mut state, extension), ["extension acme/101 already exists"]);
+    let acme = delete::<Tenant>(&mut state, "acme");
+    change(&mut state, vec![ConfigChange::tenant(tenant("acme"))]);
+    assert_eq!(conflicts(&mut state, extension), ["tenant acme is deleted: restore it first"]);
+    act(&mut state, TrashAction::Purge(acme).into());
+    assert!(state.trash.entries.is_empty() && !has_sound(&state));
+}
+
+#[test]
+fn single_messages_the_removals_of_nodes_and_those_before_version_5_are_final() {
+    let mut state = office();
+    delete::<VoicemailMessage>(&mut state, "a");
+    run(&mut state, propose(2, 90, configure(vec![ConfigChange::remove::<Extension>("acme", "101")])));
+    assert!(state.extension(ACME, "101").is_none() && !has_sound(&state));
+    assert_eq!(state.trash.last_id, 0);
+    assert_eq!(delete::<Extension>(&mut started().at_version(4), "101"), 0);
+}
+
+#[test]
+fn an_entry_expires_after_14_days_of_confirmed_time() {
+    let mut state = office();
+    delete::<Extension>(&mut state, "101");
+    let (start, ahead) = (state.time, state.time.plus_ms(400 * DAY_MS));
+    for step in [TimeStep::Downtime(ahead), TimeStep::Set(start)] {
+        act(&mut state, Command::Time(step));
+        act(&mut state, Command::Tick);
+    }
+    wait(&mut state, KEPT_MS - 1);
+    assert!(has_sound(&state));
+    wait(&mut state, 1);
+    assert!(state.trash.entries.is_empty() && !has_sound(&state));
+}
+
+#[test]
+fn retention_takes_old_voicemail_out_of_an_entry() {
+    let mut state = office();
+    let id = delete::<Extension>(&mut state, "101");
+    let rule: Retention = serde_json::from_value(json!({"name": "voicemail", "keep": "2d"})).unwrap();
+    change(&mut state, vec![ConfigChange::put("", rule)]);
+    wait(&mut state, DAY_MS);
+    assert!(has_sound(&state));
+    wait(&mut state, 2 * DAY_MS);
+    restored(&mut state, id);
+    assert!(state.extension(ACME, "101").is_some() && !has_sound(&state));
+}
+
+#[test]
+fn an_erasure_reaches_the_trash_and_adds_nothing_to_it() {
+    let mut state = office();
+    let contact = |id: &str| {
+        let fields = json!({"id": id, "name": "Dana", "numbers": [{"number": CALLER}]});
+        ConfigChange::put("acme", serde_json::from_value::<Contact>(fields).unwrap())
+    };
+    let ann = Extension { name: "Annabel".into(), ..extension("101") };
+    change(&mut state, vec![contact("kept"), contact("deleted"), ConfigChange::put("acme", ann)]);
+    delete::<Contact>(&mut state, "deleted");
+    let id = delete::<Extension>(&mut state, "101");
+    for number in [CALLER, "101"] {
+        act(&mut state, PrivacyAction::Erase(ACME, number.into()).into()).outcomes[0].clone().unwrap();
+    }
+    let erasure = &state.privacy.erasures()[&1];
+    assert_eq!(erasure.files, [SOUND]);
+    assert_eq!(erasure.person.as_ref().unwrap().contacts, ["kept", "deleted"]);
+    assert_eq!(state.trash.ids_of(ACME).collect::<Vec<u64>>(), [id]);
+    let left = format!("{:?}", state.trash);
+    assert!(!left.contains(CALLER) && !left.contains("Annabel") && !has_sound(&state), "{left}");
+}
+
+#[test]
+fn a_tenant_beyond_its_share_loses_only_its_own_oldest_entries() {
+    let mut state = office();
+    change(&mut state, globex());
+    change(&mut state, vec![ConfigChange::remove::<Tenant>("", "globex")]);
+    let bytes = collect::SHARE * collect::FILE_DIVISOR * 2 / 5;
+    for name in ["a", "b", "c"] {
+        state.put_resource(ACME, Object { name: name.into(), bytes, ..Object::default() });
+        delete::<Object>(&mut state, name);
+    }
+    let keys: Vec<&str> = state.trash.entries.values().map(|entry| entry.key.as_str()).collect();
+    assert_eq!(keys, ["globex", "b", "c"]);
+}
+
+#[test]
+fn a_prune_counts_the_audio_and_leaves_an_entry_for_each_resource() {
+    let mut state = office();
+    change(
+        &mut state,
+        (1_000..2_000).map(|number: u32| put_extension("acme", &number.to_string())).collect(),
+    );
+    let plan = |state: &State, file: serde_json::Value| {
+        diff::plan(&serde_json::from_value(file).unwrap(), state, true, &FakeEnv).unwrap()
+    };
+    let lines = plan(&state, json!({"tenants": []})).lines;
+    assert_eq!(lines, ["- tenant acme (1002 extensions, 1 number, 1 voicemail message or fax)"]);
+    let pruned = plan(&state, json!({"tenants": [{"name": "acme", "extensions": [], "numbers": []}]}));
+    assert!(pruned.lines.contains(&"- extension acme/101 (1 voicemail message or fax)".to_owned()));
+    change(&mut state, pruned.changes);
+    assert_eq!((state.trash.entries.len(), state.trash.items.len()), (1_003, 1_004));
+}
