@@ -15,6 +15,7 @@ pub(crate) mod line_test;
 mod objects;
 pub(crate) mod quality;
 pub(crate) mod sms;
+mod trash;
 
 use std::path::PathBuf;
 
@@ -34,6 +35,7 @@ pub(crate) use delete::DeleteArgs;
 pub(crate) use demo::{DemoArgs, DemoLayout};
 pub(crate) use devices::{DeviceImportOptions, DevicesCommand};
 pub(crate) use objects::ObjectsCommand;
+pub(crate) use trash::TrashCommand;
 
 /// A multi-tenant SIP softswitch that runs as a replicated cluster.
 #[derive(Debug, Parser)]
@@ -129,6 +131,9 @@ pub(crate) enum Command {
     /// List or lift bans of IP addresses with too many failed logins
     #[command(subcommand, after_help = "Example:\n  tandem bans list")]
     Bans(BansCommand),
+    /// List, restore or purge the tenants and resources that were deleted in the last 14 days
+    #[command(subcommand, after_help = "Example:\n  tandem trash list")]
+    Trash(TrashCommand),
     /// Show a tenant's balance and the amount reserved for its active calls
     #[command(after_help = "Example:\n  tandem balance acme")]
     Balance {

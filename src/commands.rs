@@ -33,6 +33,7 @@ pub(crate) mod storage_key;
 mod table_import;
 mod token;
 mod trace;
+mod trash;
 
 use std::future::Future;
 use std::time::Duration;
@@ -42,7 +43,7 @@ pub(crate) use cluster::prepare;
 use crate::cli::{
     AccountCommand, BansCommand, BlocksCommand, CallCommand, Cli, ClusterCommand, Command, DevicesCommand,
     ExplainCommand, InvoiceCommand, NodeCommand, ObjectsCommand, RatesCommand, Remote, SipCommand,
-    TokenCommand,
+    TokenCommand, TrashCommand,
 };
 use crate::client::{Client, segment};
 use crate::{demo, node};
@@ -92,6 +93,15 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Trunks { remote } => {
             with_client(&remote, |client| resources::list(client, "trunks".to_owned(), None, remote.format()))
+        }
+        Command::Trash(TrashCommand::List { tenant, remote }) => {
+            with_client(&remote, |client| trash::list(client, tenant, remote.format()))
+        }
+        Command::Trash(TrashCommand::Restore(args)) => {
+            with_client(&args.remote, |client| trash::restore(client, args.tenant.as_deref(), &args.ids))
+        }
+        Command::Trash(TrashCommand::Purge(args)) => {
+            with_client(&args.remote, |client| trash::purge(client, args.tenant.as_deref(), &args.ids))
         }
         Command::Bans(BansCommand::List { remote }) => {
             with_client(&remote, |client| bans::bans(client, remote.format()))

@@ -31,6 +31,8 @@ pub(crate) async fn refresh(api: &Api) {
     gauge!("tandem_api_audits").set(saturating_u32(api.audit_queue.slots_in_use()));
     gauge!("tandem_api_streams").set(saturating_u32(api.streams.len()));
     refresh_commerce(&view);
+    gauge!("tandem_trash_entries").set(saturating_u32(view.trash.entries().len()));
+    gauge!("tandem_trash_bytes").set(u32::try_from(*view.trash.size()).unwrap_or(u32::MAX));
     let profiles = view.all_of::<tandem_state::config::StirShaken>(tandem_state::TenantId::PROVIDER);
     let left_s = profiles.filter_map(|profile| profile.signing_left_s(view.time)).min();
     let left_s = left_s.and_then(|left_s| u32::try_from(left_s).ok()).map_or(f64::INFINITY, f64::from);

@@ -18,6 +18,7 @@ pub(crate) mod reporting;
 pub(crate) mod resources;
 pub(crate) mod search;
 pub(crate) mod tenants;
+mod trash;
 
 use axum::extract::State;
 
@@ -47,4 +48,5 @@ pub(crate) fn add_to(table: &mut RouteTable) {
     resources::add_to(table);
     search::add_to(table);
     tenants::add_to(table);
+    trash::add_to(table);
 }

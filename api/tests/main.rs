@@ -31,3 +31,4 @@ mod search;
 mod signup;
 mod speech;
 mod tenant_tokens;
+mod trash;

@@ -18,6 +18,7 @@ runbooks! {
     "books-differ",
     "certificate-expiring",
     "clock-wrong",
+    "deleted-by-mistake",
     "disk-full",
     "disk-rot",
     "emergency-call",

@@ -50,6 +50,7 @@ mod tenants;
 mod tls;
 mod torture;
 mod transfers;
+mod trash;
 mod unauthenticated;
 mod video;
 mod voicemail;

@@ -21,6 +21,7 @@ import sms
 import speech
 import stir
 import streams
+import trash
 import webhooks
 from client import Api
 
@@ -65,6 +66,7 @@ SCENARIOS = [
     calls.voicemail,
     calls.recordings,
     personal_data.erasure,
+    trash.restore_and_purge,
     nodes.event_streams,
     nodes.websocket,
     nodes.absent_targets,

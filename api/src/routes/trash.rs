@@ -1,0 +1,169 @@
+//! The trash: deleted tenants and resources, their restore, and their deletion for good.
+
+use tandem_state::TenantId;
+use tandem_state::config::{ConfigChange, Kind};
+use tandem_state::trash::{TrashAction, TrashEntry};
+
+use super::Shared;
+use super::commerce::is_repeated;
+use crate::api::Api;
+use crate::change::{WriteRequest, execute};
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::NoContent;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::session::Session;
+use crate::views::trash::TrashEntryView;
+use crate::{caller_id, guards, resale};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list_all), Access::OPERATOR, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(restore_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(purge_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(restore), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(purge), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
+
+/// List the trash
+///
+/// Returns the tenants and resources that were deleted in the last 14 days and can be restored, newest first.
+#[utoipa::path(get, path = "/v1/trash", tag = "trash", params(PageQuery, ReadConsistency),
+    responses((status = 200, body = List<TrashEntryView>)))]
+async fn list_all(list: Listing) -> Listed {
+    list.read(move |session, page| {
+        let before: u64 = page.after()?.unwrap_or(u64::MAX);
+        read(session, page, session.view.trash.entries().range(..before).rev().map(|(id, _)| *id))
+    })
+    .await
+}
+
+/// List a tenant's trash
+///
+/// Returns the tenant's resources that were deleted in the last 14 days and can be restored, newest first.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/trash", tag = "trash",
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+    responses((status = 200, body = List<TrashEntryView>)))]
+async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, before): (TenantId, u64) =
+            (session.tenant(&tenant)?.0, page.after()?.unwrap_or(u64::MAX));
+        read(session, page, session.view.trash.ids_of(tenant).rev().filter(|id| *id < before))
+    })
+    .await
+}
+
+fn read(
+    session: &Session,
+    page: &PageQuery,
+    ids: impl Iterator<Item = u64>,
+) -> Result<List<TrashEntryView>, Problem> {
+    let (found, next_cursor) = page.paginate(ids, |id| *id)?;
+    let view = |id: u64| {
+        session.view.trash.entries().get(&id).map(|entry| TrashEntryView::of(&session.view, id, entry))
+    };
+    Ok(List { items: found.into_iter().filter_map(view).collect(), next_cursor })
+}
+
+/// Restore from the trash
+///
+/// Brings back a tenant or resource with what was deleted along with it. Passwords work again; tokens do not return. If
+/// anything conflicts, such as a name or a DID that is in use, nothing is restored, and the 409 lists the conflicts.
+#[utoipa::path(post, path = "/v1/trash/{id}/restore", tag = "trash", params(("id" = u64, Path)),
+    responses((status = 204, description = "The entry is restored")))]
+async fn restore_any(api: Shared, Path(id): Path<u64>, request: WriteRequest) -> Result<NoContent, Problem> {
+    act(&api, request, None, TrashAction::Restore(id)).await
+}
+
+/// Purge from the trash
+///
+/// Deletes an entry and its audio for good. Purging a tenant also purges its other entries.
+#[utoipa::path(delete, path = "/v1/trash/{id}", tag = "trash", params(("id" = u64, Path)),
+    responses((status = 204, description = "The entry is purged")))]
+async fn purge_any(api: Shared, Path(id): Path<u64>, request: WriteRequest) -> Result<NoContent, Problem> {
+    act(&api, request, None, TrashAction::Purge(id)).await
+}
+
+/// Restore from a tenant's trash
+///
+/// Brings back a resource with what was deleted along with it. It needs the same rights as creating the resource, so
+/// only an operator restores a DID. If anything conflicts, nothing is restored, and the 409 lists the conflicts.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/trash/{id}/restore", tag = "trash",
+    params(("tenant" = String, Path), ("id" = u64, Path)),
+    responses((status = 204, description = "The entry is restored")))]
+async fn restore(
+    api: Shared,
+    Path((tenant, id)): Path<(String, u64)>,
+    request: WriteRequest,
+) -> Result<NoContent, Problem> {
+    act(&api, request, Some(tenant.as_str()), TrashAction::Restore(id)).await
+}
+
+/// Purge from a tenant's trash
+///
+/// Deletes an entry and its audio for good. It needs the same rights as creating the resource.
+#[utoipa::path(delete, path = "/v1/tenants/{tenant}/trash/{id}", tag = "trash",
+    params(("tenant" = String, Path), ("id" = u64, Path)),
+    responses((status = 204, description = "The entry is purged")))]
+async fn purge(
+    api: Shared,
+    Path((tenant, id)): Path<(String, u64)>,
+    request: WriteRequest,
+) -> Result<NoContent, Problem> {
+    act(&api, request, Some(tenant.as_str()), TrashAction::Purge(id)).await
+}
+
+async fn act(
+    api: &Api,
+    WriteRequest { mut session, key }: WriteRequest,
+    tenant: Option<&str>,
+    action: TrashAction,
+) -> Result<NoContent, Problem> {
+    // The deletion may have gone through another node a moment ago.
+    session.view = api.consistent_view().await?;
+    let owner = tenant.map(|name| session.tenant(name).map(|(id, _)| id)).transpose()?;
+    let id = action.id();
+    match session.view.trash.entries().get(&id).filter(|entry| owner.is_none_or(|owner| owner == entry.owner))
+    {
+        Some(entry) => {
+            check_role(&session, id, entry)?;
+            if action == TrashAction::Restore(id) {
+                check_restore(api, &session, id, entry).await?;
+            }
+        }
+        // The repetition gets the first request's outcome.
+        None if is_repeated(&session, key.as_ref()) => {}
+        None => return Err(Problem::not_found(format!("no trash entry {id}"))),
+    }
+    let done = execute(api, &session, key, action.into()).await?;
+    Ok(NoContent { position: done.position })
+}
+
+fn check_role(session: &Session, id: u64, entry: &TrashEntry) -> Result<(), Problem> {
+    if session.view.trash.items_of(id).next().is_some_and(|item| item.resource.needs_operator()) {
+        session.require_operator()?;
+    }
+    if entry.kind == Kind::ResalePrice {
+        resale::check_price_owner(session, entry.owner)?;
+    }
+    Ok(())
+}
+
+/// The rules of a PUT that depend on who asks.
+async fn check_restore(api: &Api, session: &Session, id: u64, entry: &TrashEntry) -> Result<(), Problem> {
+    let view = &*session.view;
+    let resources = || view.trash.items_of(id).map(|item| &item.resource).filter(|one| one.audio().is_none());
+    let changes: Vec<ConfigChange> =
+        resources().map(|one| ConfigChange::put(entry.tenant.as_str(), one.to_any())).collect();
+    if !session.is_operator() {
+        if let Some(feature) = resources().find_map(|one| one.missing_paid_feature(view, entry.owner)) {
+            let why = format!("the {feature} step is not included in any of the tenant's plans or add-ons");
+            return Err(Problem::conflict(format!("nothing was restored: {why}")));
+        }
+        caller_id::check_changes(session, entry.owner, &changes)?;
+    }
+    guards::check_changes(api, session, &changes).await
+}
