@@ -67,6 +67,7 @@ specs! {
     stir: "stir" in start,
     streams: "streams" in start,
     system: "system" in start,
+    trash: "trash" in start,
     webhooks: "webhooks" in start,
 }
 

@@ -18,7 +18,7 @@ export default function ExtensionPage() {
       {mayEdit && (
         <DeleteButton
           what={`extension ${number}`}
-          message="Its phones stop working. This cannot be undone."
+          message="Its phones stop working. You can restore it from the trash for 14 days."
           page="extensions"
           remove={() => api.delete(EXTENSION, { path })}
         />

@@ -1,0 +1,23 @@
+import { api, useTenant } from "../api";
+import { DataTable, Page } from "../kit";
+import { columns, empty } from "./columns";
+
+export default function TenantTrash() {
+  const tenant = useTenant();
+  const actions = {
+    restore: (id: number) => api.post("/v1/tenants/{tenant}/trash/{id}/restore", { path: { tenant, id } }),
+    purge: (id: number) => api.delete("/v1/tenants/{tenant}/trash/{id}", { path: { tenant, id } }),
+  };
+  return (
+    <Page title="Trash" description="Restore an extension, a call flow or another item within 14 days of its deletion.">
+      <DataTable
+        list="/v1/tenants/{tenant}/trash"
+        label="Deleted items"
+        search="Name or type"
+        rowKey={({ id }) => String(id)}
+        columns={columns(actions)}
+        empty={empty}
+      />
+    </Page>
+  );
+}

@@ -1,0 +1,17 @@
+import { Trash2 } from "lucide-react";
+import type { PageRoute } from "../shell/route";
+
+export const routes: PageRoute[] = [
+  {
+    path: "/trash",
+    needs: "GET /v1/trash",
+    load: () => import("./AllTrash"),
+    nav: { group: "system", label: "All deleted items", icon: Trash2, order: 38 },
+  },
+  {
+    path: "/t/:tenant/trash",
+    needs: "GET /v1/tenants/{tenant}/trash",
+    load: () => import("./TenantTrash"),
+    nav: { group: "system", label: "Trash", icon: Trash2, order: 85 },
+  },
+];
