@@ -31,6 +31,7 @@
 //! - [`counterparts`]: the last error of each such connection
 //! - [`privacy`]: retention, and the erasure of one person's data
 //! - [`shares`]: how much of each table one tenant may hold
+//! - [`trash`]: deleted tenants and resources, which can be restored for 14 days
 //! - [`alerts`]: the table of alerts, and those that the state shows
 
 pub mod alerts;
@@ -76,6 +77,7 @@ pub mod stir;
 pub mod streams;
 pub mod tables;
 pub mod tenants;
+pub mod trash;
 pub mod trunks;
 pub mod webhook;
 

@@ -78,6 +78,8 @@ impl State {
         if let Err(refusal) = &outcome {
             *self = before;
             step.effects.retain(|effect| crate::shares::is_event_of(&self.common, refusal, effect));
+        } else {
+            self.trash.keep_deleted(&before, &self.common, step.principal, changes);
         }
         outcome
     }

@@ -278,7 +278,7 @@ fn a_nearly_full_table_has_an_alert_until_rows_go() {
 }
 
 macro_rules! cluster_limits {
-    ($($number:tt $list:ident $type:ident,)*) => {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         const CLUSTER_LIMITS: &[(Kind, usize, bool)] = &[$((Kind::$type, $type::MAX, $type::TENANT_OWNED)),*];
     };
 }
