@@ -63,9 +63,7 @@ pub(crate) async fn execute(
     key: Option<IdempotencyKey>,
     command: Command,
 ) -> Result<CommandResult, Problem> {
-    if let Command::Configure { changes } = &command {
-        crate::guards::check_changes(api, session, changes).await?;
-    }
+    crate::guards::check_changes(api, session, command.config_changes()).await?;
     let committed = api.cluster.propose(session.principal(), key, command).await?;
     let reply = committed.outcome.map_err(|refusal| match refusal {
         // Only operators may learn which tenant owns the value.

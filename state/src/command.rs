@@ -465,6 +465,15 @@ impl From<Action> for Command {
 }
 
 impl Command {
+    /// The changes to the configuration that the command asks for.
+    pub fn config_changes(&self) -> &[ConfigChange] {
+        match self {
+            Command::Configure { changes } => changes,
+            Command::ConfigureIf(conditional) => &conditional.changes,
+            _ => &[],
+        }
+    }
+
     /// Whether anything waits for the outcome. Other commands may be delayed briefly, to be batched.
     pub fn is_awaited(&self) -> bool {
         match self {

@@ -180,6 +180,7 @@ fn fill_messaging(state: &mut State) {
         accepted: Vec::new(),
     };
     let sms = state.sms.edit();
+    sms.received_parts.insert(ID, (1, 1));
     sms.outbound.insert(MessageId { thread: 1, number: 1 }, Arc::new(outbound));
     let key = FragmentKey { did: "+441".into(), remote: "+442".into(), reference: 1, total: 2 };
     sms.fragments.insert(key, Fragments { tenant: ID, since: ZERO, parts: BTreeMap::new() });
