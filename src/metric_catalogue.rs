@@ -767,8 +767,8 @@ const ACTORS: &[Metric] = &[
     )
     .by(&["service"]),
     counter(
-        "tandem_deliveries_set_aside_total",
-        "Items that a background job has given up, so that it can deliver the others. `service` is the job's name.",
+        "tandem_deliveries_skipped_total",
+        "Items that a background job has skipped, so that it can deliver the others. `service` is the job's name.",
     )
     .by(&["service"]),
     counter(

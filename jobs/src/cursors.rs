@@ -2,7 +2,7 @@
 //!
 //! A status alone does not tell a bad item from a broken receiver: a wrong key gets 403 or 400 for every item. So when
 //! the item at the cursor keeps failing, the driver tries the items behind it. If the receiver takes one of those, and
-//! then refuses the earlier ones again, they are set aside. If it takes none, all of them wait.
+//! then refuses the earlier ones again, they are skipped. If it takes none, all of them wait.
 
 use std::slice;
 
@@ -35,7 +35,7 @@ pub(crate) trait Cursor: Send {
     /// the receiver works.
     fn send(&mut self, items: &[Self::Item]) -> impl Future<Output = Result<bool, RemoteError>> + Send;
 
-    /// Moves the cursor past items that are delivered, or that are set aside after this error.
+    /// Moves the cursor past items that are delivered, or that are skipped after this error.
     fn pass(
         &mut self,
         items: &[Self::Item],
@@ -54,7 +54,7 @@ pub(crate) trait Cursor: Send {
         }
     }
 
-    /// Whether a suspected item is set aside even if the receiver has taken no later one.
+    /// Whether a suspected item is skipped even if the receiver has taken no later one.
     fn gives_up(_error: &RemoteError) -> bool {
         false
     }
@@ -119,7 +119,7 @@ async fn isolate<C: Cursor>(
                 has_moved = true;
             }
             Err(error) if held.is_empty() && C::gives_up(&error) => {
-                return set_aside(cursor, item, &error).await;
+                return skip(cursor, item, &error).await;
             }
             Err(error) => {
                 let is_outage = !C::suspects_item(&error, failures);
@@ -144,7 +144,7 @@ async fn settle<C: Cursor>(
         let result = if earlier.is_some() { cursor.send(slice::from_ref(item)).await } else { Ok(true) };
         match result {
             Ok(_) => cursor.pass(slice::from_ref(item), None).await?,
-            Err(error) if C::suspects_item(&error, failures) => set_aside(cursor, item, &error).await?,
+            Err(error) if C::suspects_item(&error, failures) => skip(cursor, item, &error).await?,
             Err(error) => return Err(error),
         }
     }
@@ -152,19 +152,15 @@ async fn settle<C: Cursor>(
 }
 
 /// The alert comes before the cursor moves, so that no failure of this node can hide the loss.
-async fn set_aside<C: Cursor>(
-    cursor: &mut C,
-    item: &C::Item,
-    error: &RemoteError,
-) -> Result<(), RemoteError> {
+async fn skip<C: Cursor>(cursor: &mut C, item: &C::Item, error: &RemoteError) -> Result<(), RemoteError> {
     let what = cursor.describe(item);
     tracing::warn!(
         alert = "message_lost",
         what,
         why = error.text,
-        "an item that its receiver refuses is set aside"
+        "an item that its receiver refuses is skipped"
     );
-    crate::count_set_aside(C::NAME);
+    crate::count_skipped(C::NAME);
     Ok(cursor.pass(slice::from_ref(item), Some(error)).await?)
 }
 

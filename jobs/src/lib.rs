@@ -154,8 +154,8 @@ async fn run_once(job: impl Job) -> Result<(), String> {
     Ok(())
 }
 
-fn count_set_aside(service: &'static str) {
-    metrics::counter!("tandem_deliveries_set_aside_total", "service" => service).increment(1);
+fn count_skipped(service: &'static str) {
+    metrics::counter!("tandem_deliveries_skipped_total", "service" => service).increment(1);
 }
 
 /// Proposes a command with this node as the principal. After an error, the command may or may not have been applied.

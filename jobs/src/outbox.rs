@@ -125,7 +125,7 @@ impl<W: Worker> Tasks for Outbox<W> {
     }
 
     /// Any other failing task stays in `GET /v1/tasks` with its error, for an operator.
-    async fn set_aside(&self, (work, version, _): &Key, error: &RemoteError, _: u32) -> Result<bool, String> {
+    async fn skip(&self, (work, version, _): &Key, error: &RemoteError, _: u32) -> Result<bool, String> {
         if !W::drops(work, error) {
             return Ok(false);
         }

@@ -23,7 +23,7 @@ pub(crate) trait Tasks: Job<RemoteError> {
 
     /// Ends a task after this failure, if retries are useless, and records that where somebody will see it. Returns
     /// false if the task stays in the queue.
-    fn set_aside(
+    fn skip(
         &self,
         _task: &Self::Key,
         _error: &RemoteError,
@@ -46,9 +46,9 @@ pub(crate) async fn run<T: Tasks>(
         return Ok(());
     }
     let Err(error) = queue.perform(task, failures).await else { return Ok(()) };
-    if !queue.set_aside(task, &error, failures).await? {
+    if !queue.skip(task, &error, failures).await? {
         return Err(error);
     }
-    crate::count_set_aside(T::NAME);
+    crate::count_skipped(T::NAME);
     Ok(())
 }

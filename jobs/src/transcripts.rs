@@ -67,7 +67,7 @@ impl Tasks for Transcripts {
     }
 
     /// The error takes the transcript's place.
-    async fn set_aside(&self, task: &Task, error: &RemoteError, failures: u32) -> Result<bool, String> {
+    async fn skip(&self, task: &Task, error: &RemoteError, failures: u32) -> Result<bool, String> {
         if !error.is_rejected() && failures + 1 < TRIES_MAX {
             return Ok(false);
         }

@@ -212,7 +212,7 @@ fn a_crm_that_sends_garbage_refuses_a_call_or_hangs_delays_no_call() {
 }
 
 #[test]
-fn a_call_that_gets_403_is_set_aside_once_the_crm_takes_a_later_one() {
+fn a_call_that_gets_403_is_skipped_once_the_crm_takes_a_later_one() {
     let demo = Demo::start();
     let mut office = Office::open(&demo);
     let espo = FakeCrm::start(demo.host(), |request, before| {

@@ -9,7 +9,7 @@ struct Fake<const BATCH: usize> {
     status: fn(&[u32], usize) -> u16,
     requests: usize,
     delivered: Vec<u32>,
-    set_aside: Vec<u32>,
+    skipped: Vec<u32>,
 }
 
 impl<const BATCH: usize> Cursor for Fake<BATCH> {
@@ -40,7 +40,7 @@ impl<const BATCH: usize> Cursor for Fake<BATCH> {
     async fn pass(&mut self, items: &[u32], error: Option<&RemoteError>) -> Result<(), String> {
         assert_eq!(items[0], self.position, "the cursor passes each item once, in order");
         self.position = items[items.len() - 1] + 1;
-        self.set_aside.extend(items.iter().filter(|_| error.is_some()));
+        self.skipped.extend(items.iter().filter(|_| error.is_some()));
         Ok(())
     }
 
@@ -51,8 +51,8 @@ impl<const BATCH: usize> Cursor for Fake<BATCH> {
 
 /// Runs the driver 40 times, and counts its failures as the runner does.
 async fn after_runs<const BATCH: usize>(end: u32, status: fn(&[u32], usize) -> u16) -> Fake<BATCH> {
-    let (delivered, set_aside) = Default::default();
-    let mut fake = Fake { end, position: 0, read_to: 0, status, requests: 0, delivered, set_aside };
+    let (delivered, skipped) = Default::default();
+    let mut fake = Fake { end, position: 0, read_to: 0, status, requests: 0, delivered, skipped };
     let mut failures = 0;
     for _ in 0..40 {
         fake.read_to = fake.position;
@@ -64,19 +64,19 @@ async fn after_runs<const BATCH: usize>(end: u32, status: fn(&[u32], usize) -> u
 #[tokio::test]
 async fn an_item_that_gets_403_404_or_500_holds_up_no_later_one() {
     let fake = after_runs::<1>(7, |items, _| [200, 403, 200, 404, 200, 500, 200][items[0] as usize]).await;
-    assert_eq!((fake.delivered, fake.set_aside, fake.position), (vec![0, 2, 4, 6], vec![1, 3, 5], 7));
+    assert_eq!((fake.delivered, fake.skipped, fake.position), (vec![0, 2, 4, 6], vec![1, 3, 5], 7));
 }
 
 #[tokio::test]
 async fn a_series_of_bad_items_that_is_longer_than_a_page_is_passed() {
     let fake = after_runs::<1>(14, |items, _| if items[0] < 12 { 404 } else { 200 }).await;
-    assert_eq!((fake.delivered, fake.set_aside.len()), (vec![12, 13], 12));
+    assert_eq!((fake.delivered, fake.skipped.len()), (vec![12, 13], 12));
 }
 
 #[tokio::test]
 async fn a_receiver_that_refuses_everything_loses_nothing() {
     let fake = after_runs::<1>(50, |_, _| 403).await;
-    assert_eq!((fake.position, fake.set_aside.len()), (0, 0));
+    assert_eq!((fake.position, fake.skipped.len()), (0, 0));
     assert_eq!(after_runs::<5>(50, |_, _| 400).await.position, 0);
 }
 
@@ -89,7 +89,7 @@ async fn an_outage_gets_only_the_first_item() {
 #[tokio::test]
 async fn a_receiver_that_recovers_during_the_search_gets_every_item() {
     let fake = after_runs::<1>(3, |_, requests| if requests < 3 { 403 } else { 200 }).await;
-    assert_eq!((fake.delivered, fake.set_aside), (vec![1, 0, 2], vec![]));
+    assert_eq!((fake.delivered, fake.skipped), (vec![1, 0, 2], vec![]));
 }
 
 #[tokio::test]
@@ -99,13 +99,13 @@ async fn an_item_that_needs_no_request_does_not_show_that_the_receiver_works() {
 }
 
 #[tokio::test]
-async fn only_the_bad_item_of_a_batch_is_set_aside() {
+async fn only_the_bad_item_of_a_batch_is_skipped() {
     let fake = after_runs::<5>(7, |items, _| if items.contains(&2) { 422 } else { 200 }).await;
-    assert_eq!((fake.delivered, fake.set_aside), (vec![0, 1, 3, 4, 5, 6], vec![2]));
+    assert_eq!((fake.delivered, fake.skipped), (vec![0, 1, 3, 4, 5, 6], vec![2]));
 }
 
 #[tokio::test]
 async fn a_batch_that_is_too_large_arrives_in_single_items() {
     let fake = after_runs::<5>(5, |items, _| if items.len() > 1 { 413 } else { 200 }).await;
-    assert_eq!((fake.delivered, fake.set_aside), (vec![0, 1, 2, 3, 4], vec![]));
+    assert_eq!((fake.delivered, fake.skipped), (vec![0, 1, 2, 3, 4], vec![]));
 }

@@ -124,7 +124,7 @@ impl Tasks for EmergencyAddresses {
     }
 
     /// A DID that the supplier refuses to look up has no stage that could become overdue. It fails here instead.
-    async fn set_aside(
+    async fn skip(
         &self,
         key: &(TenantId, String),
         error: &RemoteError,
