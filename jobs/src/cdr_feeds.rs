@@ -17,7 +17,8 @@ use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, Method, RemoteError, Response};
 use tandem_state::Counterpart;
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
-use tandem_state::{Command, State, TenantId};
+use tandem_state::cursors::{Advance, Reached};
+use tandem_state::{State, TenantId};
 use tandem_transport::redirect;
 
 use crate::cursors::{self, Cursor};
@@ -88,7 +89,7 @@ impl Feeds {
     ) -> Result<(), RemoteError> {
         loop {
             let view = self.cluster.view();
-            let position = view.billing.feed_positions().get(&key.name).copied();
+            let position = view.cursors.feed_position(&key.name);
             let Some((feed, from)) = key.find(&view).zip(position) else { return Ok(()) };
             // A database keeps the first row with an ID.
             let left_out = view.billing.restored_cdrs().filter(|_| database.is_none()).unwrap_or_default();
@@ -108,7 +109,9 @@ impl Feeds {
     }
 
     async fn advance(&self, key: &FeedKey, next: u64) -> Result<(), String> {
-        crate::commit(&self.cluster, Command::AdvanceFeed { feed: key.name.clone(), next }).await
+        let advance = Advance { of: counterpart(key), to: Reached::Cdr { next, call: None } };
+        let command = advance.into_command(&self.cluster.view().common);
+        crate::commit(&self.cluster, command).await
     }
 
     /// Sets or clears the feed's `last_error`, unless its settings have changed meanwhile.

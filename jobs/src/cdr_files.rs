@@ -65,7 +65,7 @@ impl Job for Files {
         let (archive, view, folder) =
             (self.cluster.archive(), self.cluster.view(), self.data.join("cdrs").join(name));
         let feed = view.find::<CdrFeed>(TenantId::PROVIDER, name).cloned();
-        let Some((feed, first)) = feed.zip(view.billing.feed_positions().get(name).copied()) else {
+        let Some((feed, first)) = feed.zip(view.cursors.feed_position(name)) else {
             return Ok(());
         };
         let written = tokio::task::spawn_blocking(move || write_all(&archive, &view, &feed, &folder, first));

@@ -10,9 +10,10 @@ use std::time::Duration;
 use tandem_integrations::crm::{CallFacts, Connection, Session, template};
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::bounds::DAY_MS;
-use tandem_state::config::Crm;
+use tandem_state::config::{Crm, Kind};
 use tandem_state::crm::{CallStage, CrmAction};
-use tandem_state::{Call, CallId, Cdr, ClusterTime, State, TenantId};
+use tandem_state::cursors::{Advance, Reached};
+use tandem_state::{Call, CallId, Cdr, ClusterTime, Counterpart, State, TenantId};
 
 use crate::cursors::{self, Cursor};
 use crate::runner::{self, Job};
@@ -70,8 +71,11 @@ impl Job<RemoteError> for CallLogging {
     fn keys(&self) -> Vec<Key> {
         let view = self.egress.cluster().view();
         self.deferred().retain(|(_, call)| view.calls.active().contains_key(call));
-        let mut keys: BTreeSet<Key> =
-            view.crms.cursors().keys().map(|name| (name.clone(), Part::Log)).collect();
+        let mut keys: BTreeSet<Key> = view
+            .cursors
+            .cdr_ranges(Kind::Crm)
+            .map(|(of, _)| ((of.tenant, of.key.clone()), Part::Log))
+            .collect();
         for call in view.calls.active().values().take_while(|_| !view.config().crms.is_empty()) {
             let due = view.all_of::<Crm>(call.tenant).filter(|crm| self.is_due(&view, crm, call));
             keys.extend(due.map(|crm| ((call.tenant, crm.name.clone()), Part::LiveEvents)));
@@ -96,7 +100,8 @@ impl Job<RemoteError> for CallLogging {
         if *part == Part::LiveEvents {
             return client.send_live_events(self, &view, failures).await;
         }
-        let Some(range) = view.crms.cursors().get(name).copied() else { return Ok(()) };
+        let of = Counterpart::of::<Crm>(name.0, &name.1);
+        let Some(range) = view.cursors.cdr_range(&of) else { return Ok(()) };
         let mut log = Log { client, until: range.until, read_to: range.next, committed: range.next };
         if cursors::deliver(&mut log, failures).await? && log.read_to > log.committed {
             log.client.advance(log.read_to, None).await?;
@@ -211,8 +216,9 @@ impl Client<'_> {
     }
 
     async fn advance(&self, next: u64, call: Option<CallId>) -> Result<(), String> {
-        let action = CrmAction::Logged { tenant: self.name.0, crm: self.name.1.clone(), next, call };
-        crate::commit(self.egress.cluster(), action.into()).await
+        let (cluster, of) = (self.egress.cluster(), Counterpart::of::<Crm>(self.name.0, &self.name.1));
+        let command = Advance { of, to: Reached::Cdr { next, call } }.into_command(&cluster.view().common);
+        crate::commit(cluster, command).await
     }
 
     fn reported<T>(&self, result: Result<T, RemoteError>) -> Result<T, RemoteError> {

@@ -12,6 +12,7 @@ use futures_util::{FutureExt, StreamExt};
 use serde_json::Value;
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, RemoteError};
+use tandem_state::config::Kind;
 use tandem_state::{Event, EventId, State, TenantId};
 
 use crate::runner::{Failure, Job};
@@ -48,16 +49,16 @@ impl Job<RemoteError> for Webhooks {
     /// The due backlogs, the longest overdue first.
     fn keys(&self) -> Vec<Key> {
         let (view, is_active) = (self.egress.cluster().view(), leads(self.egress.cluster()));
-        let backlogs = view.webhooks.backlogs();
-        let pending: f64 = backlogs.values().map(|backlog| f64::from(backlog.count)).sum();
+        let backlogs = || view.cursors.backlogs(Kind::Webhook);
+        let pending: f64 = backlogs().map(|(_, backlog)| f64::from(backlog.count)).sum();
         metrics::gauge!("tandem_webhook_pending_events").set(pending);
         let mut due: Vec<_> =
-            backlogs.iter().filter(|(_, backlog)| is_active && backlog.retry_at <= view.time).collect();
+            backlogs().filter(|(_, backlog)| is_active && backlog.retry_at <= view.time).collect();
         due.sort_by_key(|(_, backlog)| backlog.retry_at);
-        let keys = due.into_iter().filter_map(|((owner, name, _), _)| {
-            let (range, backlog) = deliver::due_backlog(&view, *owner, name)?;
+        let keys = due.into_iter().filter_map(|(of, _)| {
+            let (range, backlog) = deliver::due_backlog(&view, of.tenant, &of.key)?;
             let failures = backlog.failing.as_ref().map_or(0, |failing| failing.tries);
-            Some(Key { owner: *owner, name: name.clone(), range, after: backlog.after, failures })
+            Some(Key { owner: of.tenant, name: of.key.clone(), range, after: backlog.after, failures })
         });
         keys.collect()
     }
@@ -78,7 +79,7 @@ impl Job<RemoteError> for Webhooks {
         let cluster = self.egress.cluster();
         let rounds = stream::unfold((cluster.clone(), cluster.feed()), |(cluster, mut feed)| async move {
             feed.next().await.ok()?;
-            while !cluster.is_leader() || cluster.view().webhooks.backlogs().is_empty() {
+            while !cluster.is_leader() || !has_backlog(&cluster.view()) {
                 feed.next().await.ok()?;
             }
             tokio::time::sleep(GATHER).await;
@@ -101,6 +102,10 @@ impl Job<RemoteError> for Webhooks {
     fn stand_by(&self) {
         metrics::gauge!("tandem_webhook_pending_events").set(0.0);
     }
+}
+
+fn has_backlog(view: &State) -> bool {
+    view.cursors.backlogs(Kind::Webhook).next().is_some()
 }
 
 /// A former leader that was frozen or cut off does not know its successor yet, and would repeat old events.

@@ -136,8 +136,9 @@ impl State {
                 self.issue_invoice(step, *tenant, *until, *document, *usage)
             }
             Command::AdvanceFeed { feed, next } => {
-                self.billing.advance_feed(&self.archive, step, feed, *next)
+                crate::cursors::advance_feed(&mut self.cursors, &self.archive, feed, *next)
             }
+            Command::Advance(advance) => crate::cursors::advance(self, step, advance),
             Command::Rerate { tenant, after, corrections, reason } => {
                 self.rerate(step, *tenant, *after, corrections, reason)
             }

@@ -5,7 +5,6 @@ pub(crate) mod address;
 mod calendar;
 pub(crate) mod carrier_cost;
 pub(crate) mod cdr_feed;
-pub(crate) mod cdr_feed_position;
 pub(crate) mod charge;
 pub mod currency;
 pub(crate) mod exchange_rate;
@@ -54,8 +53,6 @@ subject_tables! {
             12 accounts: OrdMap<TenantId, Account> => Owner::Key(|tenant| tenant),
             /// The cost of all tenants' calls together, by currency. Spend caps apply to it.
             15 provider_spend: OrdMap<String, Spend> => Owner::Provider,
-            /// The sequence number of the next CDR to deliver, by CDR feed.
-            13 feed_positions: OrdMap<String, u64> => Owner::Provider,
             /// The recurring fees of the running month, other than those of the tenants' own plans.
             19 meters: OrdMap<MeterKey, Meter> => Owner::Key(|tenant| (tenant, TenantId(0), FeeItem::FIRST)),
             /// The unpaid invoices, by tenant and invoice number.
@@ -71,6 +68,13 @@ subject_tables! {
             /// The first CDR that the latest restore wrote for the calls that were active in its backup, and their number.
             restored_cdrs: Option<(u64, u64)>,
         }
+    }
+}
+
+impl Billing {
+    /// Marks the CDRs of the calls that a restore has ended.
+    pub fn note_restored_cdrs(&mut self, first: u64, count: u64) {
+        self.restored_cdrs = Some((first, count));
     }
 }
 

@@ -356,6 +356,7 @@ pub enum Command {
         usage: Money,
     },
     /// Advances a CDR feed: its server has accepted all CDRs before `next`.
+    /// `Advance` takes its place from version 5 on.
     #[n(28, since = 2)]
     AdvanceFeed {
         #[n(1)]
@@ -456,6 +457,9 @@ pub enum Command {
     /// Restores or purges an entry of the trash.
     #[n(53, since = 5)]
     Trash(#[n(1)] crate::trash::TrashAction),
+    /// Moves the cursor of a webhook, a CRM or a CDR feed.
+    #[n(56, since = 5)]
+    Advance(#[n(1)] Box<crate::cursors::Advance>),
 }
 
 impl From<Action> for Command {
@@ -511,6 +515,7 @@ impl Command {
             | Command::OpenPeriods { .. }
             | Command::Invoice { .. }
             | Command::AdvanceFeed { .. }
+            | Command::Advance(_)
             | Command::Rerate { .. }
             | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }
@@ -561,6 +566,7 @@ impl Command {
             | Command::OpenPeriods { .. }
             | Command::Invoice { .. }
             | Command::AdvanceFeed { .. }
+            | Command::Advance(_)
             | Command::Rerate { .. }
             | Command::SetAgentStatus { .. }
             | Command::Moderate { .. }

@@ -53,7 +53,7 @@ pub struct Counterpart {
 
 impl Counterpart {
     /// The tenant's smallest value, for range scans.
-    fn first(tenant: TenantId) -> Counterpart {
+    pub(crate) fn first(tenant: TenantId) -> Counterpart {
         Counterpart { tenant, kind: Kind::FIRST, key: String::new() }
     }
 

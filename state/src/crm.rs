@@ -13,7 +13,6 @@ mod template;
 use imbl::OrdMap;
 use tandem_encoding::Record;
 
-use crate::IntegrationAction;
 use crate::bounds::{DISPLAY_NAME_MAX, truncate};
 use crate::command::Command;
 use crate::config::{Common, Kind};
@@ -21,10 +20,12 @@ use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::{Counterpart, IntegrationAction};
 
 pub use connection::Crm;
 pub use contact::{CONTACTS_PER_TENANT_MAX, Contact, ContactNumber, NUMBERS_PER_CONTACT_MAX, PhoneLabel};
-pub use logging::{CallStage, LogCursor};
+pub use logging::CallStage;
+pub(crate) use logging::queue_for_crms;
 pub use request::{CrmMethod, CrmRequest, JsonText};
 pub use template::{BUILT_IN_TEMPLATES, CrmAuth, CrmAuthKind, CrmParameter, CrmTemplate};
 
@@ -32,8 +33,6 @@ subject_tables! {
     /// The tables of CRMs and phone books.
     pub struct Crms {
         stored {
-            /// The CDRs that wait to be logged, by tenant and CRM. A CRM that is up to date has no row.
-            38 cursors: OrdMap<(TenantId, String), LogCursor> => Owner::Key(|tenant| (tenant, String::new())),
             /// The last live event that a CRM has received for a call that is not logged yet.
             39 announced: OrdMap<(TenantId, String, CallId), CallStage>
                 => Owner::Key(|tenant| (tenant, String::new(), CallId(0))),
@@ -50,7 +49,7 @@ impl Subject for Crms {
         let ResourceChange { owner, kind, key, .. } = change;
         match kind {
             Kind::Contact => self.index_contact(common, owner, key),
-            Kind::Crm if !common.logs_calls_to(owner, key) => self.end_crm_log(owner, key),
+            Kind::Crm if !common.logs_calls_to(owner, key) => self.forget_announced(owner, key, |_| true),
             Kind::Tenant if change.removes(kind) => drop(self.books.remove(&owner)),
             _ => {}
         }
@@ -68,7 +67,8 @@ impl Subject for Crms {
 /// A command about a CRM.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum CrmAction {
-    /// The CRM has all CDRs before `next`, the last of which belongs to `call`.
+    /// The CRM has all CDRs before `next`, the last of which belongs to `call`. `Command::Advance` takes its
+    /// place from version 5 on.
     #[n(1)]
     Logged {
         #[n(1)]
@@ -107,10 +107,13 @@ impl State {
     pub(crate) fn crm_action(&mut self, action: &CrmAction) -> Outcome {
         match action {
             CrmAction::Logged { tenant, crm, next, call } => {
-                self.crms.advance_crm_log(&self.calls, *tenant, crm, *next, *call)
+                let of = Counterpart::of::<Crm>(*tenant, crm);
+                self.crms.advance_crm_log(&self.calls, &mut self.cursors, &of, *next, *call);
+                Ok(Reply::Done)
             }
             CrmAction::Announced { tenant, crm, call, stage } => {
-                self.crms.note_announced(&self.common, &self.calls, (*tenant, crm.clone(), *call), *stage)
+                let key = (*tenant, crm.clone(), *call);
+                self.crms.note_announced(&self.common, &self.calls, &self.cursors, key, *stage)
             }
             CrmAction::NameCaller(call, name) => name_caller(self, *call, truncate(name, DISPLAY_NAME_MAX)),
         }

@@ -29,6 +29,7 @@
 //! - [`webhook`], [`crm`], [`speech`], [`push`], [`identity`] (single sign-on), [`streams`] (audio streams),
 //!   [`object_store`], [`line_test`], [`stir`], [`hep`], [`microsoft`]: one for each kind of connection to another system
 //! - [`counterparts`]: the last error of each such connection
+//! - [`cursors`]: how far each webhook, CRM and CDR feed has got its stream
 //! - [`privacy`]: retention, and the erasure of one person's data
 //! - [`shares`]: how much of each table one tenant may hold
 //! - [`trash`]: deleted tenants and resources, which can be restored for 14 days
@@ -47,6 +48,7 @@ pub mod conferences;
 pub mod config;
 pub mod counterparts;
 pub mod crm;
+pub mod cursors;
 pub mod emergency;
 pub mod escape;
 pub mod event;

@@ -13,6 +13,7 @@ use sha2::{Digest, Sha256};
 use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 
 use crate::config::Resources;
+use crate::cursors::format4::SeparateCursors;
 use crate::ids::*;
 use crate::tables::{State, Table};
 
@@ -154,7 +155,12 @@ fn write_body(state: &State, to: &mut dyn Write) -> std::io::Result<()> {
         recovered_at: state.archive.recovered_at(),
         last_trash_id: state.trash.last_id(),
     };
-    write_tables(to, &head, state.subjects().flat_map(|subject| subject.tables()).collect(), state.config())
+    let separate = SeparateCursors::of(&state.common, &state.cursors);
+    let mut tables: Vec<(u64, &dyn Table)> = state.subjects().flat_map(|subject| subject.tables()).collect();
+    if let Some(separate) = &separate {
+        separate.replace_in(&mut tables);
+    }
+    write_tables(to, &head, tables, state.config())
 }
 
 fn write_tables(
@@ -226,14 +232,20 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
     };
     (state.apply_version, state.position, state.time) = (apply_version, position, time);
     (state.clock, state.last_tenant) = (clock, last_tenant);
+    let mut separate = SeparateCursors::default();
     while !from.is_at_end() {
         let number = from.number()?;
+        if let Some(table) = separate.table_mut(number) {
+            table.read_row(&mut from)?;
+            continue;
+        }
         let (common, mut subjects) = state.subjects_mut();
         match subjects.find_map(|subject| subject.table_mut(number)) {
             Some(table) => table.read_row(&mut from)?,
             None => read_resource(common.load_into(), number, &mut from)?,
         }
     }
+    separate.move_into(&mut state.cursors);
     state.rebuild_derived();
     state.check_invariants().map_err(|broken| damaged(broken.to_string()))?;
     Ok(state)

@@ -68,6 +68,7 @@ subjects! {
     sms: crate::sms::Sms,
     privacy: crate::privacy::Privacy,
     counterparts: crate::counterparts::Counterparts,
+    cursors: crate::cursors::Cursors,
     webhooks: crate::webhook::Webhooks,
     crms: crate::crm::Crms,
     speech: crate::speech::Speech,

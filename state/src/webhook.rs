@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::CounterpartError;
 use crate::bounds::{DAY_MS, NAME_MAX, excerpt};
 use crate::config::credentials::{check_url, keep_secret};
 use crate::config::{
@@ -19,10 +18,12 @@ use crate::config::{
 use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::{Counterpart, CounterpartError};
 use imbl::OrdMap;
 use std::sync::Arc;
 
-pub use backlog::{Backlog, BacklogKey, Progress, WebhookAction, WebhookChange};
+pub(crate) use backlog::queue_for_webhooks;
+pub use backlog::{WebhookAction, WebhookChange};
 pub use event_names::EVENT_NAMES;
 pub use log::{Delivery, DeliveryLog, DeliveryState};
 
@@ -30,8 +31,6 @@ subject_tables! {
     /// The replicated tables of webhooks.
     pub struct Webhooks {
         stored {
-            /// The events that wait for each webhook.
-            31 backlogs: OrdMap<BacklogKey, Backlog> => Owner::Key(|tenant| (tenant, String::new(), 0)),
             /// Each webhook's last deliveries, by its owner and name.
             32 logs: OrdMap<(TenantId, String), Arc<DeliveryLog>> => Owner::Key(|tenant| (tenant, String::new())),
         }
@@ -40,8 +39,8 @@ subject_tables! {
 
 impl Subject for Webhooks {
     fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
-        if change.kind == Kind::Webhook {
-            self.follow_webhook(common, change.owner, change.key);
+        if change.kind == Kind::Webhook && common.find::<Webhook>(change.owner, change.key).is_none() {
+            self.logs.remove(&(change.owner, change.key.to_owned()));
         }
     }
 
@@ -51,9 +50,7 @@ impl Subject for Webhooks {
 
     fn erase(&mut self, _: &Common, _: &Person) {}
 
-    fn shift_times(&mut self, _: &Common, by_ms: i64) {
-        self.backlogs.shift_times(by_ms);
-    }
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 const WEBHOOKS_MAX: usize = 100_000;
@@ -166,7 +163,8 @@ impl Resource for Webhook {
         name: "pending_events",
         description: "Pending events. The number of events that wait for delivery, without replays. Example: `0`.",
         count: |state, owner, name| {
-            state.webhooks.backlogs_of(owner, name).map(|(_, backlog)| backlog.count).sum()
+            let of = Counterpart::of::<Webhook>(owner, name);
+            state.cursors.backlogs_of(&of).map(|(_, backlog)| backlog.count).sum()
         },
     }];
     const LIVE_FIELDS: &'static [LiveField] = &[CounterpartError::field::<Self>()];

@@ -78,6 +78,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::OpenPeriods { .. } => "OpenPeriods",
         Command::Invoice { .. } => "Invoice",
         Command::AdvanceFeed { .. } => "FeedRead",
+        Command::Advance(_) => "Advance",
         Command::Commerce(_) => "Commerce",
         Command::Integration(_) => "Integration",
     }

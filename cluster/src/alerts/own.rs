@@ -3,7 +3,7 @@
 use tandem_state::TenantId;
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::archive::Stream;
-use tandem_state::config::CdrFeed;
+use tandem_state::config::{CdrFeed, Kind};
 use tandem_state::nodes::clock::span;
 
 use crate::leadership::clock::wall_s;
@@ -55,14 +55,18 @@ fn disk_space(node: &Node) -> Option<Alert> {
 fn feeds(node: &Node) -> Vec<Alert> {
     let view = node.shared.view.load_full();
     let count = view.archive.count(Stream::Cdrs);
-    let behind = |(name, next): (&String, &u64)| {
+    let behind = |(name, next): (&String, u64)| {
         view.find::<CdrFeed>(TenantId::PROVIDER, name).filter(|feed| !feed.writes_files())?;
-        let waiting = count.saturating_sub(*next);
+        let waiting = count.saturating_sub(next);
         metrics::gauge!("tandem_cdr_feed_backlog", "feed" => name.clone()).set(waiting as f64);
-        let oldest = node.archive.cdrs_from(*next, 1).ok()?.pop()?.end;
+        let oldest = node.archive.cdrs_from(next, 1).ok()?.pop()?.end;
         let delay_ms = Some(view.time.since_ms(oldest)).filter(|ms| *ms > FEED_DELAY_MAX_MS)?;
         let message = format!("The CDR feed {name} is {} behind; CDRs waiting: {waiting}.", span(delay_ms));
         Some(Alert::warning(AlertKind::FeedBacklog, name, message).since(oldest))
     };
-    view.billing.feed_positions().iter().filter_map(behind).collect()
+    view.cursors
+        .cdr_ranges(Kind::CdrFeed)
+        .map(|(of, range)| (&of.key, range.next))
+        .filter_map(behind)
+        .collect()
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tandem_state::bounds::{DISPLAY_NAME_MAX, URL_MAX};
 use tandem_state::config::Crm;
-use tandem_state::{State, TenantId};
+use tandem_state::{Counterpart, State, TenantId};
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
@@ -171,8 +171,8 @@ impl Session {
             Err(_) => Err(format!("the CRM did not respond within {} s", LOOKUP_TIMEOUT.as_secs())),
         };
         // While calls wait to be logged, a good lookup must not hide why they wait.
-        let key = (tenant, self.connection.crm.name.clone());
-        if result.is_err() || !egress.cluster().view().crms.cursors().contains_key(&key) {
+        let crm = Counterpart::of::<Crm>(tenant, &self.connection.crm.name);
+        if result.is_err() || egress.cluster().view().cursors.cdr_range(&crm).is_none() {
             egress.report(self.connection.counterpart(), result.as_ref().err().map(String::as_str));
         }
         result

@@ -69,7 +69,7 @@ pub(crate) fn first_unwritten(data: &Path, view: &State) -> io::Result<u64> {
     let mut first = u64::MAX;
     for feed in view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| feed.writes_files()) {
         let progress = read_progress(&data.join("cdrs").join(&feed.name))?.map(|progress| progress.next);
-        first = first.min(progress.or(view.billing.feed_positions().get(&feed.name).copied()).unwrap_or(0));
+        first = first.min(progress.or(view.cursors.feed_position(&feed.name)).unwrap_or(0));
     }
     Ok(first)
 }

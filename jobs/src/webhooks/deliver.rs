@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 use tandem_cluster::archive::{Archive, ArchiveError, EventsRead};
 use tandem_integrations::RemoteError;
 use tandem_integrations::webhook::{self, Attempt, Message};
-use tandem_state::IntegrationAction;
 use tandem_state::config::Webhook;
-use tandem_state::webhook::{Backlog, Delivery, DeliveryState, Progress, WebhookAction, WebhookChange};
-use tandem_state::{Event, EventId, State, TenantId};
+use tandem_state::cursors::{Advance, Backlog, Progress, Reached};
+use tandem_state::webhook::{Delivery, DeliveryState};
+use tandem_state::{Counterpart, Event, EventId, State, TenantId};
 use tokio::sync::Semaphore;
 
 use super::{Key, Webhooks};
@@ -30,7 +30,8 @@ const LONG_ENTRIES: u64 = 1_000;
 /// The range to serve now, with its number. New events go before replays.
 pub(super) fn due_backlog<'a>(view: &'a State, owner: TenantId, name: &str) -> Option<(u64, &'a Backlog)> {
     let is_active = view.find::<Webhook>(owner, name).is_some_and(|webhook| !webhook.paused);
-    view.webhooks.backlogs_of(owner, name).find(|(_, backlog)| is_active && backlog.retry_at <= view.time)
+    let mut backlogs = view.cursors.backlogs_of(&Counterpart::of::<Webhook>(owner, name));
+    backlogs.find(|(_, backlog)| is_active && backlog.retry_at <= view.time)
 }
 
 /// Fails if the archive or the cluster fails. A failure of the receiver is a result, and is committed.
@@ -49,13 +50,10 @@ pub(super) async fn send_batch(job: &Webhooks, key: &Key) -> Result<(), RemoteEr
     }
     let result = if progress.failed.is_some() { Ok(()) } else { result.map(drop) };
     if progress.to != progress.from || progress.failed.is_some() {
-        let action = WebhookAction {
-            owner: key.owner,
-            name: key.name.clone(),
-            change: WebhookChange::Progress(progress),
-        };
+        let (cluster, of) = (job.egress.cluster(), Counterpart::of::<Webhook>(key.owner, &key.name));
+        let command = Advance { of, to: Reached::Event(progress) }.into_command(&cluster.view().common);
         // The only refusal says that the webhook was deleted.
-        crate::propose(job.egress.cluster(), IntegrationAction::Webhook(action).into()).await.map(drop)?;
+        crate::propose(cluster, command).await.map(drop)?;
     }
     result
 }

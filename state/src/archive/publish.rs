@@ -4,7 +4,7 @@ use crate::apply::Publication;
 use crate::archive::{Archive, ArchivePayload, ArchiveRecord, Archived, AuditRecord, Stream};
 use crate::command::Principal;
 use crate::config::Common;
-use crate::crm::Crms;
+use crate::cursors::Cursors;
 use crate::event::{Event, EventId};
 use crate::outcome::Applied;
 use crate::tables::State;
@@ -31,11 +31,11 @@ impl State {
                     let id = EventId { position: self.position, index };
                     let event = Event { id, at: self.time, tenant, kind };
                     applied.events.push(event.clone());
-                    self.webhooks.queue_for_webhooks(&self.common, &event);
+                    crate::webhook::queue_for_webhooks(&self.common, &mut self.cursors, &event);
                     (Stream::Events, ArchivePayload::Event(Box::new(event)))
                 }
             };
-            applied.archive.push(self.archive.append(&self.common, &mut self.crms, stream, payload));
+            applied.archive.push(self.archive.append(&self.common, &mut self.cursors, stream, payload));
         }
     }
 }
@@ -45,13 +45,13 @@ impl Archive {
     fn append(
         &mut self,
         common: &Common,
-        crms: &mut Crms,
+        cursors: &mut Cursors,
         stream: Stream,
         payload: ArchivePayload,
     ) -> Archived {
         let head = self.heads.get(&stream).copied().unwrap_or_default();
         if let ArchivePayload::Cdr(cdr) = &payload {
-            crms.queue_for_crms(common, cdr, head.count);
+            crate::crm::queue_for_crms(common, cursors, cdr, head.count);
         }
         let record = ArchiveRecord { stream, seq: head.count, position: common.position, payload };
         let archived = Archived::from(record);

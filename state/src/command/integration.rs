@@ -61,7 +61,9 @@ impl State {
 
 fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAction) -> Outcome {
     match action {
-        IntegrationAction::Webhook(action) => state.webhooks.webhook_action(&state.common, step, action),
+        IntegrationAction::Webhook(action) => {
+            state.webhooks.webhook_action(&state.common, &mut state.cursors, step, action)
+        }
         IntegrationAction::Identity(action) => state.identity_action(step, action),
         IntegrationAction::Stream(action) => state.stream_action(step, action),
         IntegrationAction::Crm(action) => state.crm_action(action),

@@ -9,7 +9,7 @@ use crate::ids::TenantId;
 use crate::tables::{Effect, ResourceChange, State, Subject};
 
 /// The tables from which state machine versions before 5 remove a tenant's rows too.
-const ALWAYS_REMOVED: [u64; 15] = [16, 20, 23, 25, 26, 28, 30, 31, 32, 36, 37, 38, 39, 45, 72];
+const ALWAYS_REMOVED: [u64; 14] = [16, 20, 23, 25, 26, 28, 30, 32, 36, 37, 39, 45, 72, 91];
 
 /// The part of a change that matters here, noted before the change is made.
 pub(super) enum HoldingChange {
@@ -105,7 +105,7 @@ pub(super) fn follow_resource(state: &mut State, change: ResourceChange<'_>) {
     subjects.for_each(|subject| subject.follow_resource(common, change));
     state.speech.transcribe_new(&state.common, &mut state.commerce, change);
     if change.kind == Kind::CdrFeed {
-        state.billing.sync_feed_positions(&state.common, &state.archive);
+        state.cursors.sync_feeds(&state.common, &state.archive);
     }
     if change.removes(Kind::Tenant) {
         let is_removed: fn(u64) -> bool = match state.apply_version {

@@ -1,26 +1,17 @@
-//! The replicated position of call logging, from which the next leader continues.
+//! The calls that each CRM lacks, which are a range in [`Cursors`], and the live events that it has got.
 
 use tandem_encoding::Record;
 
 use super::{Crm, Crms};
+use crate::Counterpart;
 use crate::calls::{CallDirection, Calls, Cdr};
 use crate::config::Common;
+use crate::cursors::Cursors;
 use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 
 /// Calls of all tenants that CRMs know from live events, and that are not logged yet.
 const ANNOUNCED_MAX: usize = 200_000;
-
-/// A range of the cluster's CDRs. It holds the calls that a CRM still lacks, among those of other tenants.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct LogCursor {
-    /// The sequence number of the next CDR to read.
-    #[n(1)]
-    pub next: u64,
-    /// The sequence number after the tenant's last CDR.
-    #[n(2)]
-    pub until: u64,
-}
 
 /// A live event of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
@@ -32,55 +23,49 @@ pub enum CallStage {
 }
 
 impl Common {
-    pub(super) fn logs_calls_to(&self, tenant: TenantId, crm: &str) -> bool {
+    pub(crate) fn logs_calls_to(&self, tenant: TenantId, crm: &str) -> bool {
         self.find::<Crm>(tenant, crm).is_some_and(|crm| crm.log_calls)
     }
 }
 
-impl Crms {
-    /// Extends the cursors of the tenant's CRMs over the CDR with this sequence number.
-    pub(crate) fn queue_for_crms(&mut self, common: &Common, cdr: &Cdr, sequence: u64) {
-        if common.config().crms.is_empty() || cdr.direction == CallDirection::Internal {
-            return;
-        }
-        let crms = common.all_of::<Crm>(cdr.tenant).filter(|crm| crm.log_calls);
-        for crm in crms.map(|crm| crm.name.clone()).collect::<Vec<String>>() {
-            let cursor = self.cursors.entry((cdr.tenant, crm));
-            cursor.or_insert(LogCursor { next: sequence, until: 0 }).until = sequence.saturating_add(1);
-        }
+/// Extends the cursors of the tenant's CRMs over the CDR with this sequence number.
+pub(crate) fn queue_for_crms(common: &Common, cursors: &mut Cursors, cdr: &Cdr, sequence: u64) {
+    if common.config().crms.is_empty() || cdr.direction == CallDirection::Internal {
+        return;
     }
+    for crm in common.all_of::<Crm>(cdr.tenant).filter(|crm| crm.log_calls) {
+        cursors.queue_cdr(Counterpart::of::<Crm>(cdr.tenant, &crm.name), sequence);
+    }
+}
 
+impl Crms {
     pub(crate) fn advance_crm_log(
         &mut self,
         calls: &Calls,
-        tenant: TenantId,
-        crm: &str,
+        cursors: &mut Cursors,
+        crm: &Counterpart,
         next: u64,
         call: Option<CallId>,
-    ) -> Outcome {
-        let key = (tenant, crm.to_owned());
+    ) {
         if let Some(call) = call {
-            self.announced.remove(&(tenant, crm.to_owned(), call));
+            self.announced.remove(&(crm.tenant, crm.key.clone(), call));
         }
-        let Some(cursor) = self.cursors.get_mut(&key) else { return Ok(Reply::Done) };
-        cursor.next = cursor.next.max(next);
-        if cursor.next >= cursor.until {
-            self.cursors.remove(&key);
-            self.forget_announced(tenant, crm, |call| !calls.active().contains_key(&call));
+        if cursors.advance_cdrs(crm, next) {
+            self.forget_announced(crm.tenant, &crm.key, |call| !calls.active().contains_key(&call));
         }
-        Ok(Reply::Done)
     }
 
     pub(super) fn note_announced(
         &mut self,
         common: &Common,
         calls: &Calls,
+        cursors: &Cursors,
         key: (TenantId, String, CallId),
         stage: CallStage,
     ) -> Outcome {
         let (tenant, crm, call) = &key;
         let is_unlogged = calls.active().get(call).is_some_and(|call| call.tenant == *tenant)
-            || self.cursors.contains_key(&(*tenant, crm.clone()));
+            || cursors.cdr_range(&Counterpart::of::<Crm>(*tenant, crm)).is_some();
         if !is_unlogged || !common.logs_calls_to(*tenant, crm) {
             return Ok(Reply::Done);
         }
@@ -94,14 +79,7 @@ impl Crms {
         Ok(Reply::Done)
     }
 
-    pub(super) fn end_crm_log(&mut self, tenant: TenantId, crm: &str) {
-        self.cursors.remove(&(tenant, crm.to_owned()));
-        self.forget_announced(tenant, crm, |_| true);
-    }
-}
-
-impl Crms {
-    fn forget_announced(&mut self, tenant: TenantId, crm: &str, is_over: impl Fn(CallId) -> bool) {
+    pub(super) fn forget_announced(&mut self, tenant: TenantId, crm: &str, is_over: impl Fn(CallId) -> bool) {
         let rows = self.announced.range((tenant, crm.to_owned(), CallId(0))..);
         let rows = rows.map(|(key, _)| key).take_while(|(of, name, _)| *of == tenant && name == crm);
         for key in rows.filter(|(.., call)| is_over(*call)).cloned().collect::<Vec<_>>() {
@@ -145,7 +123,7 @@ mod tests {
         let mut state = started().at_version(4);
         for ((command, expected), seq) in script.into_iter().zip(90..) {
             run(&mut state, propose(1, seq, command));
-            let cursor = state.crms.cursors.values().next();
+            let cursor = state.cursors.cdr_range(&Counterpart::of::<Crm>(TenantId(1), "sales"));
             assert_eq!(cursor.map(|cursor| (cursor.next, cursor.until)), expected, "{seq}");
         }
     }

@@ -9,8 +9,9 @@ use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, invalid};
 use crate::calls::{Calls, Cdr};
-use crate::config::{CdrFeed, Common};
+use crate::config::{CdrFeed, Common, Kind};
 use crate::crm::Crms;
+use crate::cursors::Cursors;
 use crate::event::EventId;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Reply};
@@ -79,9 +80,9 @@ impl State {
     /// webhook still needs it.
     pub fn expiry_test(&self, stream: Stream) -> impl Fn(&ArchiveRecord) -> bool {
         let keep_ms = stream_retention_ms(&self.common, stream).unwrap_or(u64::MAX);
-        let unfed = first_unfed_cdr(&self.common, &self.billing);
-        let unlogged = self.crms.cursors().values().map(|cursor| cursor.next).min();
-        let delivered = self.webhooks.backlogs().values().map(|backlog| backlog.after).min();
+        let unfed = first_unfed_cdr(&self.common, &self.cursors);
+        let unlogged = self.cursors.cdr_ranges(Kind::Crm).map(|(_, range)| range.next).min();
+        let delivered = self.cursors.backlogs(Kind::Webhook).map(|(_, backlog)| backlog.after).min();
         move |record: &ArchiveRecord| {
             let age_ms = record.retained_since().map_or(0, |since| self.time.since_ms(since));
             let is_overdue = age_ms > keep_ms.saturating_add(GRACE_MS);
@@ -107,7 +108,7 @@ impl State {
         }
         let is_old = stream_retention_ms(&self.common, *stream)
             .is_some_and(|keep| step.now.since_ms(floor.until) > keep);
-        if !is_old || (*stream == Stream::Cdrs && first > first_unfed_cdr(&self.common, &self.billing)) {
+        if !is_old || (*stream == Stream::Cdrs && first > first_unfed_cdr(&self.common, &self.cursors)) {
             return Err(invalid("floor", "includes records that must be kept"));
         }
         self.privacy.streams.entry(*stream).or_default().floor = *floor;
@@ -116,7 +117,7 @@ impl State {
             *sum = Money(sum.0.saturating_add(cost.0));
         }
         if *stream == Stream::Cdrs {
-            skip_expired_cdrs(&mut self.billing, &self.calls, &mut self.crms, first);
+            skip_expired_cdrs(&mut self.cursors, &self.calls, &mut self.crms, first);
         }
         Ok(Reply::Done)
     }
@@ -127,9 +128,9 @@ fn stream_retention_ms(common: &Common, stream: Stream) -> Option<u64> {
 }
 
 /// The lowest position of the feeds that the leader delivers.
-fn first_unfed_cdr(common: &Common, billing: &Billing) -> u64 {
+fn first_unfed_cdr(common: &Common, cursors: &Cursors) -> u64 {
     let delivered = common.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| !feed.writes_files());
-    delivered.filter_map(|feed| billing.feed_positions().get(&feed.name).copied()).min().unwrap_or(u64::MAX)
+    delivered.filter_map(|feed| cursors.feed_position(&feed.name)).min().unwrap_or(u64::MAX)
 }
 
 fn awaits_invoice(common: &Common, billing: &Billing, cdr: &Cdr) -> bool {
@@ -142,11 +143,11 @@ fn awaits_invoice(common: &Common, billing: &Billing, cdr: &Cdr) -> bool {
 }
 
 /// Moves the starts of file feeds, and the cursors of CRMs whose grace has ended, to the floor.
-fn skip_expired_cdrs(billing: &mut Billing, calls: &Calls, crms: &mut Crms, first: u64) {
-    billing.skip_expired_cdrs(first);
-    for ((tenant, crm), cursor) in &crms.cursors().clone() {
-        if cursor.next < first {
-            let _ = crms.advance_crm_log(calls, *tenant, crm, first, None);
-        }
+fn skip_expired_cdrs(cursors: &mut Cursors, calls: &Calls, crms: &mut Crms, first: u64) {
+    for feed in cursors.behind(Kind::CdrFeed, first) {
+        cursors.advance_cdrs(&feed, first);
+    }
+    for crm in cursors.behind(Kind::Crm, first) {
+        crms.advance_crm_log(calls, cursors, &crm, first, None);
     }
 }

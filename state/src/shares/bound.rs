@@ -79,7 +79,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
 /// The bound of a subject's stored table, by the table's number.
 pub const fn of_table(number: u64) -> Option<Bound> {
     Some(match number {
-        1 | 2 | 6 | 8 | 9 | 13 | 14 | 15 | 62 | 66 => Bound::Provider,
+        1 | 2 | 6 | 8 | 9 | 14 | 15 | 62 | 66 => Bound::Provider,
         7 => Bound::Share(Share::IdempotencyKeys),
         37 => Bound::Share(Share::PendingTranscripts),
         44 => Bound::Share(Share::IncompleteSms),
@@ -90,10 +90,9 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         17 => Bound::Follows(Share::Queues),
         19 | 21 | 22 | 81 | 84 => Bound::Follows(Share::Numbers),
         30 => Bound::Follows(Share::Flows),
-        31 | 32 => Bound::Follows(Share::Webhooks),
+        32 => Bound::Follows(Share::Webhooks),
         33 => Bound::Follows(Share::Users),
         36 | 65 => Bound::Follows(Share::Recordings),
-        38 => Bound::Follows(Share::Crms),
         53 => Bound::Follows(Share::InboundSmsPerMinute),
         12 | 24 | 28 | 45 | 63 | 85 => Bound::Rule("a tenant has one row"),
         18 | 20 => Bound::Rule("a tenant has one row for each day or invoice"),
@@ -103,7 +102,10 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         43 | 54 => Bound::Rule("a tenant queues at most QUEUED_PER_TENANT_MAX, and has a daily limit"),
         72 => Bound::Rule("only staff add them, and a reseller has a quota"),
         80 => Bound::Rule("emergency calls are never refused, and are forgotten after an hour"),
-        88 | 89 => Bound::Rule("a tenant has a number of bytes in the trash, and its oldest entries make room"),
+        88 | 89 => {
+            Bound::Rule("a tenant has a number of bytes in the trash, and its oldest entries make room")
+        }
+        91 => Bound::Rule("a CRM has one row, and a webhook one more for each of its few replays"),
         _ => return None,
     })
 }

@@ -9,7 +9,8 @@ use crate::billing::money::Money;
 use crate::billing::{FeeItem, Meter, Receivable};
 use crate::commerce::{NumberState, Order, OrderState, Payment, PaymentState, Topic, Work};
 use crate::config::*;
-use crate::crm::{CallStage, LogCursor};
+use crate::crm::CallStage;
+use crate::cursors::Cursor;
 use crate::fixture::*;
 use crate::identity::LinkEnd;
 use crate::line_test::LineTest;
@@ -28,7 +29,7 @@ const ZERO: ClusterTime = ClusterTime(0);
 /// The tables that have no row of a tenant at its deletion.
 const WITHOUT_TENANT: [(&[u64], &str); 4] = [
     (&[1, 2, 8, 9, 11, 62], "rows of nodes, hosts and streams"),
-    (&[13, 14, 15, 53, 54], "rows of the provider's feeds, trunks, currencies and gateways"),
+    (&[14, 15, 53, 54], "rows of the provider's trunks, currencies and gateways"),
     (&[22, 65, 66, 81], "rows of DIDs, files and buckets"),
     (&[4, 5, 24, 34], "active calls and held credit, which prevent the deletion"),
 ];
@@ -189,9 +190,9 @@ fn fill_messaging(state: &mut State) {
 
 fn fill_integrations(state: &mut State) {
     let name = || "a".to_owned();
-    state.webhooks.edit().backlogs.insert((ID, name(), 0), Default::default());
+    let cursor = Cursor::Events(Default::default());
+    state.cursors.edit().ranges.insert((Counterpart::of::<Webhook>(ID, "a"), 0), cursor);
     state.webhooks.edit().logs.insert((ID, name()), Default::default());
-    state.crms.edit().cursors.insert((ID, name()), LogCursor { next: 0, until: 1 });
     state.crms.edit().announced.insert((ID, name(), CallId(1)), CallStage::Started);
     state.identities.edit().links.insert((ID, name(), LinkEnd::Subject(name())), name());
     let audio = AudioKey::new(ID, AudioKind::Recording, "a");

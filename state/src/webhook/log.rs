@@ -6,10 +6,12 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use crate::Counterpart;
 use crate::bounds::{NAME_MAX, truncate};
+use crate::cursors::Cursors;
 use crate::event::EventId;
 use crate::ids::{ClusterTime, TenantId};
-use crate::webhook::Webhooks;
+use crate::webhook::{Webhook, Webhooks};
 
 pub(super) const DELIVERIES_KEPT: usize = 50;
 const ERROR_BYTES_MAX: usize = 200;
@@ -59,7 +61,7 @@ pub struct Delivery {
 }
 
 impl Delivery {
-    pub(super) fn bounded(&self) -> Delivery {
+    pub(crate) fn bounded(&self) -> Delivery {
         let (name, error) = (truncate(&self.name, NAME_MAX), truncate(&self.error, ERROR_BYTES_MAX));
         Delivery { name: name.to_owned(), error: error.to_owned(), ..*self }
     }
@@ -74,8 +76,14 @@ pub struct DeliveryLog {
 
 impl Webhooks {
     /// A webhook's failing events, and then its finished deliveries, the newest first.
-    pub fn deliveries_of(&self, owner: TenantId, name: &str) -> impl Iterator<Item = &Delivery> + use<'_> {
-        let failing = self.backlogs_of(owner, name).filter_map(|(_, backlog)| backlog.failing.as_ref());
+    pub fn deliveries_of<'a>(
+        &'a self,
+        cursors: &'a Cursors,
+        owner: TenantId,
+        name: &str,
+    ) -> impl Iterator<Item = &'a Delivery> + use<'a> {
+        let backlogs = cursors.backlogs_of(&Counterpart::of::<Webhook>(owner, name));
+        let failing = backlogs.filter_map(|(_, backlog)| backlog.failing.as_ref());
         let log = self.logs.get(&(owner, name.to_owned()));
         failing.chain(log.into_iter().flat_map(|log| log.deliveries.iter().rev()))
     }

@@ -6,6 +6,7 @@ use crate::IntegrationAction;
 use crate::calls::Cause;
 use crate::command::Command;
 use crate::config::{ConfigChange, Tenant};
+use crate::cursors::{Backlog, Progress};
 use crate::event::EventId;
 use crate::fixture::*;
 use crate::outcome::Applied;
@@ -46,7 +47,8 @@ fn change(state: &mut State, change: WebhookChange) -> bool {
 }
 
 fn live(state: &State) -> Option<Backlog> {
-    state.webhooks.backlogs.get(&(ACME, "crm".into(), Backlog::LIVE)).cloned()
+    let mut backlogs = state.cursors.backlogs_of(&Counterpart::of::<Webhook>(ACME, "crm"));
+    backlogs.find(|(range, _)| *range == Backlog::LIVE).map(|(_, backlog)| backlog.clone())
 }
 
 fn delivery(event: EventId) -> Delivery {
@@ -57,9 +59,9 @@ fn delivery(event: EventId) -> Delivery {
 fn only_matching_events_of_the_owner_open_a_backlog() {
     let mut state = subscribed();
     apply(&mut state, bind("101", 1));
-    assert!(state.webhooks.backlogs.is_empty());
+    assert!(state.cursors.ranges().is_empty());
     let (first, last) = (acme_event(&mut state), acme_event(&mut state));
-    let owners: Vec<_> = state.webhooks.backlogs.keys().map(|(owner, ..)| *owner).collect();
+    let owners: Vec<_> = state.cursors.backlogs(Kind::Webhook).map(|(of, _)| of.tenant).collect();
     assert_eq!(owners, [TenantId::PROVIDER, ACME]);
     assert_eq!(
         live(&state),
@@ -81,7 +83,7 @@ fn a_report_moves_the_cursor_once_and_the_last_one_ends_the_backlog() {
     change(&mut state, report(first, last));
     assert_eq!(live(&state), None);
     assert_eq!(
-        state.webhooks.deliveries_of(ACME, "crm").map(|one| one.event).collect::<Vec<_>>(),
+        state.webhooks.deliveries_of(&state.cursors, ACME, "crm").map(|one| one.event).collect::<Vec<_>>(),
         [Some(last), Some(first)]
     );
 }
@@ -98,7 +100,10 @@ fn only_the_failing_event_can_be_skipped() {
     assert_eq!(live(&state).unwrap().retry_at, state.time.plus_ms(500));
     assert!(!change(&mut state, WebhookChange::Skip(last)) && change(&mut state, WebhookChange::Skip(first)));
     assert_eq!(live(&state), Some(Backlog { after: first, last, count: 1, ..Backlog::default() }));
-    assert_eq!(state.webhooks.deliveries_of(ACME, "crm").next().unwrap().state, DeliveryState::Skipped);
+    assert_eq!(
+        state.webhooks.deliveries_of(&state.cursors, ACME, "crm").next().unwrap().state,
+        DeliveryState::Skipped
+    );
 }
 
 #[test]
@@ -106,10 +111,11 @@ fn the_log_and_the_replays_are_bounded_and_go_with_their_tenant() {
     let mut state = subscribed();
     let event = acme_event(&mut state);
     assert!((0..60).all(|_| change(&mut state, WebhookChange::Tested(Delivery::default()))));
-    assert_eq!(state.webhooks.deliveries_of(ACME, "crm").count(), DELIVERIES_KEPT);
+    assert_eq!(state.webhooks.deliveries_of(&state.cursors, ACME, "crm").count(), DELIVERIES_KEPT);
     assert_eq!((0..30).filter(|_| change(&mut state, WebhookChange::Replay(event, event))).count(), 20);
     apply(&mut state, configure(vec![ConfigChange::remove::<Tenant>("acme", "acme")]));
-    assert_eq!((state.webhooks.backlogs_of(ACME, "crm").count(), state.webhooks.logs.len()), (0, 0));
+    let backlogs = state.cursors.backlogs_of(&Counterpart::of::<Webhook>(ACME, "crm"));
+    assert_eq!((backlogs.count(), state.webhooks.logs.len()), (0, 0));
 }
 
 #[test]

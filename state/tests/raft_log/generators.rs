@@ -506,6 +506,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::OpenPeriods { .. }
         | Command::Invoice { .. }
         | Command::AdvanceFeed { .. }
+        | Command::Advance(_)
         | Command::Commerce(_)
         | Command::Integration(_)
         | Command::Salvage { .. } => {}

@@ -4,17 +4,20 @@ use serde_json::json;
 use tandem_state::IntegrationAction;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
-    Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, RateDeck, Tenant, Token, Trunk,
+    Callflow, CdrFeed, ConfigChange, Crm, Extension, Location, MailRelay, Number, NumberTarget, RateDeck,
+    Tenant, Token, Trunk, Webhook,
 };
+use tandem_state::cursors::{Advance, Progress, Reached};
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::nodes::clock::TimeStep;
 use tandem_state::outcome::StoredResponse;
 use tandem_state::trash::TrashAction;
 use tandem_state::{
-    Batch, CallId, Cause, ClusterTime, Command, NodeRecord, Principal, Proposal, State, TenantId,
+    Batch, CallId, Cause, ClusterTime, Command, Counterpart, NodeRecord, Principal, Proposal, State, TenantId,
 };
 
+use crate::sample_crm::missed_call;
 use crate::sample_log::{create, genesis, node, node_proposal, renew};
 use crate::sample_log_v4::put;
 
@@ -109,6 +112,24 @@ fn commands() -> Vec<Command> {
     ]
 }
 
+/// The snapshot has a cursor of each kind.
+fn deliveries() -> Vec<Command> {
+    let advance = |of, to| Command::Advance(Box::new(Advance { of, to }));
+    let cdr = |next| Reached::Cdr { next, call: Some(CallId(53)) };
+    let secret = "0123456789abcdef01234567";
+    vec![
+        put::<CdrFeed>("", json!({"name": "billing", "url": "https://billing.example/in", "secret": secret})),
+        put::<Webhook>("acme", json!({"name": "crm", "url": "https://crm.example/in", "secret": secret})),
+        put::<Crm>("acme", json!({"name": "sales", "template": "odoo"})),
+        missed_call(53),
+        missed_call(54),
+        advance(Counterpart::of::<CdrFeed>(TenantId::PROVIDER, "billing"), cdr(1)),
+        advance(Counterpart::of::<CdrFeed>(TenantId::PROVIDER, "billing"), cdr(99)),
+        advance(Counterpart::of::<Crm>(TenantId(1), "sales"), cdr(1)),
+        advance(Counterpart::of::<Webhook>(TenantId(1), "crm"), Reached::Event(Progress::default())),
+    ]
+}
+
 /// An operator's commands. The snapshot has the last entry, a tenant with an account, so later releases must read it.
 fn deletions() -> Vec<Command> {
     let delete = |change| Command::Configure { changes: vec![change] };
@@ -140,7 +161,7 @@ pub(crate) fn entries() -> Vec<Batch> {
             vec![Proposal { principal: Principal::Token("ops".into()), ..node_proposal(1, seq, command) }],
         )
     };
-    let commands =
-        commands().into_iter().zip(7..).map(one).chain(deletions().into_iter().zip(100..).map(by_operator));
+    let by_node = commands().into_iter().chain(deliveries()).zip(7..).map(one);
+    let commands = by_node.chain(deletions().into_iter().zip(100..).map(by_operator));
     [genesis(), at(2_000, raise())].into_iter().chain(commands).collect()
 }

@@ -82,6 +82,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::OpenPeriods { .. }
             | Command::Invoice { .. }
             | Command::AdvanceFeed { .. }
+            | Command::Advance(_)
             | Command::Commerce(_)
             | Command::Integration(_)
             | Command::UseClusterKey { .. } => {}

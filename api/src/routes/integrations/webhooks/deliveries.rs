@@ -3,10 +3,10 @@
 use serde::Deserialize;
 use serde_json::json;
 use tandem_integrations::webhook::{self, Message};
-use tandem_state::EventId;
-use tandem_state::IntegrationAction;
 use tandem_state::config::Webhook;
-use tandem_state::webhook::{Backlog, WebhookAction, WebhookChange};
+use tandem_state::cursors::Backlog;
+use tandem_state::webhook::{WebhookAction, WebhookChange};
+use tandem_state::{Counterpart, EventId, IntegrationAction};
 use utoipa::ToSchema;
 
 use crate::api::Api;
@@ -37,7 +37,8 @@ pub(super) fn status(
     path: &OwnedPath,
 ) -> Result<JsonResponse<WebhookStatusView>, Problem> {
     let (owner, webhook) = path.find::<Webhook>(session)?;
-    let backlogs = || session.view.webhooks.backlogs_of(owner, &webhook.name);
+    let of = Counterpart::of::<Webhook>(owner, &webhook.name);
+    let backlogs = || session.view.cursors.backlogs_of(&of);
     let next_try = backlogs().filter(|(_, one)| one.failing.is_some()).map(|(_, one)| one.retry_at).min();
     Ok(session.respond(WebhookStatusView {
         pending_events: backlogs().map(|(_, backlog)| backlog.count).sum(),
@@ -55,7 +56,7 @@ pub(super) fn list(
     let (owner, webhook) = path.find::<Webhook>(session)?;
     let after: u64 = page.after()?.unwrap_or_default();
     let following = (1_u64..)
-        .zip(session.view.webhooks.deliveries_of(owner, &webhook.name))
+        .zip(session.view.webhooks.deliveries_of(&session.view.cursors, owner, &webhook.name))
         .filter(|(rank, _)| *rank > after);
     let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
     Ok(List { items: found.into_iter().map(|(_, one)| one.into()).collect(), next_cursor })
