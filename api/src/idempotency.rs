@@ -66,7 +66,7 @@ impl Drop for Turn {
     }
 }
 
-/// What the middleware and a request's extractors share.
+/// The state that the middleware shares with a request's extractors.
 #[derive(Default)]
 struct Attempt {
     /// The outcome that the key already has.

@@ -10,7 +10,7 @@ use tandem_state::config::Resource;
 use crate::problem::Problem;
 use crate::token::hex;
 
-/// What a request assumes about the stored version of its resource.
+/// A request's conditions on the stored version of its resource.
 #[derive(Clone)]
 pub(crate) struct Preconditions {
     if_match: Option<String>,

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What several codes have in common: the HTTP status, the last part of the problem's `type`, and its `title`.
+/// A class of error codes: the HTTP status, the last part of the problem's `type`, and its `title`.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Class(pub(super) u16, pub(super) &'static str, pub(super) &'static str);
 
