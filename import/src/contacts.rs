@@ -46,7 +46,7 @@ pub fn read(bytes: &[u8]) -> Result<ContactList, ImportError> {
     let (entries, notes) = match text {
         Some(text) => {
             vcard::check_size(&text)?;
-            (vcard::read(&text)?, Vec::new())
+            (vcard::read(&text), Vec::new())
         }
         None => columns::read(bytes)?,
     };

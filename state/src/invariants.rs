@@ -284,7 +284,7 @@ mod tests {
             (1, |s| s.calls.edit().by_sip_call_id.clear()),
             (5, |s| {
                 s.calls.edit().legs.clear();
-                s.calls.edit().by_sip_call_id.clear();
+                s.rebuild_derived();
             }),
             (6, |s| s.calls.edit().active.get_mut(&CallId(1)).unwrap().owner = NodeId(9)),
             (7, |s| s.calls.edit().active.get_mut(&CallId(1)).unwrap().start = s.time.plus_ms(1)),

@@ -18,6 +18,7 @@ from typing import Any
 from single_node import Node
 
 CRATES = ["actors", "api", "cluster", "media", "sip", "state", "switching", "transport", "billing", "jobs"]
+CRATES += ["integrations", "reports"]
 
 
 def fields(schema: Any, schemas: Any, path: str = "", seen: tuple[str, ...] = ()) -> Iterator[str]:

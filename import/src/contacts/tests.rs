@@ -129,7 +129,7 @@ fn a_nickname_names_an_entry_that_has_no_other_name() {
 #[test]
 fn the_cards_of_a_file_and_the_numbers_of_a_card_are_bounded() {
     let why = read("BEGIN:VCARD\n".repeat(100_001).as_bytes()).unwrap_err().to_string();
-    assert!(why.contains("limit of 100000 vCards"), "{why}");
+    assert!(why.contains("limit of 30000 vCards"), "{why}");
     let numbers: Vec<String> = (1_000..20_000).map(|number| format!("TEL:{number}\n")).collect();
     let list = read(format!("BEGIN:VCARD\nFN:Ann\n{}", numbers.concat()).as_bytes()).unwrap();
     assert_eq!(list.contacts[0].numbers.len(), NUMBERS_PER_CONTACT_MAX);

@@ -7,7 +7,6 @@ use super::{Entry, label_of};
 use crate::table::Limits;
 
 const QUOTED_PRINTABLE: &str = "quoted-printable";
-const CARDS_MAX: usize = 100_000;
 /// Far more than a contact keeps of a name, an address or a number.
 const VALUE_BYTES_MAX: usize = 4_096;
 /// The lines and components that a file of any size may have. A large file may have one for every twelve bytes.
@@ -31,7 +30,7 @@ pub(super) fn check_size(text: &str) -> Result<(), String> {
     Ok(())
 }
 
-pub(super) fn read(text: &str) -> Result<Vec<Entry>, String> {
+pub(super) fn read(text: &str) -> Vec<Entry> {
     let mut entries: Vec<Entry> = Vec::new();
     for line in unfolded(text) {
         let Some((head, value)) = line.split_once(':') else { continue };
@@ -45,11 +44,8 @@ pub(super) fn read(text: &str) -> Result<Vec<Entry>, String> {
             }
             _ => {}
         }
-        if entries.len() > CARDS_MAX {
-            return Err(format!("the file exceeds the limit of {CARDS_MAX} vCards"));
-        }
     }
-    Ok(entries)
+    entries
 }
 
 fn set(entry: &mut Entry, name: &str, parameters: &str, value: &str) {
