@@ -254,3 +254,12 @@ fn a_reseller_stays_while_a_gateway_or_a_sign_up_page_has_its_name() {
         assert!(refusal.contains("is the reseller of"), "{refusal}");
     }
 }
+
+/// The numbers from 101 on are those of the resource types.
+#[test]
+fn each_stored_table_has_a_number_of_its_own() {
+    let state = State::default();
+    let numbers: Vec<u64> =
+        state.subjects().flat_map(|subject| subject.tables()).map(|(number, _)| number).collect();
+    assert_eq!(numbers.iter().filter(|number| **number <= 100).collect::<BTreeSet<_>>().len(), numbers.len());
+}

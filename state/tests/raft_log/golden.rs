@@ -1,8 +1,8 @@
 //! Golden tests. Released encodings and state machine versions are frozen: the same log must always encode to the same
 //! bytes, and give the same outcomes, hash, snapshot and archive.
 //!
-//! The files are in `tests/data/state`, and `TANDEM_REWRITE=1 cargo test -p tandem-state` rewrites them. Review the
-//! diff: lines may be added, but no released line may change.
+//! The files are in `tests/data/state`, and `TANDEM_REWRITE=1 tests/run unit state` rewrites those of the newest
+//! version.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -20,10 +20,11 @@ use tandem_state::{Batch, Command, EventKind, State};
 const FIRST: ApplyVersion = ApplyVersion(FIRST_APPLY_VERSION);
 const NEWEST: ApplyVersion = ApplyVersion(NEWEST_APPLY_VERSION);
 
-/// Compares `bytes` with a golden file, after rewriting the file if `TANDEM_REWRITE` is set.
+/// Compares `bytes` with a golden file, after rewriting it if `TANDEM_REWRITE` is set and its version is the newest.
 fn matches_golden(name: &str, bytes: &[u8]) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../tests/data/state").join(name);
-    if std::env::var_os("TANDEM_REWRITE").is_some() {
+    let is_open = name.contains(&format!("-v{NEWEST_APPLY_VERSION}."));
+    if is_open && std::env::var_os("TANDEM_REWRITE").is_some() {
         fs::write(&path, bytes).unwrap();
     }
     let golden = fs::read(&path).unwrap();
@@ -117,18 +118,23 @@ fn releases_agree_under_version_1_and_the_old_one_names_unknown_fields() {
     assert_eq!(text, "Command::Drain has a field 3, which this release does not know: install a newer one");
 }
 
+/// The encoding of a variant without fields.
+fn tag(number: u8) -> Vec<u8> {
+    if number < 64 { vec![number << 1] } else { vec![number << 1, 1] }
+}
+
 /// Finds all variant numbers by probing the decoder. Only `UnknownVariant` matters, so no payload is needed.
 fn variants<T: Record>() -> BTreeSet<u8> {
     let is_known =
-        |number: &u8| !matches!(decode::<T>(&[number << 1], NEWEST), Err(DecodeError::UnknownVariant { .. }));
-    (1..64).filter(is_known).collect()
+        |number: &u8| !matches!(decode::<T>(&tag(*number), NEWEST), Err(DecodeError::UnknownVariant { .. }));
+    (1..128).filter(is_known).collect()
 }
 
 /// A row that is copied with its version would send a node of that version an entry that it cannot decode.
 #[test]
 fn a_closed_version_gains_no_resource_type_and_no_step() {
     let types =
-        |version| (1..64u8).filter(|n| decode::<Kind>(&[n << 1], ApplyVersion(version)).is_ok()).count();
+        |version| (1..128).filter(|n| decode::<Kind>(&tag(*n), ApplyVersion(version)).is_ok()).count();
     let steps = |version| Step::KINDS.iter().filter(|kind| Step::kind_since(kind) <= version).count();
     assert_eq!([1, 2, 3, 4].map(types), [26, 26, 37, 54]);
     assert_eq!([1, 2, 3, 4].map(steps), [18, 18, 18, 19]);
