@@ -28,6 +28,11 @@ pub(crate) struct Warned<T> {
 }
 
 impl<T> Warned<T> {
+    /// The result alone, for a change of fields that refer to nothing.
+    pub(crate) fn into_value(self) -> T {
+        self.value
+    }
+
     pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Warned<U> {
         Warned { value: convert(self.value), warnings: self.warnings }
     }
@@ -64,17 +69,8 @@ pub(crate) fn report<'a>(session: &Session, state: &'a State) -> ReferenceReport
     ReferenceReport { state, is_for_operator: session.is_operator() }
 }
 
-/// Commits configuration changes, and returns their log position.
-pub(crate) async fn configure(
-    api: &Api,
-    session: &Session,
-    key: Option<IdempotencyKey>,
-    changes: Vec<ConfigChange>,
-) -> Result<Warned<u64>, Problem> {
-    configure_if(api, session, key, None, changes).await
-}
-
-/// Like [`configure`], but refused unless a resource still has the `expected` version.
+/// Commits configuration changes, and returns their log position. They are refused unless a resource still has the
+/// `expected` version.
 pub(crate) async fn configure_if(
     api: &Api,
     session: &Session,

@@ -145,3 +145,24 @@ async fn statistics_do_not_change_a_tag() {
     assert_eq!(etag(&before), etag(&after));
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_route_for_a_part_of_a_resource_undoes_no_simultaneous_change() {
+    const ACME: &str = "/v1/tenants/acme";
+    let node = Node::with_tenants().await;
+    let writes = [
+        ("PUT", "/v1/tenants/acme/brand", json!({"name": "Acme Voice"})),
+        ("PUT", "/v1/tenants/acme/emergency", json!({"main_number": "+441"})),
+        ("PUT", "/v1/tenants/acme/speech", json!({"language": "es"})),
+        ("PUT", "/v1/tenants/acme/reach/101", json!({"do_not_disturb": true})),
+        ("PATCH", ANN, json!({"group": "sales"})),
+    ];
+    for reply in join_all(writes.map(|(method, path, body)| write(&node, method, path, body, &[]))).await {
+        assert_eq!(reply.status, 200, "{}", reply.text);
+    }
+    let (acme, ann) = (node.get(ACME).await, stored_ann(&node));
+    assert_eq!([acme.field("main_number"), acme.field("language")], ["+441", "es"]);
+    assert_eq!(acme.body["brand"]["name"], "Acme Voice");
+    assert_eq!((ann.do_not_disturb, ann.group.as_str()), (true, "sales"));
+    node.stop().await;
+}

@@ -5,14 +5,14 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tandem_integrations::speech::{Channels, SpeechClient, prompt_sets};
 use tandem_media::audio::decode_wav;
-use tandem_state::config::{ConfigChange, Object, Resource, SpeechService, SpeechSettings, Tenant};
+use tandem_state::config::{Object, Resource, SpeechService, SpeechSettings, Tenant};
 use tandem_state::speech::Language;
-use tandem_state::{Command, TenantId};
+use tandem_state::TenantId;
 use utoipa::ToSchema;
 
 use super::objects;
 use crate::api::Api;
-use crate::change::{JsonRequest, WriteRequest, execute};
+use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
 use crate::idempotency::Repeatable;
 use crate::media_file::references;
@@ -21,6 +21,7 @@ use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::edit;
 use crate::session::Session;
 use crate::views::ObjectView;
 use crate::views::audio::speech::{SpeechTestView, TenantSpeechView};
@@ -73,23 +74,25 @@ async fn put(
     Path(name): Path<String>,
     JsonRequest { mut session, key, body }: JsonRequest<TenantSpeechUpdate>,
 ) -> Result<JsonResponse<TenantSpeechView>, Problem> {
-    // The whole tenant is written, and a stale copy would undo the operator's latest change.
+    // The tenant may just have been created at another node.
     session.view = api.consistent_view().await?;
-    let (id, former) = session.tenant(&name)?;
+    let (id, is_operator) = (session.tenant(&name)?.0, session.is_operator());
     let language =
         body.language.map(Language::try_from).transpose().map_err(|why| Problem::invalid("language", why))?;
-    let speech = match body.speech {
-        Some(speech) if speech == SpeechSettings::default() => None,
-        Some(speech) => Some(Box::new(speech)),
-        None => former.speech.clone(),
+    let given = body.speech;
+    let change = |session: &Session| -> Result<Tenant, Problem> {
+        let (_, former) = session.tenant(&name)?;
+        let speech = match given.clone() {
+            Some(speech) if speech == SpeechSettings::default() => None,
+            Some(speech) => Some(Box::new(speech)),
+            None => former.speech.clone(),
+        };
+        let tenant = Tenant { language: language.or(former.language), speech, ..former.clone() };
+        check_selection(session, &tenant)?;
+        Ok(tenant)
     };
-    let tenant = Tenant { language: language.or(former.language), speech, ..former.clone() };
-    check_selection(&session, &tenant)?;
-    let view = TenantSpeechView::of(&session.view, id, &tenant, session.is_operator());
-    let done =
-        execute(&api, &session, key, Command::Configure { changes: vec![ConfigChange::tenant(tenant)] })
-            .await?;
-    Ok(JsonResponse::ok(done.position, view))
+    let (position, tenant) = edit(&api, session, key, &name, change).await?.into_value();
+    Ok(JsonResponse::ok(position, TenantSpeechView::of(&api.cluster.view(), id, &tenant, is_operator)))
 }
 
 /// Refuses a service that does not exist, or that only an operator may assign.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tandem_state::config::{Calendar, ConfigChange, Extension, Forward, Resource, Secret, UserRole};
+use tandem_state::config::{Calendar, Extension, Forward, Resource, Secret, UserRole};
 use utoipa::ToSchema;
 
 use crate::change::JsonRequest;
@@ -14,8 +14,9 @@ use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::edit;
 use crate::session::Session;
-use crate::warnings::{Warned, configure};
+use crate::warnings::Warned;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
@@ -113,14 +114,16 @@ pub(crate) async fn change(
     Path((tenant, number)): Path<(String, String)>,
     JsonRequest { session, key, body }: JsonRequest<CallHandling>,
 ) -> Result<Warned<JsonResponse<CallHandling>>, Problem> {
-    let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, .. } = body;
-    let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
-    let known = find_extension(&session, &tenant, &number)?.clone();
-    let mut updated =
-        Extension { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, ..known.clone() };
-    updated.mobile = body.mobile.unwrap_or(updated.mobile);
-    updated.complete(Some(&known), "", &HostEnv)?;
-    let changes = vec![ConfigChange::put(tenant, updated.clone())];
-    let done = configure(&api, &session, key, changes).await?;
-    Ok(done.map(|position| JsonResponse::ok(position, CallHandling::from(&updated))))
+    let change = |session: &Session| -> Result<Extension, Problem> {
+        let known = find_extension(session, &tenant, &number)?;
+        let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, .. } = body.clone();
+        let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
+        let mut updated =
+            Extension { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, ..known.clone() };
+        updated.mobile = body.mobile.clone().unwrap_or(updated.mobile);
+        updated.complete(Some(known), "", &HostEnv)?;
+        Ok(updated)
+    };
+    let done = edit(&api, session, key, &tenant, change).await?;
+    Ok(done.map(|(position, updated)| JsonResponse::ok(position, CallHandling::from(&updated))))
 }

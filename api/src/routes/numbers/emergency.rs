@@ -2,7 +2,7 @@
 
 use axum::extract::Path;
 use serde::Deserialize;
-use tandem_state::config::{ConfigChange, Tenant};
+use tandem_state::config::Tenant;
 use utoipa::ToSchema;
 
 use crate::change::JsonRequest;
@@ -11,9 +11,10 @@ use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::edit;
 use crate::session::Session;
 use crate::views::numbers::emergency::EmergencyView;
-use crate::warnings::{Warned, configure};
+use crate::warnings::Warned;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(get), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
@@ -51,15 +52,14 @@ async fn put(
     Path(tenant): Path<String>,
     JsonRequest { session, key, body }: JsonRequest<EmergencySettings>,
 ) -> Result<Warned<JsonResponse<EmergencyView>>, Problem> {
-    let (id, former) = session.tenant(&tenant)?;
-    let chosen = |given: Option<String>, stored: &Option<String>| {
-        given.or_else(|| stored.clone()).filter(|name| !name.is_empty())
+    let (id, _) = session.tenant(&tenant)?;
+    let change = |session: &Session| -> Result<Tenant, Problem> {
+        let mut config = session.tenant(&tenant)?.1.clone();
+        let is_set = |name: &String| !name.is_empty();
+        config.main_number = body.main_number.clone().or(config.main_number).filter(is_set);
+        config.default_location = body.default_location.clone().or(config.default_location).filter(is_set);
+        Ok(config)
     };
-    let config = Tenant {
-        main_number: chosen(body.main_number, &former.main_number),
-        default_location: chosen(body.default_location, &former.default_location),
-        ..former.clone()
-    };
-    let done = configure(&api, &session, key, vec![ConfigChange::tenant(config.clone())]).await?;
-    Ok(done.map(|position| JsonResponse::ok(position, EmergencyView::of(&api.cluster.view(), id, &config))))
+    let done = edit(&api, session, key, &tenant, change).await?;
+    Ok(done.map(|(position, config)| JsonResponse::ok(position, EmergencyView::of(&api.cluster.view(), id, &config))))
 }

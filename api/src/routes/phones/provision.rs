@@ -9,10 +9,11 @@ use axum::http::{Method, header};
 use axum::response::{IntoResponse, Response};
 use subtle::ConstantTimeEq as _;
 use tandem_state::config::{ConfigChange, Device, Kind, ResourceEnv as _, Token};
-use tandem_state::{Command, NodeId, Principal, State, TenantId};
+use tandem_state::{Refusal, NodeId, Principal, State, TenantId};
 
 use self::template::Template;
 use self::variables::{DeviceVariables, LinkVariables};
+use crate::routes::resources::if_unchanged;
 use crate::api::Api;
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
@@ -143,22 +144,24 @@ async fn record_fetch(
     one_time_token: Option<&Token>,
 ) -> Result<(), Problem> {
     let tenant = view.tenant(owner).map_or("", |tenant| &tenant.name);
-    let mut changes: Vec<ConfigChange> = one_time_token
-        .map(|one_time_token| ConfigChange::remove::<Token>(tenant, one_time_token.id.clone()))
-        .into_iter()
-        .collect();
     let grace_end = view.time.plus_ms(PASSWORD_GRACE_MS);
-    if device.fetched.is_none() || device.former_until.is_some_and(|until| until > grace_end) {
-        let former_until = device.former_until.map(|until| until.min(grace_end));
-        changes.push(ConfigChange::put(
-            tenant,
-            Device { fetched: Some(view.time), former_until, ..device.clone() },
-        ));
+    let is_due = |one: &&Device| one.fetched.is_none() || one.former_until.is_some_and(|until| until > grace_end);
+    // Each lost round means that another write to the device has succeeded.
+    loop {
+        let latest = api.cluster.view();
+        let mut changes = Vec::from_iter(one_time_token.map(|token| ConfigChange::remove::<Token>(tenant, token.id.clone())));
+        if let Some(stored) = latest.find::<Device>(owner, &device.mac).filter(is_due) {
+            let former_until = stored.former_until.map(|until| until.min(grace_end));
+            changes.push(ConfigChange::put(tenant, Device { fetched: Some(view.time), former_until, ..stored.clone() }));
+        }
+        if changes.is_empty() {
+            return Ok(());
+        }
+        let by = Principal::Token(format!("device-{}", device.mac));
+        let command = if_unchanged::<Device>(&latest, tenant, &device.mac, changes);
+        match api.cluster.propose(by, None, command).await?.outcome {
+            Err(Refusal::ResourceChanged) => {}
+            outcome => return outcome.map(drop).map_err(Problem::from),
+        }
     }
-    if changes.is_empty() {
-        return Ok(());
-    }
-    let by = Principal::Token(format!("device-{}", device.mac));
-    api.cluster.propose(by, None, Command::Configure { changes }).await?.outcome?;
-    Ok(())
 }

@@ -6,8 +6,9 @@
 use std::time::Instant;
 
 use tandem_state::command::IdempotencyKey;
-use tandem_state::config::ResourceTable;
-use tandem_state::config::conditional::StoredVersion;
+use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
+use tandem_state::config::{ConfigChange, ResourceTable};
+use tandem_state::{Command, State};
 
 use super::owner;
 use crate::api::Api;
@@ -15,6 +16,7 @@ use crate::freshness::catch_up;
 use crate::problem::{ErrorCode, Problem};
 use crate::routes::commerce::is_repeated;
 use crate::session::Session;
+use crate::warnings::{Warned, configure_if};
 
 /// The state machine version that has `Command::ConfigureIf`.
 const ATOMIC_SINCE: u16 = 5;
@@ -58,4 +60,45 @@ pub(super) fn expected_version<T: ResourceTable>(
     // The console must be able to save during an upgrade, so the check above has to do until then. A patch is refused.
     let is_checked_again = session.view.apply_version >= ATOMIC_SINCE || conditions.is_patch();
     Ok(is_checked_again.then(|| StoredVersion::of::<T>(&session.view, tenant, key)))
+}
+
+/// Changes a part of a resource of `tenant`, and returns the log position and the result. `change` reads the resource
+/// from the session's view, and runs again if another write gets in between.
+pub(crate) async fn edit<T: ResourceTable>(
+    api: &Api,
+    mut session: Session,
+    key: Option<IdempotencyKey>,
+    tenant: &str,
+    change: impl Fn(&Session) -> Result<T, Problem>,
+) -> Result<Warned<(u64, T)>, Problem> {
+    // Before `ATOMIC_SINCE`, only this keeps a lagging node from undoing a change.
+    session.view = api.consistent_view().await?;
+    let attempt = |session: Session| {
+        let (edited, key) = (change(&session), key.clone());
+        async move {
+            let one = edited?;
+            let expected = version_seen::<T>(&session.view, tenant, one.key());
+            let changes = vec![ConfigChange::put(tenant, one.clone())];
+            let done = configure_if(api, &session, key, expected, changes).await?;
+            Ok::<_, Problem>(done.map(|position| (position, one)))
+        }
+    };
+    until_settled(api, session, attempt).await
+}
+
+/// The command for changes that are built on a resource as `view` has it, for requests without a [`Session`].
+pub(crate) fn if_unchanged<T: ResourceTable>(
+    view: &State,
+    tenant: &str,
+    key: &str,
+    changes: Vec<ConfigChange>,
+) -> Command {
+    match version_seen::<T>(view, tenant, key) {
+        Some(expected) => Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes })),
+        None => Command::Configure { changes },
+    }
+}
+
+fn version_seen<T: ResourceTable>(view: &State, tenant: &str, key: &str) -> Option<StoredVersion> {
+    (view.apply_version >= ATOMIC_SINCE).then(|| StoredVersion::of::<T>(view, tenant, key))
 }

@@ -1,15 +1,15 @@
 //! A reseller's branding (white label).
 
-use tandem_state::Command;
-use tandem_state::config::{Brand, ConfigChange, Tenant};
+use tandem_state::config::{Brand, Tenant};
 
-use crate::change::{JsonRequest, execute};
+use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::edit;
 use crate::session::Session;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -39,17 +39,17 @@ pub(crate) async fn show(
 pub(crate) async fn put(
     api: Shared,
     Path(name): Path<String>,
-    JsonRequest { mut session, key, body }: JsonRequest<Brand>,
+    JsonRequest { session, key, body }: JsonRequest<Brand>,
 ) -> Result<JsonResponse<Brand>, Problem> {
-    // The whole tenant is written, and a stale copy would undo the operator's latest change.
-    session.view = api.consistent_view().await?;
-    let (id, tenant) = session.tenant(&name)?;
-    if !session.is_operator() && session.identity.owner != id {
-        return Err(Problem::forbidden("a reseller can set only the brand of its own tenant"));
-    }
     let brand = body.normalized();
-    brand.as_ref().map_or(Ok(()), Brand::check)?;
-    let changes = vec![ConfigChange::tenant(Tenant { brand: brand.clone().map(Box::new), ..tenant.clone() })];
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, brand.unwrap_or_default()))
+    let change = |session: &Session| -> Result<Tenant, Problem> {
+        let (id, tenant) = session.tenant(&name)?;
+        if !session.is_operator() && session.identity.owner != id {
+            return Err(Problem::forbidden("a reseller can set only the brand of its own tenant"));
+        }
+        brand.as_ref().map_or(Ok(()), Brand::check)?;
+        Ok(Tenant { brand: brand.clone().map(Box::new), ..tenant.clone() })
+    };
+    let (position, _) = edit(&api, session, key, &name, change).await?.into_value();
+    Ok(JsonResponse::ok(position, brand.unwrap_or_default()))
 }

@@ -7,13 +7,13 @@ use axum::Json;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use serde::Deserialize;
-use tandem_state::config::{ConfigChange, PlainPassword, Resource, Secret, User};
-use tandem_state::{Command, TenantId};
+use tandem_state::config::{PlainPassword, Resource, Secret, User};
+use tandem_state::TenantId;
 use utoipa::ToSchema;
 
 use super::session::{ConsoleSession, NO_STORE, check_backoff, totp_step};
 use crate::api::Api;
-use crate::change::{SmallJson, WriteRequest, execute};
+use crate::change::{SmallJson, WriteRequest};
 use crate::config_edge::HostEnv;
 use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
@@ -21,6 +21,8 @@ use crate::query::Path;
 use crate::response::NoContent;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::edit;
+use crate::session::Session;
 use crate::views::SecondFactorView;
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -168,10 +170,11 @@ async fn remove_totp(
     email: &str,
 ) -> Result<NoContent, Problem> {
     session.require_other_user(email)?;
-    let user = session.view.find::<User>(owner, &User::normalize_key(email));
-    let user = user.ok_or_else(|| Problem::not_found(format!("no user {email}")))?;
-    let changes =
-        vec![ConfigChange::put(name, User { totp: Secret::default(), totp_used: 0, ..user.clone() })];
-    let done = execute(api, &session, key, Command::Configure { changes }).await?;
-    Ok(NoContent { position: done.position })
+    let change = |session: &Session| -> Result<User, Problem> {
+        let user = session.view.find::<User>(owner, &User::normalize_key(email));
+        let user = user.ok_or_else(|| Problem::not_found(format!("no user {email}")))?;
+        Ok(User { totp: Secret::default(), totp_used: 0, ..user.clone() })
+    };
+    let (position, _) = edit(api, session, key, name, change).await?.into_value();
+    Ok(NoContent { position })
 }

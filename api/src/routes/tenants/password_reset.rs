@@ -11,6 +11,7 @@ use tandem_state::config::{ConfigChange, Kind, PlainPassword, Resource, Token, U
 use tandem_state::{Command, Principal, Refusal, State, TenantId};
 use utoipa::ToSchema;
 
+use crate::routes::resources::if_unchanged;
 use crate::api::Api;
 use crate::change::SmallJson;
 use crate::config_edge::HostEnv;
@@ -136,10 +137,14 @@ pub(crate) async fn confirm(
     let (name, principal) = (owner_name(&view, owner), Principal::Token(user.email.clone()));
     let login = [("x-tandem-user", percent_encoded(&user.email))];
     let changes = vec![ConfigChange::remove::<Token>(name, &link.id), ConfigChange::put(name, user)];
-    match api.cluster.propose(principal, None, Command::Configure { changes }).await?.outcome {
+    let command = if_unchanged::<User>(&view, name, &link.user, changes);
+    match api.cluster.propose(principal, None, command).await?.outcome {
         Ok(_) => Ok((StatusCode::NO_CONTENT, login)),
         // A concurrent request has used the link first.
         Err(Refusal::NoSuch(_)) => Err(link_used()),
+        Err(Refusal::ResourceChanged) if password_link::find(&api.cluster.view(), &body.token).is_none() => {
+            Err(link_used())
+        }
         // Only the address's owner has the link of an unconfirmed user, and may therefore learn this.
         Err(Refusal::Taken { .. }) => Err(Problem::conflict(
             "your e-mail address is already the login of another account; ask for an invitation to another address",

@@ -15,6 +15,7 @@ use tandem_state::config::{ConfigChange, Digests, Kind, Resource, ResourceEnv, T
 use tandem_state::{Command, Principal, State, TenantId};
 use utoipa::ToSchema;
 
+use crate::routes::resources::if_unchanged;
 use crate::api::Api;
 use crate::change::SmallJson;
 use crate::config_edge::HostEnv;
@@ -122,9 +123,11 @@ impl ConsoleSession {
         let _ = api.cluster.propose(self.principal(), None, Command::Configure { changes }).await;
     }
 
+    /// Fails with 409 if the user has changed since the request's credentials were checked.
     pub(crate) async fn update_user(&self, api: &Api, user: User) -> Result<(), Problem> {
-        let changes = vec![ConfigChange::put(owner_name(&self.view, self.owner), user)];
-        api.cluster.propose(self.principal(), None, Command::Configure { changes }).await?.outcome?;
+        let owner = owner_name(&self.view, self.owner);
+        let command = if_unchanged::<User>(&self.view, owner, &self.token.user, vec![ConfigChange::put(owner, user)]);
+        api.cluster.propose(self.principal(), None, command).await?.outcome?;
         Ok(())
     }
 }
@@ -309,10 +312,14 @@ pub(crate) async fn create_session(
     let removed = own_sessions.into_iter().skip(SESSIONS_MAX - 1);
     let removed = removed.map(|token| ConfigChange::remove::<Token>(name, token.id.clone()));
     let removed = token::purge_expired(view, owner).chain(removed);
+    let puts_user = matches!(with, Some(ConfigChange::Put { .. }));
     let changes = removed.chain(with).chain([ConfigChange::put(name, token.clone())]).collect();
     let by = if like.user.is_empty() { &like.id } else { &like.user };
-    let committed =
-        api.cluster.propose(Principal::Token(by.clone()), None, Command::Configure { changes }).await?;
+    let command = match puts_user {
+        true => if_unchanged::<User>(view, name, &like.user, changes),
+        false => Command::Configure { changes },
+    };
+    let committed = api.cluster.propose(Principal::Token(by.clone()), None, command).await?;
     committed.outcome?;
     let session = ConsoleSession { secret, owner, token, view: api.cluster.view() };
     let known = login::trusted_cookie(&api.cluster, &session.token.user);

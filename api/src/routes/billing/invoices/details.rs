@@ -1,16 +1,16 @@
 //! The billing details that a customer maintains itself.
 
 use tandem_billing::invoice::check_details;
-use tandem_state::Command;
-use tandem_state::config::{ConfigChange, InvoiceSettings, Tenant, check_email, check_vat_id};
+use tandem_state::config::{InvoiceSettings, Tenant, check_email, check_vat_id};
 
-use crate::change::{JsonRequest, execute};
+use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::edit;
 use crate::session::Session;
 use crate::views::BillingDetailsView;
 
@@ -41,17 +41,17 @@ pub(crate) async fn show_details(
 pub(crate) async fn put_details(
     api: Shared,
     Path(name): Path<String>,
-    JsonRequest { mut session, key, body }: JsonRequest<BillingDetailsView>,
+    JsonRequest { session, key, body }: JsonRequest<BillingDetailsView>,
 ) -> Result<JsonResponse<BillingDetailsView>, Problem> {
-    // The whole tenant is written, and a stale copy would undo the operator's latest change.
-    session.view = api.consistent_view().await?;
-    let (id, tenant) = session.tenant(&name)?;
-    let settings = changed(settings_of(tenant)?, body, session.sells_to(id))?;
-    let (view, mut tenant) = (BillingDetailsView::of(&settings), tenant.clone());
-    tenant.account.get_or_insert_default().invoices = Some(settings);
-    let changes = vec![ConfigChange::tenant(tenant)];
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, view))
+    let change = |session: &Session| -> Result<Tenant, Problem> {
+        let (id, tenant) = session.tenant(&name)?;
+        let settings = changed(settings_of(tenant)?, body.clone(), session.sells_to(id))?;
+        let mut tenant = tenant.clone();
+        tenant.account.get_or_insert_default().invoices = Some(settings);
+        Ok(tenant)
+    };
+    let (position, tenant) = edit(&api, session, key, &name, change).await?.into_value();
+    Ok(JsonResponse::ok(position, BillingDetailsView::of(settings_of(&tenant)?)))
 }
 
 fn settings_of(tenant: &Tenant) -> Result<&InvoiceSettings, Problem> {

@@ -1,16 +1,16 @@
 //! Reveals and rotates a webhook's signing secret.
 
 use serde::Deserialize;
-use tandem_state::Command;
-use tandem_state::config::{ConfigChange, Webhook};
+use tandem_state::config::Webhook;
 use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::change::{JsonRequest, audit, execute};
+use crate::change::{JsonRequest, audit};
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::routes::owned::OwnedPath;
+use crate::routes::resources::edit;
 use crate::session::Session;
 use crate::token::owner_name;
 use crate::views::integrations::webhook::WebhookSecretView;
@@ -46,7 +46,7 @@ pub(super) async fn rotate(
     JsonRequest { mut session, key, body }: JsonRequest<WebhookRotationBody>,
 ) -> Result<JsonResponse<WebhookSecretView>, Problem> {
     session.view = api.consistent_view().await?;
-    let (owner, webhook) = path.find::<Webhook>(&session)?;
+    let (owner, _) = path.find::<Webhook>(&session)?;
     let overlap_s = body.overlap_s.unwrap_or(OVERLAP_DEFAULT_S);
     if overlap_s > OVERLAP_MAX_S {
         return Err(Problem::invalid(
@@ -54,9 +54,10 @@ pub(super) async fn rotate(
             format!("the overlap is at most {OVERLAP_MAX_S} s, or 30 days"),
         ));
     }
-    let rotated = webhook.rotated(u64::from(overlap_s) * 1_000, &HostEnv);
-    let changes = vec![ConfigChange::put(owner_name(&session.view, owner), rotated)];
-    execute(api, &session, key, Command::Configure { changes }).await?;
+    let rotate = |session: &Session| -> Result<Webhook, Problem> {
+        Ok(path.find::<Webhook>(session)?.1.rotated(u64::from(overlap_s) * 1_000, &HostEnv))
+    };
+    edit(api, session.clone(), key, owner_name(&session.view, owner), rotate).await?;
     // A repeated `Idempotency-Key` has changed nothing, so the stored secret is the answer.
     session.view = api.cluster.view();
     let (_, stored) = path.find::<Webhook>(&session)?;
