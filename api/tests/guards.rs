@@ -328,3 +328,23 @@ async fn the_refusal_of_a_long_url_names_the_limit() {
         .assert_problem(422, "500 characters");
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_patch_and_a_restore_meet_the_guards_of_a_put() {
+    let (node, ann) = with_ann().await;
+    node.send("PATCH", ANN, &ann, json!({"role": "user"})).await.assert_problem(409, "last administrator");
+    node.send("PUT", BEN, &node.operator, json!({})).await;
+    let promotion = json!({"role": "tenant_admin"});
+    assert_eq!(node.send("PATCH", BEN, &ann, promotion.clone()).await.body["code"], "password_required");
+    assert_eq!(node.send("PATCH", BEN, &node.operator, promotion).await.status, 200);
+    assert_eq!(node.request("DELETE", BEN, &ann, None, &[]).await.status, 204);
+    let id = node.get("/v1/trash").await.body["items"][0]["id"].as_u64().unwrap();
+    let entry = format!("/v1/tenants/acme/trash/{id}");
+    let restore = format!("{entry}/restore");
+    assert_eq!(node.request("POST", &restore, &ann, None, &[]).await.body["code"], "password_required");
+    node.send("POST", "/v1/tenants/acme/standing/freeze", &node.operator, json!({})).await;
+    for (method, path) in [("POST", restore.as_str()), ("DELETE", entry.as_str()), ("PATCH", ANN)] {
+        assert_eq!(node.request(method, path, &ann, None, &[]).await.body["code"], "account_frozen", "{path}");
+    }
+    node.stop().await;
+}

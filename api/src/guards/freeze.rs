@@ -3,7 +3,7 @@
 
 use tandem_state::config::UserRole;
 
-use crate::problem::Problem;
+use crate::problem::{ErrorCode, Problem};
 use crate::session::Session;
 
 /// Fails with 403 if the session's own tenant is frozen.
@@ -11,5 +11,5 @@ pub(crate) fn check(Session { identity, view, .. }: &Session) -> Result<(), Prob
     if identity.role == UserRole::Operator || !view.commerce.customer(identity.owner).is_frozen() {
         return Ok(());
     }
-    Err(Problem::forbidden("the account is frozen, so you can only read and pay; contact your provider"))
+    Err(Problem::new(ErrorCode::AccountFrozen, "the account is frozen, so you can only read and pay; contact your provider"))
 }

@@ -59,6 +59,9 @@ codes! {
     PaymentRequired: PAYMENT_REQUIRED, "The account cannot pay for the order.";
     AccountSuspended: PAYMENT_REQUIRED, "The account is restricted or suspended.";
     Forbidden: FORBIDDEN, "The token lacks the permission.";
+    AccountFrozen: FORBIDDEN, "The account is frozen or terminated, so it can only read and pay.";
+    PasswordRequired: FORBIDDEN, "The change grants access, and `X-Tandem-Password` is missing or wrong.";
+    RecentLoginRequired: FORBIDDEN, "The change grants access, and a user without a password must log in again.";
     NotFound: NOT_FOUND, "The resource, or one that it refers to, does not exist or belongs to another tenant.";
     MethodNotAllowed: METHOD_NOT_ALLOWED, "The path does not have this method.";
     Timeout: TIMEOUT, "The request took too long. A change may still be applied.";

@@ -16,7 +16,7 @@ export const passwordRequests = new EventTarget();
 
 let remembered: string | undefined;
 
-export const needsPassword = (error: unknown) => error instanceof ApiError && error.field === "X-Tandem-Password";
+export const needsPassword = (error: unknown) => error instanceof ApiError && error.code === "password_required";
 
 export const encodePassword = (password: string) => btoa(String.fromCharCode(...new TextEncoder().encode(password)));
 
