@@ -4,6 +4,9 @@
 //! they issue a join token, transfer leadership or control a call. [`middleware`] stores their successful response
 //! under the key, and gives it to each repetition without running the handler again.
 //!
+//! A response may hold a secret, such as a join token, and the state goes into backups. Its body is therefore encrypted
+//! with a key from the request's bearer token, of which the cluster has only a hash.
+//!
 //! Only a handler's extractor reads the body, after it has checked the rights. It then calls [`admit`].
 
 use std::collections::BTreeSet;
@@ -18,6 +21,9 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use tandem_cluster::MessageKey;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::nodes::CachedOutcome;
 use tandem_state::outcome::StoredResponse;
@@ -34,6 +40,8 @@ use crate::token;
 
 /// The state machine version that has `Command::StoreResponse`.
 const STORES_SINCE: u16 = 5;
+/// The longest body that is stored. Encrypted and in base 64, it fits [`StoredResponse::BYTES_MAX`].
+const BODY_BYTES_MAX: usize = 2_048;
 /// Without a quorum, the request goes on after this time, and its handler decides whether it needs one.
 const CATCH_UP_WAIT: Duration = Duration::from_secs(1);
 
@@ -113,11 +121,11 @@ pub(crate) async fn middleware(
     let (parts, body) = request.into_parts();
     let row = row_of(&api, &parts).await;
     let request = Request::from_parts(parts, body);
-    let Some(row) = row else { return next.run(request).await };
+    let Some((row, cipher)) = row else { return next.run(request).await };
     let turn = running.turn(row).await;
     // A client repeats a request when it has given up on it, so the response must be stored after a disconnect too.
     let task = tokio::spawn(async move {
-        let response = timeout(api.limits.request_timeout, handle(&api, &turn.1, request, next)).await;
+        let response = timeout(api.limits.request_timeout, handle(&api, &turn.1, &cipher, request, next)).await;
         drop(turn);
         response
     });
@@ -130,8 +138,8 @@ pub(crate) async fn middleware(
     }
 }
 
-/// The row of a write that has a key and a valid token.
-async fn row_of(api: &Api, parts: &Parts) -> Option<Row> {
+/// The row of a write that has a key and a valid token, and the cipher for its response.
+async fn row_of(api: &Api, parts: &Parts) -> Option<(Row, MessageKey)> {
     let key = parts.headers.get("idempotency-key").filter(|_| !parts.method.is_safe())?.to_str().ok()?;
     let secret = bearer(parts).ok()?;
     let mut view = api.cluster.view();
@@ -140,10 +148,10 @@ async fn row_of(api: &Api, parts: &Parts) -> Option<Row> {
     }
     let (_, token) = token::find(&view, secret)?;
     let name = if token.user.is_empty() { &token.id } else { &token.user };
-    Some((Principal::Token(name.clone()), key.to_owned()))
+    Some(((Principal::Token(name.clone()), key.to_owned()), MessageKey::derive(secret.as_bytes(), "stored responses")))
 }
 
-async fn handle(api: &Api, row: &Row, mut request: Request, next: Next) -> Response {
+async fn handle(api: &Api, row: &Row, cipher: &MessageKey, mut request: Request, next: Next) -> Response {
     // The first request may have gone to another node.
     let _ = timeout(CATCH_UP_WAIT, catch_up(api)).await;
     let outcome_now = || api.cluster.view().nodes.idempotency().get(row).cloned();
@@ -156,18 +164,18 @@ async fn handle(api: &Api, row: &Row, mut request: Request, next: Next) -> Respo
     let Some(key) = attempt.key.get() else { return response };
     let leaves_no_trace = is_dry_run || attempt.is_repeatable.load(Ordering::Relaxed);
     match attempt.earlier.as_ref().map(|earlier| &earlier.outcome) {
-        Some(Ok(Reply::Response(stored))) => replay(api, stored.clone()),
+        Some(Ok(Reply::Response(stored))) => replay(api, cipher, stored),
         // The handler misses what the first request has deleted.
-        Some(Ok(_)) if is_delete && response.status() == StatusCode::NOT_FOUND => replay(api, no_content()),
+        Some(Ok(_)) if is_delete && response.status() == StatusCode::NOT_FOUND => replay(api, cipher, &no_content()),
         None if response.status().is_success() && !leaves_no_trace && outcome_now().is_none() => {
-            store(api, row.0.clone(), key.clone(), response).await
+            store(api, cipher, row.0.clone(), key.clone(), response).await
         }
         Some(_) | None => response,
     }
 }
 
 /// Stores a response, and returns it. If another node has stored one first, returns that.
-async fn store(api: &Api, principal: Principal, key: IdempotencyKey, response: Response) -> Response {
+async fn store(api: &Api, cipher: &MessageKey, principal: Principal, key: IdempotencyKey, response: Response) -> Response {
     if api.cluster.view().apply_version < STORES_SINCE {
         return response;
     }
@@ -176,17 +184,18 @@ async fn store(api: &Api, principal: Principal, key: IdempotencyKey, response: R
     let bytes = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
     // If the body cannot be kept, a repetition gets none.
     let mut own = no_content();
-    if bytes.is_some_and(|bytes| bytes == 0 || (is_json && bytes <= StoredResponse::BYTES_MAX)) {
-        let bytes = to_bytes(body, StoredResponse::BYTES_MAX).await.unwrap_or_default();
-        own = StoredResponse {
-            status: parts.status.as_u16(),
-            body: String::from_utf8_lossy(&bytes).into_owned(),
-        };
+    if bytes.is_some_and(|bytes| bytes == 0 || (is_json && bytes <= BODY_BYTES_MAX)) {
+        let bytes = to_bytes(body, BODY_BYTES_MAX).await.unwrap_or_default();
+        if bytes.is_empty() {
+            own.status = parts.status.as_u16();
+        } else if let Ok(encrypted) = cipher.encrypt(&bytes) {
+            own = StoredResponse { status: parts.status.as_u16(), body: STANDARD.encode(encrypted) };
+        }
         body = Body::from(bytes);
     }
     let committed = api.cluster.propose(principal, Some(key), Command::StoreResponse(own.clone())).await;
     match committed.map(|committed| committed.outcome) {
-        Ok(Ok(Reply::Response(first))) if first != own => replay(api, first),
+        Ok(Ok(Reply::Response(first))) if first != own => replay(api, cipher, &first),
         // The action has succeeded, whether or not its response is stored.
         Ok(_) | Err(_) => Response::from_parts(parts, body),
     }
@@ -196,8 +205,16 @@ fn no_content() -> StoredResponse {
     StoredResponse { status: StatusCode::NO_CONTENT.as_u16(), body: String::new() }
 }
 
-fn replay(api: &Api, StoredResponse { status, body }: StoredResponse) -> Response {
-    let status = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
+fn replay(api: &Api, cipher: &MessageKey, stored: &StoredResponse) -> Response {
+    let body = match stored.body.is_empty() {
+        true => Some(Vec::new()),
+        false => STANDARD.decode(&stored.body).ok().and_then(|encrypted| cipher.decrypt(&encrypted)),
+    };
+    let Some(body) = body else {
+        let detail = "this request has already succeeded, and only the token that sent it can get its response again";
+        return Problem::conflict(detail).into_response();
+    };
+    let status = StatusCode::from_u16(stored.status).unwrap_or(StatusCode::OK);
     let json =
         (!body.is_empty()).then(|| [(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
     (status, [(APPLIED, api.cluster.applied().to_string())], json, Body::from(body)).into_response()

@@ -82,3 +82,14 @@ async fn a_failed_action_and_a_dry_run_leave_their_key_unused() {
     assert_eq!(keyed(&node, "POST", "/v1/cluster/invite", &json!({}), "k").await.status, 201);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_state_has_no_join_token_and_a_repetition_gets_it_after_a_key_rotation() {
+    let (node, body) = (Node::start().await, json!({}));
+    let token = keyed(&node, "POST", "/v1/cluster/invite", &body, "k").await.field("token");
+    let stored = format!("{:?}", node.cluster.view().nodes.idempotency());
+    assert!(stored.contains("StoredResponse") && !stored.contains(&token), "{stored}");
+    assert!(keyed(&node, "POST", "/v1/cluster/key", &body, "rotate").await.status < 300);
+    assert_eq!(keyed(&node, "POST", "/v1/cluster/invite", &body, "k").await.field("token"), token);
+    node.stop().await;
+}

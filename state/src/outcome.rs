@@ -61,14 +61,14 @@ pub struct StoredResponse {
     /// The HTTP status code.
     #[n(1)]
     pub status: u16,
-    /// JSON, or empty.
+    /// The body as the API has encrypted it, or empty.
     #[n(2)]
     pub body: String,
 }
 
 impl StoredResponse {
     /// The maximum length of a body.
-    pub const BYTES_MAX: usize = 2_048;
+    pub const BYTES_MAX: usize = 3_072;
 
     pub(crate) fn reply(&self) -> Outcome {
         if self.body.len() > Self::BYTES_MAX {

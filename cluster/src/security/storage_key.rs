@@ -109,6 +109,28 @@ impl StorageKey {
     }
 }
 
+/// Encrypts short messages as a storage key does, with a key that is derived from a secret.
+#[derive(Debug)]
+pub struct MessageKey(StorageKey);
+
+impl MessageKey {
+    /// `secret` must be random, such as a token. A password is too easy to guess.
+    pub fn derive(secret: &[u8], purpose: &str) -> MessageKey {
+        let bytes = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, purpose.as_bytes()), secret);
+        MessageKey(StorageKey { file: PathBuf::new(), key: hmac::Key::new(hmac::HMAC_SHA256, bytes.as_ref()) })
+    }
+
+    /// Fails only if the system has no randomness.
+    pub fn encrypt(&self, plain: &[u8]) -> io::Result<Vec<u8>> {
+        self.0.encrypt(&[], plain)
+    }
+
+    /// `None` if the message was changed, or has another key.
+    pub fn decrypt(&self, message: &[u8]) -> Option<Vec<u8>> {
+        self.0.decrypt(&[], message)
+    }
+}
+
 fn nonce() -> Nonce {
     Nonce::assume_unique_for_key([0; 12])
 }
