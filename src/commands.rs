@@ -97,8 +97,8 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Trash(TrashCommand::List { tenant, remote }) => {
             with_client(&remote, |client| trash::list(client, tenant, remote.format()))
         }
-        Command::Trash(TrashCommand::Restore(args)) => {
-            with_client(&args.remote, |client| trash::restore(client, args.tenant.as_deref(), &args.ids))
+        Command::Trash(TrashCommand::Restore { entries: args, skip_conflicts }) => {
+            with_client(&args.remote, |client| trash::restore(client, args.tenant.as_deref(), &args.ids, skip_conflicts))
         }
         Command::Trash(TrashCommand::Purge(args)) => {
             with_client(&args.remote, |client| trash::purge(client, args.tenant.as_deref(), &args.ids))

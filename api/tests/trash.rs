@@ -31,9 +31,9 @@ async fn an_administrator_restores_only_what_it_could_create_in_its_own_tenant()
         ("POST", format!("/v1/tenants/acme/trash/{did}/restore"), &acme, 403),
         ("DELETE", format!("/v1/tenants/acme/trash/{did}"), &acme, 403),
         ("POST", format!("/v1/trash/{did}/restore"), &node.operator, 409),
-        ("POST", format!("/v1/tenants/acme/trash/{ann}/restore"), &acme, 204),
+        ("POST", format!("/v1/tenants/acme/trash/{ann}/restore"), &acme, 200),
         ("POST", format!("/v1/tenants/acme/trash/{ann}/restore"), &acme, 404),
-        ("POST", format!("/v1/trash/{did}/restore"), &node.operator, 204),
+        ("POST", format!("/v1/trash/{did}/restore"), &node.operator, 200),
     ] {
         let reply = call(&node, method, &path, token).await;
         assert_eq!(reply.status, status, "{method} {path}: {}", reply.text);
@@ -61,10 +61,23 @@ async fn a_tenant_returns_once_its_conflicts_are_gone_and_its_tokens_stay_revoke
     for _ in 0..2 {
         let reply =
             node.request("POST", &restore, &node.operator, None, &[("idempotency-key", "undo")]).await;
-        assert_eq!(reply.status, 204, "{}", reply.text);
+        assert_eq!(reply.status, 200, "{}", reply.text);
     }
     assert_eq!(node.tenant_id("acme"), id);
     assert_eq!(node.get("/v1/trash").await.body["items"], json!([]));
     assert_eq!(call(&node, "GET", "/v1/tenants/acme/extensions", &token).await.status, 401);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restore_can_skip_what_conflicts_and_names_it() {
+    let node = Node::with_tenants().await;
+    let restore = format!("/v1/trash/{}/restore", delete(&node, "/v1/tenants/acme").await);
+    let did = json!({"to": {"extension": "101"}});
+    assert_eq!(node.send("PUT", "/v1/tenants/globex/numbers/+441", &node.operator, did).await.status, 200);
+    assert_eq!(call(&node, "POST", &restore, &node.operator).await.status, 409);
+    let reply = call(&node, "POST", &format!("{restore}?skip_conflicts=true"), &node.operator).await;
+    assert_eq!(reply.body, json!({"left_out": ["number +441"]}));
+    assert_eq!(node.get("/v1/tenants/acme/extensions/101").await.field("name"), "Ann");
     node.stop().await;
 }

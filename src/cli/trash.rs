@@ -18,7 +18,13 @@ pub(crate) enum TrashCommand {
     },
     /// Restore entries with their audio, newest first, so that each finds what it refers to
     #[command(after_help = "Example:\n  tandem trash restore 17")]
-    Restore(TrashEntries),
+    Restore {
+        #[command(flatten)]
+        entries: TrashEntries,
+        /// Restore without the resources that conflict, such as a DID that was ported out. They are deleted for good
+        #[arg(long)]
+        skip_conflicts: bool,
+    },
     /// Delete entries and their audio for good
     #[command(after_help = "Example:\n  tandem trash purge 17")]
     Purge(TrashEntries),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use tandem_api::List;
-use tandem_api::views::trash::TrashEntryView;
+use tandem_api::views::trash::{RestoredView, TrashEntryView};
 
 use super::scoped;
 use crate::cli::Format;
@@ -28,10 +28,14 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
 }
 
 /// A resource is deleted before those that it refers to, so the reverse order restores them first.
-pub(super) async fn restore(client: Client, tenant: Option<&str>, ids: &[u64]) -> anyhow::Result<()> {
+pub(super) async fn restore(client: Client, tenant: Option<&str>, ids: &[u64], skip_conflicts: bool) -> anyhow::Result<()> {
     for id in ids.iter().collect::<BTreeSet<_>>().into_iter().rev() {
-        client.post_action(&scoped(tenant, &format!("trash/{id}/restore"))).await?;
+        let path = scoped(tenant, &format!("trash/{id}/restore?skip_conflicts={skip_conflicts}"));
+        let restored: RestoredView = client.post_empty(&path).await?;
         print(&format!("restored entry {id}\n"))?;
+        for name in restored.left_out {
+            print(&format!("  left out {name}\n"))?;
+        }
     }
     Ok(())
 }

@@ -299,8 +299,8 @@ impl EventKind {
             EventKind::Sms(event) => event.name(),
             EventKind::QualityReported(_) => "quality.reported",
             EventKind::Emergency(_) => "call.emergency",
-            EventKind::Trash(crate::trash::TrashAction::Restore(_), _) => "trash.restored",
             EventKind::Trash(crate::trash::TrashAction::Purge(_), _) => "trash.purged",
+            EventKind::Trash(..) => "trash.restored",
             EventKind::VoicemailReceived { .. } => "voicemail.received",
         }
     }

@@ -15,7 +15,7 @@ use tandem_encoding::Record;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, EXPIRED_PER_TICK_MAX};
 use crate::command::Command;
-use crate::config::restore::restore;
+use crate::config::restore::{restore, restore_partly};
 use crate::config::{Common, Kind};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
@@ -104,11 +104,14 @@ pub enum TrashAction {
     /// Deletes the entry for good. A tenant's entry takes the tenant's other entries with it.
     #[n(2)]
     Purge(#[n(1)] u64),
+    /// Puts back what does not conflict, and deletes the rest for good. The reply names the resources that it left out.
+    #[n(3)]
+    RestorePartly(#[n(1)] u64),
 }
 
 impl TrashAction {
     pub fn id(self) -> u64 {
-        let (TrashAction::Restore(id) | TrashAction::Purge(id)) = self;
+        let (TrashAction::Restore(id) | TrashAction::RestorePartly(id) | TrashAction::Purge(id)) = self;
         id
     }
 }
@@ -122,7 +125,13 @@ impl From<TrashAction> for Command {
 pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: TrashAction) -> Outcome {
     let (id, trash) = (action.id(), state.trash.clone());
     let entry = trash.entries.get(&id).ok_or_else(|| Refusal::NoSuch(format!("trash entry {id}")))?;
+    let mut reply = Reply::Done;
     let verb = match action {
+        TrashAction::RestorePartly(_) => {
+            reply = Reply::Configured(restore_partly(state, step, entry, &trash.items_of(id).collect::<Vec<_>>())?);
+            state.trash.remove(id);
+            "restore what does not conflict of"
+        }
         TrashAction::Restore(_) => {
             restore(state, step, entry, &trash.items_of(id).collect::<Vec<_>>())?;
             state.trash.remove(id);
@@ -136,7 +145,7 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: TrashAc
     step.effects.push(Publication::Audit(format!("{verb} {} from the trash", entry.name())));
     let tenant = Some(entry.owner).filter(|owner| *owner != TenantId::PROVIDER);
     step.event(tenant, EventKind::Trash(action, entry.kind));
-    Ok(Reply::Done)
+    Ok(reply)
 }
 
 impl Subject for Trash {

@@ -1,22 +1,24 @@
 //! The trash: deleted tenants and resources, their restore, and their deletion for good.
 
-use tandem_state::TenantId;
+use serde::Deserialize;
+use tandem_state::{Reply, TenantId};
+use utoipa::IntoParams;
 use tandem_state::config::{ConfigChange, Kind};
 use tandem_state::trash::{TrashAction, TrashEntry};
 
 use super::Shared;
 use super::commerce::is_repeated;
 use crate::api::Api;
-use crate::change::{WriteRequest, execute};
+use crate::change::{CommandResult, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::Path;
-use crate::response::NoContent;
+use crate::query::{Path, Query};
+use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
-use crate::views::trash::TrashEntryView;
+use crate::views::trash::{RestoredView, TrashEntryView};
 use crate::{caller_id, guards, resale};
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -26,6 +28,20 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
     table.route(handler!(restore), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(purge), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct RestoreOptions {
+    /// Restore without the resources that conflict, and those that refer to them. They are deleted for good.
+    #[serde(default)]
+    skip_conflicts: bool,
+}
+
+impl RestoreOptions {
+    fn action(&self, id: u64) -> TrashAction {
+        if self.skip_conflicts { TrashAction::RestorePartly(id) } else { TrashAction::Restore(id) }
+    }
 }
 
 /// List the trash
@@ -72,10 +88,10 @@ fn read(
 ///
 /// Brings back a tenant or resource with what was deleted along with it. Passwords work again; tokens do not return. If
 /// anything conflicts, such as a name or a DID that is in use, nothing is restored, and the 409 lists the conflicts.
-#[utoipa::path(post, path = "/v1/trash/{id}/restore", tag = "trash", params(("id" = u64, Path)),
-    responses((status = 204, description = "The entry is restored")))]
-async fn restore_any(api: Shared, Path(id): Path<u64>, request: WriteRequest) -> Result<NoContent, Problem> {
-    act(&api, request, None, TrashAction::Restore(id)).await
+#[utoipa::path(post, path = "/v1/trash/{id}/restore", tag = "trash", params(("id" = u64, Path), RestoreOptions),
+    responses((status = 200, body = RestoredView)))]
+async fn restore_any(api: Shared, Path(id): Path<u64>, Query(options): Query<RestoreOptions>, request: WriteRequest) -> Result<JsonResponse<RestoredView>, Problem> {
+    act(&api, request, None, options.action(id)).await.map(restored)
 }
 
 /// Purge from the trash
@@ -84,7 +100,7 @@ async fn restore_any(api: Shared, Path(id): Path<u64>, request: WriteRequest) ->
 #[utoipa::path(delete, path = "/v1/trash/{id}", tag = "trash", params(("id" = u64, Path)),
     responses((status = 204, description = "The entry is purged")))]
 async fn purge_any(api: Shared, Path(id): Path<u64>, request: WriteRequest) -> Result<NoContent, Problem> {
-    act(&api, request, None, TrashAction::Purge(id)).await
+    act(&api, request, None, TrashAction::Purge(id)).await.map(|done| NoContent { position: done.position })
 }
 
 /// Restore from a tenant's trash
@@ -92,14 +108,15 @@ async fn purge_any(api: Shared, Path(id): Path<u64>, request: WriteRequest) -> R
 /// Brings back a resource with what was deleted along with it. It needs the same rights as creating the resource, so
 /// only an operator restores a DID. If anything conflicts, nothing is restored, and the 409 lists the conflicts.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/trash/{id}/restore", tag = "trash",
-    params(("tenant" = String, Path), ("id" = u64, Path)),
-    responses((status = 204, description = "The entry is restored")))]
+    params(("tenant" = String, Path), ("id" = u64, Path), RestoreOptions),
+    responses((status = 200, body = RestoredView)))]
 async fn restore(
     api: Shared,
     Path((tenant, id)): Path<(String, u64)>,
+    Query(options): Query<RestoreOptions>,
     request: WriteRequest,
-) -> Result<NoContent, Problem> {
-    act(&api, request, Some(tenant.as_str()), TrashAction::Restore(id)).await
+) -> Result<JsonResponse<RestoredView>, Problem> {
+    act(&api, request, Some(tenant.as_str()), options.action(id)).await.map(restored)
 }
 
 /// Purge from a tenant's trash
@@ -113,7 +130,12 @@ async fn purge(
     Path((tenant, id)): Path<(String, u64)>,
     request: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    act(&api, request, Some(tenant.as_str()), TrashAction::Purge(id)).await
+    act(&api, request, Some(tenant.as_str()), TrashAction::Purge(id)).await.map(|done| NoContent { position: done.position })
+}
+
+fn restored(CommandResult { position, reply }: CommandResult) -> JsonResponse<RestoredView> {
+    let left_out = if let Reply::Configured(names) = reply { names } else { Vec::new() };
+    JsonResponse::ok(position, RestoredView { left_out })
 }
 
 async fn act(
@@ -121,7 +143,7 @@ async fn act(
     WriteRequest { mut session, key }: WriteRequest,
     tenant: Option<&str>,
     action: TrashAction,
-) -> Result<NoContent, Problem> {
+) -> Result<CommandResult, Problem> {
     // The deletion may have gone through another node a moment ago.
     session.view = api.consistent_view().await?;
     let owner = tenant.map(|name| session.tenant(name).map(|(id, _)| id)).transpose()?;
@@ -130,7 +152,7 @@ async fn act(
     {
         Some(entry) => {
             check_role(&session, id, entry)?;
-            if action == TrashAction::Restore(id) {
+            if action != TrashAction::Purge(id) {
                 check_restore(api, &session, id, entry).await?;
             }
         }
@@ -138,8 +160,7 @@ async fn act(
         None if is_repeated(&session, key.as_ref()) => {}
         None => return Err(Problem::not_found(format!("no trash entry {id}"))),
     }
-    let done = execute(api, &session, key, action.into()).await?;
-    Ok(NoContent { position: done.position })
+    execute(api, &session, key, action.into()).await
 }
 
 fn check_role(session: &Session, id: u64, entry: &TrashEntry) -> Result<(), Problem> {

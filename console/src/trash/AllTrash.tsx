@@ -3,7 +3,8 @@ import { DataTable, Page } from "../kit";
 import { columns, empty } from "./columns";
 
 const actions = {
-  restore: (id: number) => api.post("/v1/trash/{id}/restore", { path: { id } }),
+  restore: (id: number, skip_conflicts: boolean) =>
+    api.post("/v1/trash/{id}/restore", { path: { id }, query: { skip_conflicts } }),
   purge: (id: number) => api.delete("/v1/trash/{id}", { path: { id } }),
 };
 

@@ -5,7 +5,8 @@ import { columns, empty } from "./columns";
 export default function TenantTrash() {
   const tenant = useTenant();
   const actions = {
-    restore: (id: number) => api.post("/v1/tenants/{tenant}/trash/{id}/restore", { path: { tenant, id } }),
+    restore: (id: number, skip_conflicts: boolean) =>
+      api.post("/v1/tenants/{tenant}/trash/{id}/restore", { path: { tenant, id }, query: { skip_conflicts } }),
     purge: (id: number) => api.delete("/v1/tenants/{tenant}/trash/{id}", { path: { tenant, id } }),
   };
   return (

@@ -2,11 +2,12 @@ import { Group } from "@mantine/core";
 import { Trash2 } from "lucide-react";
 import type { Schemas } from "../api";
 import { ConfirmButton, formatDateTime, formatNumber } from "../kit";
+import { RestoreButton } from "./RestoreButton";
 
 type Entry = Schemas["TrashEntryView"];
 
 interface Actions {
-  restore: (id: number) => unknown;
+  restore: (id: number, skipConflicts: boolean) => Promise<Schemas["RestoredView"]>;
   purge: (id: number) => unknown;
 }
 
@@ -14,16 +15,7 @@ const typeOf = (entry: Entry) => entry.kind.replaceAll("_", " ");
 
 const buttons = (entry: Entry, { restore, purge }: Actions) => (
   <Group gap="xs" justify="flex-end" wrap="nowrap">
-    <ConfirmButton
-      size="xs"
-      danger={false}
-      title={`Restore ${typeOf(entry)} ${entry.key}?`}
-      message="It is in service again at once, with its old passwords and secrets. API tokens do not return."
-      success="Restored"
-      onConfirm={() => restore(entry.id)}
-    >
-      Restore
-    </ConfirmButton>
+    <RestoreButton name={`${typeOf(entry)} ${entry.key}`} restore={(skip) => restore(entry.id, skip)} />
     <ConfirmButton
       size="xs"
       title={`Purge ${typeOf(entry)} ${entry.key}?`}

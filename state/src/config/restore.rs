@@ -1,6 +1,7 @@
 //! Puts an entry of the trash back, through the checks of any other change.
 
 use super::changes::draft_change;
+use super::holdings::follow_resource;
 use super::{AnyResource, ConfigChange, Extension, Kind, Reference, VoicemailMessage};
 use crate::apply::{ApplyStep, Publication};
 use crate::commerce::NumberState;
@@ -8,11 +9,13 @@ use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::speech::Transcript;
-use crate::tables::State;
+use crate::tables::{Effect, ResourceChange, State};
 use crate::trash::{DeletedResource, TrashEntry, TrashItem};
 
 /// How many conflicts a refusal names. Outcomes are stored.
 const CONFLICTS_SHOWN: usize = 100;
+/// How many of the resources that it has left out a reply names.
+const LEFT_OUT_SHOWN: usize = 1_000;
 /// The table of the links of single sign-on. A link without its user would be pruned, so they return last.
 const IDENTITY_LINKS: u64 = 33;
 
@@ -43,6 +46,49 @@ pub(crate) fn restore(
     Ok(())
 }
 
+/// Restores the resources that do not conflict, and names the others. The entry's own resource must not conflict.
+pub(crate) fn restore_partly(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    entry: &TrashEntry,
+    items: &[&TrashItem],
+) -> Result<Vec<String>, Refusal> {
+    let mut draft = state.clone();
+    prepare(&mut draft, entry, items)?;
+    let (mut kept, mut left_out) = (Vec::new(), Vec::new());
+    for item in items.iter().copied() {
+        if try_item(state, &mut draft, entry, item).is_ok() {
+            kept.push(item);
+        } else if kept.is_empty() {
+            return restore(state, step, entry, items).map(|()| Vec::new());
+        } else {
+            left_out.push((item.resource.kind(), item.resource.key()));
+        }
+    }
+    restore(state, step, entry, &kept)?;
+    for (kind, key) in left_out.iter().copied() {
+        // A tenant's rows have returned, also those that belong to such a resource.
+        let has_rows = matches!(kind, Kind::User | Kind::IdentityProvider | Kind::Extension | Kind::Queue | Kind::ChatGroup);
+        if entry.kind == Kind::Tenant && has_rows {
+            follow_resource(state, ResourceChange { owner: entry.owner, kind, key, effect: Effect::Removed });
+        }
+    }
+    let more = left_out.len().saturating_sub(LEFT_OUT_SHOWN);
+    let names = left_out.iter().take(LEFT_OUT_SHOWN).map(|(kind, key)| format!("{} {key}", kind.noun()));
+    Ok(names.chain((more > 0).then(|| format!("{more} more"))).collect())
+}
+
+/// Adds one resource to the draft of a restore.
+fn try_item(state: &State, draft: &mut State, entry: &TrashEntry, item: &TrashItem) -> Result<(), Refusal> {
+    let (kind, key) = (item.resource.kind(), item.resource.key());
+    if draft.has(entry.owner, &Reference { kind, key: key.to_owned() }) {
+        let name = if kind == entry.kind { entry.name() } else { format!("{} {key}", kind.noun()) };
+        return Err(Refusal::Exists(name));
+    }
+    check_inventory(state, entry.owner, item)?;
+    puts(entry, item).iter().try_for_each(|put| draft_change(draft, put))
+}
+
 /// Tries the restore on a draft. A refused resource is stored all the same, so that the resources which refer to it
 /// report only their own conflicts.
 fn conflicts(state: &State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<Vec<Refusal>, Refusal> {
@@ -55,15 +101,7 @@ fn conflicts(state: &State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<
     let mut draft = state.clone();
     prepare(&mut draft, entry, items)?;
     for item in items {
-        let (kind, key) = (item.resource.kind(), item.resource.key().to_owned());
-        let exists = draft.has(owner, &Reference { kind, key: key.clone() });
-        let outcome = match exists {
-            true if kind == entry.kind => Err(Refusal::Exists(entry.name())),
-            true => Err(Refusal::Exists(format!("{} {key}", kind.noun()))),
-            false => check_inventory(state, owner, item)
-                .and_then(|()| puts(entry, item).iter().try_for_each(|put| draft_change(&mut draft, put))),
-        };
-        let Err(conflict) = outcome else { continue };
+        let Err(conflict) = try_item(state, &mut draft, entry, item) else { continue };
         item.resource.force_into(&mut draft, owner);
         found.push(match conflict {
             // Only operators restore tenants, and only they may learn who has a value.

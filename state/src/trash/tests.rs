@@ -247,3 +247,25 @@ fn a_prune_counts_the_audio_and_leaves_an_entry_for_each_resource() {
     change(&mut state, pruned.changes);
     assert_eq!((state.trash.entries.len(), state.trash.items.len()), (1_003, 1_004));
 }
+
+#[test]
+fn a_tenant_returns_without_a_did_that_has_gone_elsewhere() {
+    let mut state = office();
+    let id = delete::<Tenant>(&mut state, "acme");
+    state.numbers.hold_number(&state.common, DID, NumberState::PortedOut, ACME);
+    assert_eq!(conflicts(&mut state, id), [format!("number {DID} was ported out")]);
+    let applied = act(&mut state, TrashAction::RestorePartly(id).into());
+    assert_eq!(applied.outcomes, [Ok(Reply::Configured(vec![format!("number {DID}")]))]);
+    assert!(state.find_did(DID).is_none() && state.extension(ACME, "102").is_some() && has_sound(&state));
+    assert!(state.trash.entries.is_empty());
+}
+
+#[test]
+fn a_partial_restore_needs_the_deleted_resource_itself() {
+    let mut state = office();
+    let id = delete::<Extension>(&mut state, "101");
+    change(&mut state, vec![put_extension("acme", "101")]);
+    let applied = act(&mut state, TrashAction::RestorePartly(id).into());
+    assert!(matches!(applied.outcomes[0], Err(Refusal::RestoreConflicts { .. })));
+    assert!(state.config().messages.is_empty() && state.trash.entries.contains_key(&id));
+}
