@@ -81,3 +81,18 @@ async fn a_restore_can_skip_what_conflicts_and_names_it() {
     assert_eq!(node.get("/v1/tenants/acme/extensions/101").await.field("name"), "Ann");
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_preview_of_a_persons_data_covers_the_trash() {
+    let node = Node::with_tenants().await;
+    let contact = json!({"name": "Dana", "numbers": [{"number": "+442079460321"}]});
+    assert_eq!(node.send("PUT", "/v1/tenants/acme/contacts/dana", &node.operator, contact).await.status, 200);
+    for path in ["contacts/dana", "numbers/+441", "extensions/101"] {
+        delete(&node, &format!("/v1/tenants/acme/{path}")).await;
+    }
+    let dana = node.get("/v1/tenants/acme/personal-data?number=%2B442079460321").await.body;
+    assert_eq!((&dana["names"], &dana["contacts"]), (&json!(["Dana"]), &json!(1)));
+    let ann = node.get("/v1/tenants/acme/personal-data?number=101").await.body;
+    assert_eq!((&ann["names"], &ann["deleted_extensions"]), (&json!(["Ann"]), &json!(1)));
+    node.stop().await;
+}

@@ -7,6 +7,7 @@ mod item;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::OrdMap;
@@ -16,11 +17,12 @@ use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, EXPIRED_PER_TICK_MAX};
 use crate::command::Command;
 use crate::config::restore::{restore, restore_partly};
-use crate::config::{Common, Kind};
+use crate::config::{Common, Extension, Kind};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::privacy::{Person, RetainedData, without_person};
+use crate::privacy::{Holdings, Person, RetainedData, without_person};
+use crate::speech::{AudioKey, Transcript};
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use item::{DeletedResource, TrashItem};
@@ -205,6 +207,28 @@ impl Trash {
     fn items_naming(&self, person: &Person) -> Vec<(ItemKey, &TrashItem)> {
         let items = self.ids_of(person.tenant).flat_map(|id| self.keyed_items(id));
         items.filter(|(_, item)| item.resource.names(person)).collect()
+    }
+
+    /// Adds the person's deleted users, contacts and messages to `held`, and returns the deleted extensions.
+    pub fn add_holdings<'a>(&'a self, person: &Person, held: &mut Holdings<'a>) -> Vec<&'a Extension> {
+        let mut extensions = Vec::new();
+        for (_, item) in self.items_naming(person) {
+            match &item.resource {
+                // An erasure leaves the extension, without the person.
+                DeletedResource::Extension(one) if without_person(one) != **one => extensions.push(&**one),
+                DeletedResource::User(one) => held.users.push(one.as_ref()),
+                DeletedResource::Contact(one) => held.contacts.push(one.as_ref()),
+                DeletedResource::VoicemailMessage(one) => held.messages.push(one.as_ref()),
+                _ => {}
+            }
+        }
+        extensions
+    }
+
+    /// The transcripts of the person's deleted messages.
+    pub fn transcripts_of(&self, person: &Person) -> BTreeMap<AudioKey, &Transcript> {
+        let items = self.items_naming(person).into_iter();
+        items.filter_map(|(_, item)| item.resource.audio_key(person.tenant).zip(item.transcript.as_deref())).collect()
     }
 
     /// The files that the erasure of a person takes out of the trash.

@@ -51,6 +51,11 @@ pub struct PersonalDataView {
     pub contacts: u64,
     /// Scheduled calls. Calls and callbacks to or from the person. An erasure deletes them. Example: `0`.
     pub scheduled_calls: u64,
+    /// Deleted extensions. Extensions with this number in the trash. An erasure removes their names and personal
+    /// settings. The other fields cover the trash too. Example: `0`.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub deleted_extensions: u64,
 }
 
 /// The erasure of one person's data. It does not show who that was.

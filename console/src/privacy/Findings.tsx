@@ -25,6 +25,7 @@ function rowsOf(data: PersonalData) {
     stored("Scheduled calls", data.scheduled_calls),
     stored("Console users", data.users.length),
     stored("Extension", Number(data.is_extension), "Stays in service, without its name and personal settings"),
+    stored("Extensions in the trash", data.deleted_extensions, "Name and personal settings removed"),
   ];
   return rows.filter(({ count, more }) => count > 0 || more);
 }

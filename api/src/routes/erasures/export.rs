@@ -8,9 +8,10 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use tandem_cluster::Cluster;
 use tandem_state::archive::{ArchivePayload, Stream};
+use tandem_state::config::Extension;
 use tandem_state::messaging::chat::{ChatMessage, ChatRecord};
 use tandem_state::privacy::{Holdings, Person};
-use tandem_state::speech::{AudioKey, AudioKind};
+use tandem_state::speech::{AudioKey, AudioKind, Transcript};
 use tandem_state::{ClusterTime, FileHash, State};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -86,8 +87,10 @@ struct Export<'a> {
 impl Export<'_> {
     fn write(&mut self, has_audit: bool) -> io::Result<()> {
         let (view, tenant) = (self.view, self.person.tenant);
-        let held = view.holdings(&self.person);
-        self.add("person.json", format!("{:#}\n", summary(view, &self.person, &held)).as_bytes())?;
+        let mut held = view.holdings(&self.person);
+        let deleted = view.trash.add_holdings(&self.person, &mut held);
+        let in_trash = view.trash.transcripts_of(&self.person);
+        self.add("person.json", format!("{:#}\n", summary(view, &self.person, &held, &deleted)).as_bytes())?;
         let streams = [("cdrs", Stream::Cdrs), ("events", Stream::Events), ("chat", Stream::Chat)];
         for (name, stream) in streams.into_iter().chain(has_audit.then_some(("audit", Stream::Audit))) {
             self.add_records(name, stream)?;
@@ -95,11 +98,12 @@ impl Export<'_> {
         for message in &held.messages {
             let (folder, kind) = if message.pages > 0 { ("faxes", "pdf") } else { ("voicemail", "wav") };
             self.add_file(&format!("{folder}/{}.{kind}", message.id), message.sound)?;
-            self.add_transcript(folder, &AudioKey::new(tenant, AudioKind::Voicemail, &message.id))?;
+            let key = AudioKey::new(tenant, AudioKind::Voicemail, &message.id);
+            self.add_transcript(folder, &key, in_trash.get(&key).copied())?;
         }
         for recording in &held.recordings {
             self.add_file(&format!("recordings/{}.wav", recording.id), recording.sound)?;
-            self.add_transcript("recordings", &AudioKey::new(tenant, AudioKind::Recording, &recording.id))?;
+            self.add_transcript("recordings", &AudioKey::new(tenant, AudioKind::Recording, &recording.id), None)?;
         }
         Ok(())
     }
@@ -125,8 +129,9 @@ impl Export<'_> {
         )
     }
 
-    fn add_transcript(&mut self, folder: &str, key: &AudioKey) -> io::Result<()> {
-        let Some(transcript) = self.view.speech.transcripts().get(key) else { return Ok(()) };
+    fn add_transcript(&mut self, folder: &str, key: &AudioKey, deleted: Option<&Transcript>) -> io::Result<()> {
+        let view = self.view;
+        let Some(transcript) = view.speech.transcripts().get(key).or(deleted) else { return Ok(()) };
         match transcript.file {
             Some(hash) => self.add_file(&format!("{folder}/{}.json", key.id), hash),
             None if transcript.text.is_empty() => Ok(()),
@@ -162,12 +167,13 @@ fn zip_time(time: ClusterTime) -> Option<zip::DateTime> {
 }
 
 /// The extension's secrets are left out.
-fn summary(view: &State, person: &Person, held: &Holdings<'_>) -> Value {
-    let extension = held.extension.map(|own| {
+fn summary(view: &State, person: &Person, held: &Holdings<'_>, deleted: &[&Extension]) -> Value {
+    let settings = |own: &Extension| {
         json!({"number": own.number, "name": own.name, "email": own.email, "mobile": own.mobile,
             "teams_number": own.teams_number, "forward": own.forward, "speed_dials": own.speed_dials,
             "refuses": own.refuses})
-    });
+    };
+    let (extension, deleted) = (held.extension.map(settings), Value::from_iter(deleted.iter().copied().map(settings)));
     let users =
         held.users.iter().map(|user| json!({"email": user.email, "name": user.name, "role": user.role}));
     let messages = held.messages.iter().map(|one| json!(VoicemailView::of(view, person.tenant, one)));
@@ -176,7 +182,7 @@ fn summary(view: &State, person: &Person, held: &Holdings<'_>) -> Value {
         "tenant": person.tenant_name, "number": person.number(), "exported": rfc3339(view.time),
         "extension": extension, "users": Value::from_iter(users), "contacts": held.contacts,
         "scheduled_calls": held.scheduled_calls, "voicemail_and_faxes": Value::from_iter(messages),
-        "recordings": Value::from_iter(recordings),
+        "recordings": Value::from_iter(recordings), "deleted_extensions": deleted,
     })
 }
 

@@ -50,12 +50,14 @@ pub(super) async fn show(
 }
 
 fn of_state(view: &State, person: &Person) -> PersonalDataView {
-    let held = view.holdings(person);
+    let mut held = view.holdings(person);
+    let deleted = view.trash.add_holdings(person, &mut held);
+    let extensions: Vec<&Extension> = held.extension.into_iter().chain(deleted.iter().copied()).collect();
     let names =
-        held.extension.map(|own| &own.name).into_iter().chain(held.contacts.iter().map(|one| &one.name));
+        extensions.iter().map(|own| &own.name).chain(held.contacts.iter().map(|one| &one.name));
     let of_contacts = held.contacts.iter().flat_map(|contact| &contact.numbers).map(|one| &one.number);
     let numbers =
-        held.extension.into_iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
+        extensions.iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
     let faxes = held.messages.iter().filter(|message| message.pages > 0).count();
     let configured =
         [naming::<Extension>(view, person), naming::<Callflow>(view, person), naming::<Number>(view, person)];
@@ -75,6 +77,7 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
         recordings: held.recordings.len() as u64,
         contacts: held.contacts.len() as u64,
         scheduled_calls: held.scheduled_calls.len() as u64,
+        deleted_extensions: deleted.len() as u64,
         ..PersonalDataView::default()
     }
 }
