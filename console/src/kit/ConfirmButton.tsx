@@ -4,11 +4,14 @@ import { type ReactNode, useState } from "react";
 import { ErrorAlert } from "./states";
 import { toast } from "./toast";
 
+/** The message for deleting something that the trash keeps. */
+export const RESTORABLE = "You can restore it from the trash for 14 days.";
+
 interface ConfirmProps {
   /** The question, such as "Delete extension 101?". */
   title: string;
-  /** The consequences. */
-  message?: ReactNode;
+  /** The consequences, such as whether the action can be undone. */
+  message: ReactNode;
   confirmLabel?: string;
   /** Whether the action destroys something. */
   danger?: boolean;
@@ -34,7 +37,7 @@ export function ConfirmDialog(props: ConfirmProps & { opened: boolean; onClose: 
     <Modal opened={opened} onClose={cancel} title={title} zIndex={250}>
       <Stack>
         <Text component="div" size="sm">
-          {message ?? "This cannot be undone."}
+          {message}
         </Text>
         <ErrorAlert error={action.error} />
         <Group justify="flex-end" gap="xs">

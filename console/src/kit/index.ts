@@ -1,5 +1,5 @@
 export { AudioPlayer } from "./AudioPlayer";
-export { ConfirmButton, ConfirmDialog } from "./ConfirmButton";
+export { ConfirmButton, ConfirmDialog, RESTORABLE } from "./ConfirmButton";
 export * from "./display";
 export { countryName } from "./form/countryCodes";
 export { DurationInput, type InputProps, durationMs } from "./form/DurationInput";

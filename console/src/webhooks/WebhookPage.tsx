@@ -41,7 +41,7 @@ function Settings({ url, webhook, status }: { url: string; webhook: Webhook; sta
       </Button>
       <ConfirmButton
         title={`Delete webhook ${webhook.name}?`}
-        message="Its pending events are not delivered, and its secret and delivery log are deleted."
+        message="Its pending events and delivery log are lost. The trash keeps it and its secret for 14 days."
         success="Webhook deleted"
         onConfirm={() => request("DELETE", url).then(() => navigate(page))}
       >

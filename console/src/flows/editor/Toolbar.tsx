@@ -5,7 +5,7 @@ import { useHotkeys } from "@mantine/hooks";
 import { CircleAlert, Copy, Ellipsis, Play, Redo2, RotateCcw, Trash2, Undo2 } from "lucide-react";
 import { Suspense, useState } from "react";
 import { api } from "../../api";
-import { ConfirmDialog, plural, tenantPath, useNavigate } from "../../kit";
+import { ConfirmDialog, RESTORABLE, plural, tenantPath, useNavigate } from "../../kit";
 import { errorsOf } from "../model/problems";
 import { fetchFlow, FLOW } from "../queries";
 import { NewFlowDialog } from "./onDemand";
@@ -60,7 +60,7 @@ function MoreMenu({ numbers }: { numbers: string[] }) {
       <ConfirmDialog
         opened={dialog === "delete"}
         title={`Delete call flow ${flow.name}?`}
-        message={numbers.length > 0 ? `First route these numbers elsewhere: ${numbers.join(", ")}.` : undefined}
+        message={numbers.length > 0 ? `First route these numbers elsewhere: ${numbers.join(", ")}.` : RESTORABLE}
         success="Call flow deleted"
         onConfirm={remove}
         onClose={onClose}

@@ -2,7 +2,16 @@ import { Button, Group, Text } from "@mantine/core";
 import { Music, Plus } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, apiUrl, download, useMay, useTenant } from "../../api";
-import { AudioPlayer, ConfirmButton, DataTable, Page, formatBytes, formatDateTime, useAction } from "../../kit";
+import {
+  AudioPlayer,
+  ConfirmButton,
+  DataTable,
+  Page,
+  RESTORABLE,
+  formatBytes,
+  formatDateTime,
+  useAction,
+} from "../../kit";
 import { isCachedSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
 import { explainInUse } from "../refusal";
@@ -43,6 +52,7 @@ function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) 
           <ConfirmButton
             size="xs"
             title={isCachedSpeech(name) ? "Delete this audio? The next call creates it again." : `Delete ${name}?`}
+            message={RESTORABLE}
             success="File deleted"
             onConfirm={() => api.delete(FILE, { path }).catch(explainInUse)}
           >

@@ -24,6 +24,7 @@ export default function ScheduledList() {
       <ConfirmButton
         size="xs"
         title={`Cancel the call to ${call.calls}?`}
+        message="This cannot be undone."
         success="Call cancelled"
         onConfirm={() => api.delete(SCHEDULED_CALL, { path: { tenant, id: call.id ?? "" } })}
       >
