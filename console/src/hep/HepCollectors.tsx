@@ -2,9 +2,8 @@ import { Text } from "@mantine/core";
 import { Radar } from "lucide-react";
 import { type Schemas, api } from "../api";
 import { FieldRow, MultiSelectField, NumberField, SecretField, SelectField } from "../kit";
-import { StatusBadge, SwitchField, TextField } from "../kit";
+import { StatusBadge, SwitchField, TextField, sentence } from "../kit";
 import { ResourceTable } from "../system/ResourceTable";
-import { sentence } from "../webhooks/save";
 
 type Collector = Schemas["HepCollector"];
 

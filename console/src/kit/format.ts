@@ -114,3 +114,6 @@ export const ROLE_LABELS: Record<Role, string> = {
   reseller: "Reseller",
   operator: "Operator",
 };
+
+/** The API's `last_error`, which starts in lower case, as a sentence. */
+export const sentence = (error: unknown) => `${String(error).replace(/^./, (first) => first.toUpperCase())}.`;

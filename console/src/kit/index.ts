@@ -16,6 +16,7 @@ export * from "./hooks";
 export { Page, Section } from "./Page";
 export { PageTabs } from "./PageTabs";
 export { QrCode } from "./QrCode";
+export { saveResource } from "./saveResource";
 export { type JsonSchema, plainText, useOpenApi } from "./schema/openapi";
 export { SchemaFields } from "./schema/SchemaFields";
 export { SchemaInput } from "./schema/SchemaInput";

@@ -4,8 +4,7 @@ import { Alert, Button, Code, List, Text } from "@mantine/core";
 import { CircleAlert } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, useCurrent, useTenant } from "../api";
-import { ConfirmButton, DescriptionList, FormDialog, SecretField, Section, TextField, useForm } from "../kit";
-import { sentence } from "../webhooks/save";
+import { ConfirmButton, DescriptionList, FormDialog, SecretField, Section, TextField, sentence, useForm } from "../kit";
 import { NationalCloud } from "./NationalCloud";
 
 type App = Schemas["MicrosoftApp"];

@@ -4,9 +4,8 @@ import { Alert } from "@mantine/core";
 import { Users } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, useCurrent, useGet, useTenant } from "../api";
-import { DataTable, FormDialog, Section, TextField, formatPhone, useForm } from "../kit";
+import { DataTable, FormDialog, Section, TextField, formatPhone, sentence, useForm } from "../kit";
 import { toNumber } from "../pbx/names";
-import { sentence } from "../webhooks/save";
 
 type Extension = Schemas["Extension"];
 

@@ -15,11 +15,11 @@ import {
   formatNumber,
   formatRelative,
   plural,
+  sentence,
   toast,
   useAction,
 } from "../kit";
 import { slowRequest } from "../speech/shared";
-import { sentence } from "../webhooks/save";
 import { PATH, type Store, addressOf } from "./store";
 
 const BACKUPS_SHOWN = 7;

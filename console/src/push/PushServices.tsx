@@ -1,9 +1,8 @@
 import { Alert, Button, Text } from "@mantine/core";
 import { BellRing } from "lucide-react";
 import { api, useAll } from "../api";
-import { StatusBadge, formatNumber, useAction } from "../kit";
+import { StatusBadge, formatNumber, sentence, useAction } from "../kit";
 import { ResourceTable } from "../system/ResourceTable";
-import { sentence } from "../webhooks/save";
 import { KINDS, type PushService, ServiceFields, toBody } from "./fields";
 
 const PATH = "/v1/push-services/{key}";

@@ -4,8 +4,7 @@ import { Button, Group, Text } from "@mantine/core";
 import { AudioLines, Plus } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, apiUrl } from "../api";
-import { ConfirmButton, DataTable, Page, StatusBadge, toast, useAction } from "../kit";
-import { sentence } from "../webhooks/save";
+import { ConfirmButton, DataTable, Page, StatusBadge, sentence, toast, useAction } from "../kit";
 import { type Service, ServiceDialog } from "./ServiceDialog";
 import { slowRequest } from "./shared";
 

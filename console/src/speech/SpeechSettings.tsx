@@ -4,8 +4,7 @@ import { Alert, Group, Text } from "@mantine/core";
 import { CircleAlert } from "lucide-react";
 import { api, useGet, useMay, useTenant } from "../api";
 import { AudioPlayer, Form, Loaded, Page, Section, SelectField, SwitchField, TextField, TextLink } from "../kit";
-import { useForm } from "../kit";
-import { sentence } from "../webhooks/save";
+import { sentence, useForm } from "../kit";
 import { type Speech, languageName, promptUrl } from "./shared";
 
 const PATH = "/v1/tenants/{tenant}/speech";

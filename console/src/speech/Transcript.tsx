@@ -3,8 +3,7 @@
 import { Anchor, Button, Group, Modal, Stack, Text } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, api, saveFile, useGet, useMay } from "../api";
-import { CopyButton, Loaded, formatDuration, formatPhone, useAction } from "../kit";
-import { sentence } from "../webhooks/save";
+import { CopyButton, Loaded, formatDuration, formatPhone, sentence, useAction } from "../kit";
 
 type Turn = Schemas["TranscriptTurnView"];
 

@@ -5,9 +5,8 @@ import type { Role, Schemas } from "../api";
 import { KindControl, NameField } from "../commerce/fields";
 import { nameError } from "../customers/account";
 import { CopyField, FieldRow, FormDialog, ROLE_LABELS, SecretField, SelectField, SwitchField } from "../kit";
-import { TagsField, TextField, useForm } from "../kit";
+import { TagsField, TextField, saveResource, useForm } from "../kit";
 import { useOwnedList } from "../webhooks/owner";
-import { saveResource } from "../webhooks/save";
 
 export type Provider = Schemas["IdentityProvider"];
 

@@ -1,9 +1,8 @@
 import { Text } from "@mantine/core";
 import { ShieldCheck } from "lucide-react";
 import { api } from "../api";
-import { NO_VALUE, StatusBadge, formatDate, useNow } from "../kit";
+import { NO_VALUE, StatusBadge, formatDate, sentence, useNow } from "../kit";
 import { ResourceTable } from "../system/ResourceTable";
-import { sentence } from "../webhooks/save";
 import { type Profile, ProfileFields } from "./fields";
 
 const PATH = "/v1/stir-shaken/{key}";

@@ -3,8 +3,7 @@ import { Send } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, request } from "../api";
 import { ConfirmButton, FormDialog, Section, StatusBadge, TextField, type Tone, UrlTable } from "../kit";
-import { formatDateTime, formatNumber, useAction, useForm } from "../kit";
-import { sentence } from "./save";
+import { formatDateTime, formatNumber, sentence, useAction, useForm } from "../kit";
 
 type Delivery = Schemas["WebhookDeliveryView"];
 

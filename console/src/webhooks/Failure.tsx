@@ -1,8 +1,7 @@
 import { Alert, Button, Group } from "@mantine/core";
 import { CircleAlert, Pause } from "lucide-react";
 import { request } from "../api";
-import { formatTime, useAction } from "../kit";
-import { sentence } from "./save";
+import { formatTime, sentence, useAction } from "../kit";
 import type { Webhook } from "./webhook";
 
 /** Says why a webhook gets no events at the moment. */

@@ -4,9 +4,8 @@ import { MultiSelect } from "@mantine/core";
 import { type Schemas, useGet } from "../api";
 import { NameField } from "../commerce/fields";
 import { nameError } from "../customers/account";
-import { FormDialog, StatusBadge, TextField, useField, useForm } from "../kit";
+import { FormDialog, StatusBadge, TextField, saveResource, useField, useForm } from "../kit";
 import { useOwnedList } from "./owner";
-import { saveResource } from "./save";
 
 export type Webhook = Schemas["Webhook"];
 

@@ -3,9 +3,8 @@
 import { Alert } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
 import { DescriptionList, FieldRow, PickerField, Section, TagsField, TextField, TextLink, tenantPath } from "../../kit";
-import { useField } from "../../kit";
+import { sentence, useField } from "../../kit";
 import { NationalCloud } from "../../microsoft/NationalCloud";
-import { sentence } from "../../webhooks/save";
 import { NameField } from "../fields";
 import type { Trunk } from "./model";
 

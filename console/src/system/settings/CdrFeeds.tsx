@@ -1,8 +1,7 @@
 import { Alert, Stack, Text } from "@mantine/core";
 import { CircleAlert, Webhook } from "lucide-react";
 import { type Schemas, api } from "../../api";
-import { type FormErrors, SecretField, SelectField, StatusBadge, TextAreaField, TextField } from "../../kit";
-import { sentence } from "../../webhooks/save";
+import { type FormErrors, SecretField, SelectField, StatusBadge, TextAreaField, TextField, sentence } from "../../kit";
 import { ResourceTable } from "../ResourceTable";
 
 type Feed = Schemas["CdrFeed"] & { last_error?: unknown };

@@ -4,6 +4,3 @@ import { createAt, request } from "../api";
 export async function saveResource(url: string, body: object, isNew: boolean) {
   return isNew ? createAt(url, body) : request("PUT", url, body);
 }
-
-/** The API's `last_error`, which starts in lower case, as a sentence. */
-export const sentence = (error: unknown) => `${String(error).replace(/^./, (first) => first.toUpperCase())}.`;
