@@ -16,6 +16,7 @@
 //! | `presence` | BLF, MWI, check-sync and instant messages |
 //! | `trunks` | DNS, OPTIONS pings, trunk registration, rate decks |
 //! | `media` | Prompts, voicemail and call recordings, fax |
+//! | `mailbox` | Whether a tenant has room for voicemail or a fax |
 //! | `hep` | Copies of SIP messages and RTCP reports for Homer |
 //! | `peers` | Messages between nodes that bypass the Raft log |
 //! | `follower` | Reactions to committed Raft log entries |
@@ -29,6 +30,7 @@ mod environment;
 mod follower;
 mod freezes;
 mod hep;
+mod mailbox;
 mod media;
 mod metric;
 mod node;

@@ -18,6 +18,7 @@ use crate::apply::ApplyStep;
 use crate::bounds::excerpt;
 use crate::commerce::Commerce;
 use crate::config::{Common, ValidationError};
+use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -142,6 +143,23 @@ impl Share {
 pub fn has_mailbox_room(state: &State, tenant: TenantId) -> bool {
     TenantShares::of(&state.common, &state.commerce, tenant).has_room(Share::Voicemail)
         && state.has_storage(tenant, 0)
+}
+
+/// Emits `limit.hit` for something that a share has dropped without a refusal.
+pub(crate) fn note_hit(step: &mut ApplyStep<'_>, tenant: TenantId, share: Share) {
+    step.event(Some(tenant), EventKind::LimitHit(share.name().to_owned()));
+}
+
+/// Emits `limit.hit` with the limit that keeps the tenant from getting voicemail or faxes, if one does.
+pub(crate) fn note_full_mailbox(state: &State, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    if state.tenant(tenant).is_none() {
+        return;
+    }
+    if !TenantShares::of(&state.common, &state.commerce, tenant).has_room(Share::Voicemail) {
+        note_hit(step, tenant, Share::Voicemail);
+    } else if !state.has_storage(tenant, 0) {
+        step.event(Some(tenant), EventKind::LimitHit("storage".to_owned()));
+    }
 }
 
 /// Validates the `shares` of a tenant.

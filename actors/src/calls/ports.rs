@@ -143,8 +143,7 @@ impl CallPorts {
             // Only voicemail is checked here. The Raft log has already checked the quota of a call recording.
             Effect::Record { metadata, .. }
                 if matches!(*metadata, StoredAudio::Message(_))
-                    && !tandem_state::shares::has_mailbox_room(
-                        &self.calls.node.cluster.view(),
+                    && !crate::mailbox::admits(&self.calls.node.cluster,
                         self.tenant,
                     ) =>
             {

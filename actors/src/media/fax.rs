@@ -287,7 +287,7 @@ async fn store_received(
     folder: &Path,
 ) -> io::Result<()> {
     let state = faxes.cluster.view();
-    if !tandem_state::shares::has_mailbox_room(&state, fax_call.tenant) {
+    if !crate::mailbox::admits(&faxes.cluster, fax_call.tenant) {
         return Err(io::Error::other("the tenant's storage quota or share of voicemail is exhausted"));
     }
     let pdf = copy_to_store(&faxes.cluster, &folder.join("fax.pdf")).await.inspect_err(|error| {

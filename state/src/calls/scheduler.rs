@@ -18,7 +18,7 @@ use crate::ids::*;
 use crate::nodes::Nodes;
 use crate::outcome::Refusal;
 use crate::queues::{QueueStage, Queued, Queues};
-use crate::shares::{Share, TenantShares};
+use crate::shares::{Share, TenantShares, note_hit};
 use crate::tables::State;
 
 /// The state machine version from which a tick releases the scheduled calls that wait after a restore.
@@ -214,8 +214,11 @@ impl Calls {
             one.callback.as_ref().is_some_and(|other| other.queued.queue == queued.queue)
                 && one.calls == party.number
         };
-        let is_full = common.config().appointments.len() >= SCHEDULED_CALLS_MAX
-            || !TenantShares::standard(common, call.tenant).has_room(Share::ScheduledCalls);
+        let has_room = TenantShares::standard(common, call.tenant).has_room(Share::ScheduledCalls);
+        if !has_room {
+            note_hit(step, call.tenant, Share::ScheduledCalls);
+        }
+        let is_full = !has_room || common.config().appointments.len() >= SCHEDULED_CALLS_MAX;
         let is_gone = common.find::<Queue>(call.tenant, &queued.queue).is_none();
         if is_full || is_gone || party.number.is_empty() || common.callbacks(call.tenant).any(is_match) {
             return queues.emit_queue_event(step, call, &queued, QueueEventKind::Left);

@@ -41,6 +41,9 @@ pub enum IntegrationAction {
     /// Marks the position at which a quorum was forced.
     #[n(16, since = 5)]
     NoteRecovery,
+    /// Reports that a voicemail message or a fax for this tenant was not taken, for lack of room.
+    #[n(25, since = 5)]
+    NoteFullMailbox(#[n(1)] crate::ids::TenantId),
 }
 
 impl From<IntegrationAction> for Command {
@@ -80,6 +83,10 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
         }
         IntegrationAction::NoteRecovery => {
             state.archive.note_recovery(step.position);
+            Ok(Reply::Done)
+        }
+        IntegrationAction::NoteFullMailbox(tenant) => {
+            crate::shares::note_full_mailbox(state, step, *tenant);
             Ok(Reply::Done)
         }
         IntegrationAction::NoteError(counterpart, error) => {

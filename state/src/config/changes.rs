@@ -228,7 +228,7 @@ fn put_one<T: ResourceTable>(
         state.billing.sync_plan_subscriptions(&state.common, step, id);
     }
     let effect = if former.is_some() { Effect::Changed } else { Effect::Created };
-    follow_resource(state, ResourceChange { owner: id, kind: T::KIND, key: submitted.key(), effect });
+    follow_resource(state, step, ResourceChange { owner: id, kind: T::KIND, key: submitted.key(), effect });
     if T::KIND == Kind::VoicemailMessage && former.is_none() {
         state.announce_voicemail(step, id, submitted.key());
     }
@@ -276,7 +276,7 @@ fn remove_one<T: ResourceTable>(
     if state.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
         drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, Some(key));
     }
-    follow_resource(state, ResourceChange { owner: id, kind: T::KIND, key, effect: Effect::Removed });
+    follow_resource(state, step, ResourceChange { owner: id, kind: T::KIND, key, effect: Effect::Removed });
     Ok(Some((notified::<T>(id), "remove", name)))
 }
 

@@ -100,10 +100,10 @@ pub(super) fn release_holdings(state: &mut State, step: &mut ApplyStep<'_>, tena
 }
 
 /// Lets every subject follow a change that was made.
-pub(super) fn follow_resource(state: &mut State, change: ResourceChange<'_>) {
+pub(super) fn follow_resource(state: &mut State, step: &mut ApplyStep<'_>, change: ResourceChange<'_>) {
     let (common, subjects) = state.subjects_mut();
     subjects.for_each(|subject| subject.follow_resource(common, change));
-    state.speech.transcribe_new(&state.common, &mut state.commerce, change);
+    state.speech.transcribe_new(&state.common, &mut state.commerce, step, change);
     if change.kind == Kind::CdrFeed {
         state.billing.sync_feed_positions(&state.common, &state.archive);
     }

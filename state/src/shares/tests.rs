@@ -4,12 +4,13 @@ use super::bound::{Bound, of_resource};
 use super::*;
 use crate::alerts::AlertKind;
 use crate::billing::money::Money;
-use crate::command::{Command, IdempotencyKey, Principal};
+use crate::command::{Command, IdempotencyKey, IntegrationAction, Principal};
 use crate::commerce::Probation;
 use crate::config::*;
 use crate::event::EventKind;
 use crate::fixture::*;
 use crate::ids::ClusterTime;
+use crate::messaging::chat::{ChatAction, ConversationKey, SendChat};
 use crate::outcome::Applied;
 use crate::privacy::PrivacyAction;
 
@@ -88,6 +89,62 @@ fn a_tenant_at_its_share_is_refused_with_an_event_and_another_is_not() {
     fill::<Webhook>(|n| json!({"name": format!("w{n}"), "url": "https://crm.example/in", "secret": secret}));
 }
 
+fn add<T: ResourceTable>(fields: Value) -> Command {
+    configure(vec![ConfigChange::put("acme", serde_json::from_value::<T>(fields).unwrap())])
+}
+
+/// Acme pays in pounds, has a product to resell, and has its voicemail transcribed.
+fn equipped() -> State {
+    let mut state = with_account("1.00").at_version(SHARES_SINCE);
+    let product = Product { name: "did".into(), currency: "GBP".into(), ..Product::default() };
+    state.put_resource(TenantId::PROVIDER, product);
+    let service =
+        SpeechService { name: "local".into(), url: "http://speech.example/v1".into(), ..Default::default() };
+    change(&mut state, vec![ConfigChange::put("", service)]).unwrap();
+    let speech = SpeechSettings { service: "local".into(), voicemail: true, ..Default::default() };
+    edit_tenant(&mut state, "acme", |acme| acme.speech = Some(Box::new(speech))).unwrap();
+    state
+}
+
+#[test]
+fn a_share_without_room_takes_no_row_and_emits_an_event() {
+    let acme = |resource: AnyResource| configure(vec![ConfigChange::put("acme", resource)]);
+    let (ann, later) = (String::from("101"), ClusterTime(u64::from(u32::MAX)));
+    let recording = Recording { id: "r".into(), ..Default::default() };
+    let blf = Subscription { id: "s".into(), by: ann.clone(), of: "102".into(), until: later, ..Default::default() };
+    let (calls, by, to) = (ann.clone(), ann.clone(), ScheduledTarget::WakeUp);
+    let wake_up = ScheduledCall { id: "w".into(), calls, by, to, at: later, ..Default::default() };
+    let conversation = ConversationKey::Direct(ann.clone(), "102".into());
+    let chat = SendChat { tenant: ACME, from: ann, conversation, text: "Lunch?".into(), original: None };
+    let sso = json!({"name": "sso", "issuer": "https://id.example", "client_id": "tandem", "domains": ["acme.example"]});
+    let app = json!({"name": "m", "directory_id": "d", "client_id": "c", "client_secret": "0123456789abcdef",
+        "login_url": "https://login.example", "graph_url": "https://graph.example"});
+    let rows: [(Share, Command); 9] = [
+        (Share::Recordings, acme(recording.into())),
+        (Share::Subscriptions, acme(blf.into())),
+        (Share::ScheduledCalls, acme(wake_up.into())),
+        (Share::InstantMessages, ChatAction::Send(chat).into()),
+        (Share::PendingTranscripts, add::<VoicemailMessage>(json!({"id": "m", "extension": "101"}))),
+        (Share::Prices, add::<ResalePrice>(json!({"name": "did", "kind": "product"}))),
+        (Share::Crms, add::<Crm>(json!({"name": "c", "template": "espocrm", "url": "https://crm.example"}))),
+        (Share::IdentityProviders, add::<IdentityProvider>(sso)),
+        (Share::MicrosoftApps, add::<MicrosoftApp>(app)),
+    ];
+    for (share, command) in rows {
+        for limit in [0, 1] {
+            let mut state = equipped();
+            set_share(&mut state, "acme", share, limit);
+            let applied = commit(&mut state, command.clone());
+            let seen = (share.used_by(&state, ACME), has_hit(&applied, share));
+            assert_eq!(seen, (limit as usize, limit == 0), "{share:?}: {:?}", applied.outcomes);
+        }
+    }
+}
+
+fn has_hit(applied: &Applied, share: Share) -> bool {
+    applied.events.iter().any(|event| event.kind == EventKind::LimitHit(share.name().to_owned()))
+}
+
 #[test]
 fn a_tenant_above_its_share_keeps_changes_and_removes_its_rows() {
     let mut state = two_tenants();
@@ -105,6 +162,10 @@ fn a_mailbox_is_full_at_the_tenants_share() {
     let mut state = two_tenants();
     set_share(&mut state, "acme", Share::Voicemail, 0);
     assert_eq!([ACME, GLOBEX].map(|tenant| has_mailbox_room(&state, tenant)), [false, true]);
+    let report = |tenant| {
+        has_hit(&commit(&mut state, IntegrationAction::NoteFullMailbox(tenant).into()), Share::Voicemail)
+    };
+    assert_eq!([ACME, GLOBEX].map(report), [true, false]);
 }
 
 #[test]

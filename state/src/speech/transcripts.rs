@@ -10,7 +10,7 @@ use crate::config::{Common, Kind, Recording, VoicemailMessage};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::shares::{Share, TenantShares};
+use crate::shares::{SHARES_SINCE, Share, TenantShares, note_hit};
 use crate::speech::Speech;
 use crate::tables::ResourceChange;
 
@@ -228,6 +228,7 @@ impl Speech {
         &mut self,
         common: &Common,
         commerce: &mut Commerce,
+        step: &mut ApplyStep<'_>,
         change: ResourceChange<'_>,
     ) {
         let Some(key) = &audio_key(change) else { return };
@@ -241,6 +242,9 @@ impl Speech {
             && may_transcribe(common, key, false)
             && let Err(why) = self.enqueue_transcript(common, commerce, key, false)
         {
+            if why == QUEUE_FULL && common.apply_version >= SHARES_SINCE {
+                note_hit(step, key.tenant, Share::PendingTranscripts);
+            }
             let failed = Transcript { sound, error: why.to_owned(), ..Transcript::default() };
             self.transcripts.insert(key.clone(), failed);
         }

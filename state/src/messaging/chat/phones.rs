@@ -3,13 +3,14 @@
 use tandem_encoding::Record;
 
 use super::{ConversationKey, NewMessage};
+use crate::apply::ApplyStep;
 use crate::bounds::{INSTANT_MESSAGE_BYTES_MAX, INSTANT_MESSAGES_MAX, excerpt, invalid, truncate};
 use crate::commerce::Commerce;
 use crate::config::{Common, InstantMessage, Kind, Reference, Resource as _};
-use crate::ids::{ClusterTime, TenantId};
+use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::registrations::Registrations;
-use crate::shares::{Share, TenantShares};
+use crate::shares::{Share, TenantShares, note_hit};
 
 /// The messages that wait for one extension's phones. Older ones are then only in the chat.
 const WAITING_MAX: usize = 100;
@@ -45,11 +46,12 @@ pub(super) fn queue_for_phones(
     new: &NewMessage<'_>,
     members: &[String],
     seq: u64,
-    now: ClusterTime,
+    step: &mut ApplyStep<'_>,
 ) {
     let Some((from, PhoneBody { content_type, body })) = phone_form(common, new) else { return };
     let is_direct = matches!(new.conversation, ConversationKey::Direct(..));
     let is_to_self = is_direct && members.len() == 1;
+    let (now, mut is_within_share) = (step.now, true);
     for (index, to) in members.iter().enumerate().filter(|(_, to)| is_to_self || *to != new.from) {
         let text = InstantMessage {
             id: format!("{:012x}{seq:012x}{index:04x}", now.0),
@@ -60,7 +62,10 @@ pub(super) fn queue_for_phones(
             body: truncate(&body, INSTANT_MESSAGE_BYTES_MAX).to_owned(),
             relayed: !is_direct,
         };
-        queue_text(common, commerce, registrations, new.tenant, text);
+        is_within_share &= queue_text(common, commerce, registrations, new.tenant, text);
+    }
+    if !is_within_share {
+        note_hit(step, new.tenant, Share::InstantMessages);
     }
 }
 
@@ -100,13 +105,14 @@ pub(super) fn relay_to_phones(
     Ok(())
 }
 
+/// Returns false if the tenant's share has no room for the message.
 fn queue_text(
     common: &mut Common,
     commerce: &Commerce,
     registrations: &Registrations,
     tenant: TenantId,
     text: InstantMessage,
-) {
+) -> bool {
     let waiting = common.waiting_for_phones(tenant, &text.to);
     let displaced = waiting.first().filter(|_| waiting.len() >= WAITING_MAX).map(|oldest| oldest.id.clone());
     let is_registered = registrations.bindings_of(tenant, &text.to).next().is_some();
@@ -118,9 +124,10 @@ fn queue_text(
     if let Some(id) = displaced {
         common.take_resource::<InstantMessage>(tenant, &id);
     } else if !has_room || common.config().texts.len() >= limit {
-        return;
+        return has_room;
     }
     common.put_resource(tenant, text);
+    true
 }
 
 /// An SMS sender as the user part of a SIP URI. An alphanumeric sender can have any characters.

@@ -41,7 +41,7 @@ impl Chat {
         if let Some(own) = self.memberships.get_mut(&(tenant, new.from.to_owned(), key.clone())) {
             own.read = id.number;
         }
-        queue_for_phones(common, commerce, registrations, &new, &conversation.members, seq, step.now);
+        queue_for_phones(common, commerce, registrations, &new, &conversation.members, seq, step);
         self.conversations.insert((tenant, key.clone()), conversation);
         publish_message(common, step, id, new);
         Ok(id)
