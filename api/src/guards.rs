@@ -104,5 +104,5 @@ fn warning(session: &Session, change: &ConfigChange) -> Option<String> {
         }
         _ => return None,
     };
-    Some(format!("during probation, {to} gets {effect} until it has accepted an invitation as a user"))
+    Some(format!("for a new account, {to} gets {effect} until it has accepted an invitation as a user"))
 }

@@ -288,7 +288,7 @@ fn act_for(
         }
         TenantAction::Take(allowance) => allowance.take(&state.common, &mut state.commerce, tenant)?,
         TenantAction::LiftProbation => {
-            state.commerce.update_customer(step, tenant, |customer| customer.probation = None)
+            state.commerce.update_customer(step, tenant, |customer| (customer.probation, customer.is_unvetted) = (None, false))
         }
         TenantAction::PostponeDunning(until) => {
             state.commerce.update_customer(step, tenant, |customer| customer.postponed_until = *until);

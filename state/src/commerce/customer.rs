@@ -82,6 +82,9 @@ pub struct Customer {
     pub freeze: Option<Freeze>,
     #[n(15, since = 5)]
     pub daily_use: Option<DailyUse>,
+    /// Time alone has ended the probation, so no member of staff has vouched for the tenant.
+    #[n(16, since = 5)]
+    pub is_unvetted: bool,
 }
 
 /// A restriction, suspension or termination by staff.
@@ -127,6 +130,7 @@ static NEW_CUSTOMER: Customer = Customer {
     callback_until: None,
     freeze: None,
     daily_use: None,
+    is_unvetted: false,
 };
 
 impl Customer {

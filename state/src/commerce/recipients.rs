@@ -1,21 +1,26 @@
 //! The addresses to which the provider's relays carry a tenant's text. Anybody can sign up, so a tenant on probation
-//! reaches only its own users who have confirmed their address.
+//! reaches only its own users who have confirmed their address. Waiting costs nothing, so that holds after the
+//! probation too, until the tenant has paid or staff lift it.
 
 use super::Allowance;
 use crate::apply::ApplyStep;
+use crate::billing::money::Money;
 use crate::config::{AnyResource, ConfigChange, Resource, User, UserRole};
 use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::tables::State;
 
 /// The state machine version from which a tenant on probation needs confirmed addresses.
-const CONFIRMATION_SINCE: u16 = 5;
+pub(super) const CONFIRMATION_SINCE: u16 = 5;
 /// The `limit` of the event about an e-mail that probation withholds.
 const UNCONFIRMED_RECIPIENT: &str = "unconfirmed_recipient";
 
 /// Whether an address that the tenant enters counts only after its owner has confirmed it.
 pub fn needs_confirmation(state: &State, tenant: TenantId) -> bool {
-    state.apply_version >= CONFIRMATION_SINCE && state.commerce.customer(tenant).probation.is_some()
+    let customer = state.commerce.customer(tenant);
+    let has_paid = || state.commerce.payments_of(tenant).any(|payment| payment.credit() > Money(0));
+    state.apply_version >= CONFIRMATION_SINCE
+        && (customer.probation.is_some() || (customer.is_unvetted && !has_paid()))
 }
 
 /// Whether an e-mail to this address may contain text that the tenant has written.

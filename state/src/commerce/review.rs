@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::OrderState;
+use super::recipients::CONFIRMATION_SINCE;
 use crate::apply::ApplyStep;
 use crate::commerce::Commerce;
 use crate::commerce::order::fulfil::cancel_order;
@@ -28,7 +29,10 @@ impl State {
 
     pub(crate) fn review(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         if self.commerce.is_probation_over(tenant, step.now) {
-            self.commerce.update_customer(step, tenant, |customer| customer.probation = None);
+            let is_unvetted = self.apply_version >= CONFIRMATION_SINCE;
+            self.commerce.update_customer(step, tenant, |customer| {
+                (customer.probation, customer.is_unvetted) = (None, is_unvetted);
+            });
         }
         if let Some(order) = self.commerce.unpaid_order(&self.common, tenant, step.now) {
             // A pending order can always be cancelled.

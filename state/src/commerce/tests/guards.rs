@@ -73,6 +73,20 @@ fn on_probation_only_confirmed_users_get_mail() {
 }
 
 #[test]
+fn after_the_probation_addresses_need_confirmation_until_a_payment_or_staff_end_that() {
+    for remedy in [pay(PaymentMethod::BankTransfer, "5"), TenantAction::LiftProbation] {
+        let mut shop = Shop::on_probation();
+        let probation = Probation { until: Some(shop.state.time), daily_spend: money("5"), numbers: 1 };
+        shop.state.commerce.customers.entry(ACME).or_default().probation = Some(probation);
+        shop.wait(DAY_MS);
+        assert_eq!(shop.state.commerce.customer(ACME).probation, None);
+        assert_eq!(shop.leave_message(STRANGER).as_deref(), Some("unconfirmed_recipient"));
+        shop.act(ACME, remedy).unwrap();
+        assert!(!recipients::needs_confirmation(&shop.state, ACME));
+    }
+}
+
+#[test]
 fn the_daily_limit_withholds_the_mail_until_the_next_day() {
     let mut shop = Shop::on_probation();
     shop.change_acme(|acme| acme.limits = Limits { mails_per_day: Some(2), ..Limits::default() });
