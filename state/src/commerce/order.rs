@@ -1,6 +1,7 @@
 //! Orders. One log entry reserves an order's numbers, stock and money. When its suppliers have delivered, one entry
 //! routes the numbers, books the fees and starts the subscriptions. On failure, one entry gives everything back.
 
+mod failure;
 pub(super) mod fulfil;
 mod place;
 

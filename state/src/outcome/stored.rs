@@ -11,6 +11,11 @@ use crate::tables::State;
 /// The state machine version from which a refusal is stored without its text.
 const WITHOUT_TEXT_SINCE: u16 = 5;
 
+/// What a [`quotation`] has in place of a text.
+const INVALID: &str = ": is invalid";
+const CONFLICT: &str = "conflicts with the current configuration";
+const CANNOT_PAY: &str = "the account cannot pay";
+
 impl Refusal {
     /// The code and the parameters, which is all that the state keeps from version 5 on.
     pub fn without_text(&self) -> Refusal {
@@ -46,11 +51,16 @@ pub(crate) fn form(common: &Common, outcome: &Outcome) -> Outcome {
 pub(crate) fn quotation(common: &Common, refusal: &Refusal) -> String {
     match refusal {
         _ if common.apply_version < WITHOUT_TEXT_SINCE => refusal.to_string(),
-        Refusal::Invalid { field, .. } => format!("{field}: is invalid"),
-        Refusal::Conflict(_) => "conflicts with the current configuration".to_owned(),
-        Refusal::PaymentRequired(_) => "the account cannot pay".to_owned(),
+        Refusal::Invalid { field, .. } => format!("{field}{INVALID}"),
+        Refusal::Conflict(_) => CONFLICT.to_owned(),
+        Refusal::PaymentRequired(_) => CANNOT_PAY.to_owned(),
         _ => refusal.to_string(),
     }
+}
+
+/// Whether a [`quotation`] lacks its refusal's text.
+pub(crate) fn is_abridged(quoted: &str) -> bool {
+    [INVALID, CONFLICT, CANNOT_PAY].into_iter().any(|words| quoted.ends_with(words))
 }
 
 /// Gives a retry the text that its stored refusal lacks, by running the command on a copy of the state. The refusal

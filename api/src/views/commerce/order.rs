@@ -133,7 +133,7 @@ impl OrderView {
             author: principal(state, &order.author),
             created: rfc3339(order.created),
             finished: order.finished.map(rfc3339),
-            failure: non_empty(&order.failure),
+            failure: non_empty(&order.failure_text(state, tenant)),
             awaits_payment_until: order
                 .awaits_payment_until
                 .filter(|_| order.finished.is_none())

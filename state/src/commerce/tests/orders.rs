@@ -188,3 +188,19 @@ fn a_new_customers_order_waits_for_the_payment_and_then_expires() {
         assert!(!bars(&shop, "+4917012345678"));
     }
 }
+
+#[test]
+fn a_failed_order_stores_fixed_words_and_shows_the_reason() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 5;
+    let id = shop.order(ACME, &[number(SUPPLIED)]).unwrap();
+    let mut order = shop.state.commerce.order(ACME, id).unwrap().clone();
+    order.items[0].line.to = None;
+    shop.state.commerce.orders.insert((ACME, id), std::sync::Arc::new(order));
+    for report in [DeliveryReport::Sending, DeliveryReport::Delivered("7".into())] {
+        shop.act(ACME, delivery(id, 0, report)).unwrap();
+    }
+    let order = shop.state.commerce.order(ACME, id).unwrap();
+    assert_eq!(order.failure, "to: is invalid");
+    assert_eq!(order.failure_text(&shop.state, ACME), "to: is missing");
+}
