@@ -104,7 +104,6 @@ pub(crate) async fn export(
     session: Session,
     Query(options): Query<ExportOptions>,
 ) -> Result<JsonResponse<ApplyFile>, Problem> {
-    session.require_operator()?;
     Ok(session.respond(session.view.export_config(options.with_secrets)))
 }
 
@@ -121,7 +120,6 @@ pub(crate) async fn apply(
     Query(options): Query<ApplyOptions>,
     JsonRequest { session, key, body: file }: JsonRequest<ApplyFile>,
 ) -> Result<JsonResponse<AppliedView>, Problem> {
-    session.require_operator()?;
     let view = Arc::clone(&session.view);
     let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune)).await;
     let ApplyPlan { lines, mut warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;

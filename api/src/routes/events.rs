@@ -58,7 +58,6 @@ pub(crate) async fn stream_all(
     Query(from): Query<ResumeQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Problem> {
-    session.require_operator()?;
     open(&api, session, None, from, &headers)
 }
 

@@ -61,7 +61,6 @@ pub(crate) async fn list(
     Query(filter): Query<RateFilter>,
     Query(page): Query<PageQuery>,
 ) -> Result<JsonResponse<RateListView>, Problem> {
-    session.require_operator()?;
     let bad_time = || Problem::bad_parameter("at", "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");
     let at = filter.at.as_deref().map_or(Some(api.cluster.now()), parse_rfc3339).ok_or_else(bad_time)?;
     let prices = Prices::load(&api, &session.view, &deck, at).await?;

@@ -77,7 +77,6 @@ pub(crate) async fn import(
     Query(options): Query<ImportOptions>,
     Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<RateImportView>, Problem> {
-    session.require_operator()?;
     let config = find_deck(&session.view, &deck)?;
     let since = effective_time(options.since.as_deref(), api.cluster.now())?;
     let mapping = Mapping::parse(&options.map).map_err(ImportError::from)?;
@@ -291,7 +290,6 @@ pub(crate) async fn remove(
     Path((deck, version)): Path<(String, String)>,
     WriteRequest { session, key }: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    session.require_operator()?;
     let since =
         version.parse().map(ClusterTime).map_err(|_| Problem::not_found(format!("no version {version}")))?;
     let changes = vec![ConfigChange::remove::<RateTable>("", RateTable::id_of(&deck, since))];

@@ -68,7 +68,6 @@ pub(crate) async fn rerate(
     JsonRequest { session, key, body }: JsonRequest<RerateBody>,
 ) -> Result<JsonResponse<RerateView>, Problem> {
     let (id, _) = session.tenant(&tenant)?;
-    session.require_operator()?;
     let time = |name: &'static str, text: &str| {
         let invalid_time =
             || Problem::invalid(name, "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");

@@ -43,7 +43,6 @@ async fn try_store(
     Path(name): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<JsonResponse<ObjectStoreTest>, Problem> {
-    session.require_operator()?;
     let store = session.view.object_store(&name);
     let store = store.ok_or_else(|| Problem::not_found(format!("no object store {name}")))?;
     let unique = format!("{}-{}", api.cluster.node_id(), api.cluster.now().0);
@@ -67,7 +66,6 @@ async fn request_backup(
     Path(name): Path<String>,
     WriteRequest { session, key }: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    session.require_operator()?;
     let request = IntegrationAction::ObjectStore(name.clone(), ObjectStoreAction::RequestBackup);
     let done = execute(&api, &session, key, request.into()).await?;
     write_audit_record(&api, &session, None, format!("request a backup to object store {name}")).await?;

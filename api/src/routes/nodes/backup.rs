@@ -54,7 +54,6 @@ const REASON_WAIT: Duration = Duration::from_secs(5);
 #[utoipa::path(post, path = "/v1/cluster/backup", tag = "cluster", request_body = BackupBody,
     responses((status = 200, description = "The encrypted backup", content_type = "application/octet-stream")))]
 pub(crate) async fn backup(api: Shared, change: JsonRequest<BackupBody>) -> Result<Response, Problem> {
-    change.session.require_operator()?;
     let passphrase = change.body.passphrase;
     if passphrase.chars().count() < PASSPHRASE_MIN {
         return Err(Problem::invalid(

@@ -56,7 +56,6 @@ fn default_role() -> String {
 /// Returns the members, the leader, and which failures the cluster can survive. Works without a quorum.
 #[utoipa::path(get, path = "/v1/cluster", tag = "cluster", responses((status = 200, body = StatusView)))]
 pub(crate) async fn status(api: Shared, session: Session) -> Result<JsonResponse<StatusView>, Problem> {
-    session.require_operator()?;
     let status = StatusView::from(api.cluster.status().await);
     Ok(session.respond(status))
 }
@@ -65,8 +64,7 @@ pub(crate) async fn status(api: Shared, session: Session) -> Result<JsonResponse
 ///
 /// Returns each node's hash at the same Raft log position. Equal hashes show that the replicas agree.
 #[utoipa::path(get, path = "/v1/cluster/hash", tag = "cluster", responses((status = 200, body = HashView)))]
-pub(crate) async fn hash(api: Shared, session: Session) -> Result<JsonResponse<HashView>, Problem> {
-    session.require_operator()?;
+pub(crate) async fn hash(api: Shared, _: Session) -> Result<JsonResponse<HashView>, Problem> {
     let report = api.cluster.hash().await.map_err(|error| Problem::unavailable(error.to_string()))?;
     Ok(JsonResponse::ok(report.position, HashView::from(report)))
 }
@@ -76,7 +74,6 @@ pub(crate) async fn hash(api: Shared, session: Session) -> Result<JsonResponse<H
 /// Returns the findings of this node about itself and its peers, as `tandem doctor` shows them. Works without a quorum.
 #[utoipa::path(get, path = "/v1/cluster/checkup", tag = "cluster", responses((status = 200, body = DoctorView)))]
 pub(crate) async fn doctor(api: Shared, session: Session) -> Result<JsonResponse<DoctorView>, Problem> {
-    session.require_operator()?;
     let mut findings = api.cluster.doctor().await;
     findings.push(match api.switch.readiness() {
         Ok(()) => Finding::ok("phones", "this node accepts calls"),
@@ -98,7 +95,6 @@ pub(crate) async fn create_join_token(
     api: Shared,
     change: JsonRequest<JoinTokenBody>,
 ) -> Result<JsonResponse<JoinTokenView>, Problem> {
-    change.session.require_operator()?;
     let role = match change.body.role.as_str() {
         "full" => Role::Full,
         "witness" => Role::Witness,
@@ -145,7 +141,6 @@ pub(crate) async fn rotate_key(
     api: Shared,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<JsonResponse<ClusterKeyView>, Problem> {
-    session.require_operator()?;
     let id = api.cluster.rotate_key(session.principal()).await.map_err(rotation_problem)?;
     Ok(JsonResponse::created(api.cluster.applied(), ClusterKeyView { key_id: id.to_string() }))
 }
@@ -169,7 +164,6 @@ pub(crate) async fn rotate_ca(
     api: Shared,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<JsonResponse<ClusterCaView>, Problem> {
-    session.require_operator()?;
     write_audit_record(&api, &session, None, "replace the cluster's CA".to_owned()).await?;
     let fingerprint = api.cluster.replace_ca().await.map_err(|error| match error {
         ReplaceCaError::Proposed(error) => Problem::from(error),

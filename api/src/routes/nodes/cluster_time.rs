@@ -38,7 +38,6 @@ pub(crate) struct SetTimeBody {
 /// Returns cluster time, the clocks of the voters, and the downtime that awaits confirmation. Works without a quorum.
 #[utoipa::path(get, path = "/v1/cluster/time", tag = "cluster", responses((status = 200, body = ClusterTimeView)))]
 async fn get(api: Shared, session: Session) -> Result<JsonResponse<ClusterTimeView>, Problem> {
-    session.require_operator()?;
     Ok(session.respond(view_of(&session.view, api.cluster.time_report().await)))
 }
 
@@ -52,7 +51,6 @@ async fn set(
     api: Shared,
     change: JsonRequest<SetTimeBody>,
 ) -> Result<JsonResponse<ClusterTimeView>, Problem> {
-    change.session.require_operator()?;
     let bad_time = || Problem::invalid("expected", "expected must be an RFC 3339 time");
     let expected = change.body.expected.as_deref().map(|text| parse_rfc3339(text).ok_or_else(bad_time));
     let expected = expected.transpose()?;

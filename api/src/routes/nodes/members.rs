@@ -101,7 +101,6 @@ async fn set_draining(
     node: &str,
     reason: Option<String>,
 ) -> Result<JsonResponse<DrainView>, Problem> {
-    session.require_operator()?;
     let id = if node == "-" { api.cluster.node_id() } else { resolve_node(&session.view, node)? };
     let node = node_name(&session.view, id);
     let draining = reason.is_some();
@@ -136,7 +135,6 @@ async fn change(
     action: &str,
     operation: impl AsyncFnOnce(NodeId) -> Result<(), MemberError>,
 ) -> Result<NoContent, Problem> {
-    session.require_operator()?;
     let id = resolve_node(&session.view, node)?;
     write_audit_record(api, session, None, format!("{action} {node} ({id})")).await?;
     operation(id).await.map_err(|error| member_problem(node, error))?;

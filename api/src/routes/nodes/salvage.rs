@@ -40,7 +40,6 @@ pub(crate) async fn salvage(
     api: Shared,
     change: JsonRequest<SalvageBody>,
 ) -> Result<JsonResponse<SalvageView>, Problem> {
-    change.session.require_operator()?;
     if change.body.cdrs.len() > CDRS_MAX {
         return Err(Problem::invalid("cdrs", format!("a request may have at most {CDRS_MAX} CDRs")));
     }

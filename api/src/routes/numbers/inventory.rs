@@ -135,7 +135,6 @@ async fn end_aging(
     Path(number): Path<String>,
     WriteRequest { session, key }: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    session.require_operator()?;
     let action = Action::EndAging(typed::prefix("number", &number, None)?);
     Ok(NoContent { position: execute(&api, &session, key, Command::from(action)).await?.position })
 }
@@ -179,7 +178,6 @@ async fn confirm_emergency_address(
     Path((tenant, number)): Path<(String, String)>,
     ConfirmationRequest(JsonRequest { session, key, body }): ConfirmationRequest,
 ) -> Result<NoContent, Problem> {
-    session.require_operator()?;
     let (id, _) = session.tenant(&tenant)?;
     let number = typed::prefix("number", &number, None)?;
     let report = DidAddress::of(&session.view, id, &number)

@@ -211,7 +211,6 @@ async fn progress(
     Path(path): Path<(String, String)>,
     JsonRequest { mut session, key, body }: JsonRequest<PortProgressBody>,
 ) -> PortResponse {
-    session.require_operator()?;
     let (tenant, port) = open(&api, &mut session, &path).await?;
     let updates = port_updates(session.tenant(&path.0)?.1, &port, &body);
     let action = updates.map(|updates| TenantAction::UpdatePort { port: port.id, revision: None, updates });

@@ -88,7 +88,6 @@ pub(crate) async fn lift(
     Path(address): Path<String>,
     WriteRequest { session, key, .. }: WriteRequest,
 ) -> Result<StatusCode, Problem> {
-    session.require_operator()?;
     let unspecified = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
     let address = address
         .strip_suffix("/64")

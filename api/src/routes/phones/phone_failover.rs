@@ -61,7 +61,6 @@ pub(crate) async fn phone_failover(
     session: Session,
     Query(query): Query<DomainQuery>,
 ) -> Result<JsonResponse<PhoneFailoverView>, Problem> {
-    session.require_operator()?;
     let domain = query.domain.map(|domain| domain.trim_end_matches('.').to_ascii_lowercase());
     if domain.as_deref().is_some_and(|domain| !is_domain(domain)) {
         return Err(Problem::bad_parameter("domain", "domain must be a DNS name, such as acme.example"));

@@ -159,7 +159,6 @@ pub(crate) async fn reset_provider_totp(
     Path(email): Path<String>,
     order: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    order.session.require_operator()?;
     remove_totp(&api, order, (TenantId::PROVIDER, ""), &email).await
 }
 

@@ -64,7 +64,6 @@ pub(crate) async fn of_tenant(
 #[utoipa::path(post, path = "/v1/users/{key}/invitation", tag = "users", params(("key" = String, Path)),
     responses((status = 201, body = UserInvitationView)))]
 pub(crate) async fn of_provider(api: Shared, Path(email): Path<String>, request: WriteRequest) -> Invited {
-    request.session.require_operator()?;
     invite(&api, request, TenantId::PROVIDER, &email).await
 }
 

@@ -185,7 +185,6 @@ pub(crate) async fn create(
     api: Shared,
     JsonRequest { session, key, body }: JsonRequest<TokenBody>,
 ) -> Result<JsonResponse<NewTokenView>, Problem> {
-    session.require_operator()?;
     let owner = body.owner(&session.view)?;
     issue(&api, &session, key, (owner, body.chosen_id()?.map(str::to_owned)), &body).await
 }
@@ -248,7 +247,6 @@ pub(crate) async fn remove(
     Path(id): Path<String>,
     WriteRequest { session, key }: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    session.require_operator()?;
     let owner = session.view.index().claims.get(&(Kind::Token, id.clone())).map(|(owner, _)| *owner);
     if key.is_none() && owner.is_none() {
         return Err(Problem::not_found(format!("no token {id}")));
