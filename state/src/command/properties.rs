@@ -1,0 +1,162 @@
+//! What the Raft log and the API need to know about a command before it is applied.
+
+use super::Command;
+use crate::calls::{CallChange, CallEvent, NewCall};
+use crate::config::ConfigChange;
+use crate::ids::CallId;
+use crate::registrations::UnbindReason;
+
+impl Command {
+    /// The changes to the configuration that the command asks for.
+    pub fn config_changes(&self) -> &[ConfigChange] {
+        match self {
+            Command::Configure { changes } => changes,
+            Command::ConfigureIf(conditional) => &conditional.changes,
+            _ => &[],
+        }
+    }
+
+    /// Whether anything waits for the outcome. Other commands may be delayed briefly, to be batched.
+    pub fn is_awaited(&self) -> bool {
+        match self {
+            Command::Tick
+            | Command::EndCall { .. }
+            | Command::RefuseCall { .. }
+            | Command::ReportAuthFailures { .. } => false,
+            Command::Checkpoint { change, .. } => change.event != Some(CallEvent::Ringing),
+            Command::Unbind { reason, .. } => *reason == UnbindReason::Unregistered,
+            Command::StepTime { .. }
+            | Command::RaiseApplyVersion { .. }
+            | Command::NodeStarted { .. }
+            | Command::NodeRemoved { .. }
+            | Command::Configure { .. }
+            | Command::ConfigureIf(_)
+            | Command::StoreResponse(_)
+            | Command::Bind { .. }
+            | Command::CreateCall { .. }
+            | Command::Renew { .. }
+            | Command::ExpireLease { .. }
+            | Command::EndLease { .. }
+            | Command::Audit { .. }
+            | Command::Salvage { .. }
+            | Command::MoveCall { .. }
+            | Command::Drain { .. }
+            | Command::ServeSip { .. }
+            | Command::LiftBan { .. }
+            | Command::RegisterAddress(_)
+            | Command::SetTrunkRegistration { .. }
+            | Command::JoinInteraction { .. }
+            | Command::Commerce(_)
+            | Command::Integration(_)
+            | Command::PostEntry { .. }
+            | Command::LiftBlock { .. }
+            | Command::OpenPeriods { .. }
+            | Command::Invoice { .. }
+            | Command::AdvanceFeed { .. }
+            | Command::Rerate { .. }
+            | Command::SetAgentStatus { .. }
+            | Command::Moderate { .. }
+            | Command::SetRecording { .. }
+            | Command::Privacy(_)
+            | Command::Trash(_)
+            | Command::Time(_)
+            | Command::Emergency(_)
+            | Command::UseClusterKey { .. } => true,
+        }
+    }
+
+    /// The call that the command concerns, if any.
+    pub fn call(&self) -> Option<CallId> {
+        match self {
+            Command::CreateCall { call, .. } => Some(call.id),
+            Command::Checkpoint { call, .. }
+            | Command::MoveCall { call, .. }
+            | Command::EndCall { call, .. } => Some(*call),
+            Command::RefuseCall { refused, .. } => Some(refused.id),
+            Command::SetRecording { call, .. } => Some(*call),
+            Command::Tick
+            | Command::StepTime { .. }
+            | Command::RaiseApplyVersion { .. }
+            | Command::NodeStarted { .. }
+            | Command::NodeRemoved { .. }
+            | Command::Configure { .. }
+            | Command::ConfigureIf(_)
+            | Command::StoreResponse(_)
+            | Command::Bind { .. }
+            | Command::Unbind { .. }
+            | Command::Renew { .. }
+            | Command::ExpireLease { .. }
+            | Command::EndLease { .. }
+            | Command::Audit { .. }
+            | Command::Salvage { .. }
+            | Command::Drain { .. }
+            | Command::ServeSip { .. }
+            | Command::ReportAuthFailures { .. }
+            | Command::LiftBan { .. }
+            | Command::RegisterAddress(_)
+            | Command::SetTrunkRegistration { .. }
+            | Command::JoinInteraction { .. }
+            | Command::Commerce(_)
+            | Command::Integration(_)
+            | Command::PostEntry { .. }
+            | Command::LiftBlock { .. }
+            | Command::OpenPeriods { .. }
+            | Command::Invoice { .. }
+            | Command::AdvanceFeed { .. }
+            | Command::Rerate { .. }
+            | Command::SetAgentStatus { .. }
+            | Command::Moderate { .. }
+            | Command::Privacy(_)
+            | Command::Trash(_)
+            | Command::Time(_)
+            | Command::Emergency(_)
+            | Command::UseClusterKey { .. } => None,
+        }
+    }
+
+    /// The change that a call's owner proposes.
+    pub fn call_change_mut(&mut self) -> Option<&mut CallChange> {
+        match self {
+            Command::CreateCall { call, .. } => Some(&mut call.change),
+            Command::Checkpoint { change, .. }
+            | Command::MoveCall { change, .. }
+            | Command::EndCall { change, .. } => Some(change),
+            _ => None,
+        }
+    }
+
+    /// How far cluster time has stepped since a call's owner took the times in this command.
+    pub(crate) fn missed_step_ms(&self, offset_ms: i64) -> i64 {
+        match self {
+            Command::CreateCall { call: NewCall { change, .. }, .. }
+            | Command::Checkpoint { change, .. }
+            | Command::MoveCall { change, .. }
+            | Command::EndCall { change, .. } => offset_ms.saturating_sub(change.time_offset_ms),
+            _ => 0,
+        }
+    }
+
+    /// Whether this is a lease command. These are compare-and-set operations, and bypass the deduplication window.
+    pub fn is_lease_command(&self) -> bool {
+        matches!(self, Command::Renew { .. } | Command::ExpireLease { .. } | Command::EndLease { .. })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ids::CallEpoch;
+
+    #[test]
+    fn answers_and_creations_are_awaited_but_ends_ringing_and_ticks_are_not() {
+        let noted = |note| Command::Checkpoint {
+            call: CallId(1),
+            epoch: CallEpoch(1),
+            change: CallChange { event: Some(note), ..CallChange::default() },
+        };
+        assert!(noted(CallEvent::Answered).is_awaited() && noted(CallEvent::Held).is_awaited());
+        assert!(!noted(CallEvent::Ringing).is_awaited() && !Command::Tick.is_awaited());
+        let end = Command::EndCall { call: CallId(1), epoch: CallEpoch(1), change: CallChange::default() };
+        assert!(!end.is_awaited());
+    }
+}
