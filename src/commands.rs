@@ -98,7 +98,9 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             with_client(&remote, |client| trash::list(client, tenant, remote.format()))
         }
         Command::Trash(TrashCommand::Restore { entries: args, skip_conflicts }) => {
-            with_client(&args.remote, |client| trash::restore(client, args.tenant.as_deref(), &args.ids, skip_conflicts))
+            with_client(&args.remote, |client| {
+                trash::restore(client, args.tenant.as_deref(), &args.ids, skip_conflicts)
+            })
         }
         Command::Trash(TrashCommand::Purge(args)) => {
             with_client(&args.remote, |client| trash::purge(client, args.tenant.as_deref(), &args.ids))

@@ -125,7 +125,8 @@ pub(crate) async fn middleware(
     let turn = running.turn(row).await;
     // A client repeats a request when it has given up on it, so the response must be stored after a disconnect too.
     let task = tokio::spawn(async move {
-        let response = timeout(api.limits.request_timeout, handle(&api, &turn.1, &cipher, request, next)).await;
+        let response =
+            timeout(api.limits.request_timeout, handle(&api, &turn.1, &cipher, request, next)).await;
         drop(turn);
         response
     });
@@ -148,7 +149,10 @@ async fn row_of(api: &Api, parts: &Parts) -> Option<(Row, MessageKey)> {
     }
     let (_, token) = token::find(&view, secret)?;
     let name = if token.user.is_empty() { &token.id } else { &token.user };
-    Some(((Principal::Token(name.clone()), key.to_owned()), MessageKey::derive(secret.as_bytes(), "stored responses")))
+    Some((
+        (Principal::Token(name.clone()), key.to_owned()),
+        MessageKey::derive(secret.as_bytes(), "stored responses"),
+    ))
 }
 
 async fn handle(api: &Api, row: &Row, cipher: &MessageKey, mut request: Request, next: Next) -> Response {
@@ -166,7 +170,9 @@ async fn handle(api: &Api, row: &Row, cipher: &MessageKey, mut request: Request,
     match attempt.earlier.as_ref().map(|earlier| &earlier.outcome) {
         Some(Ok(Reply::Response(stored))) => replay(api, cipher, stored),
         // The handler misses what the first request has deleted.
-        Some(Ok(_)) if is_delete && response.status() == StatusCode::NOT_FOUND => replay(api, cipher, &no_content()),
+        Some(Ok(_)) if is_delete && response.status() == StatusCode::NOT_FOUND => {
+            replay(api, cipher, &no_content())
+        }
         None if response.status().is_success() && !leaves_no_trace && outcome_now().is_none() => {
             store(api, cipher, row.0.clone(), key.clone(), response).await
         }
@@ -175,7 +181,13 @@ async fn handle(api: &Api, row: &Row, cipher: &MessageKey, mut request: Request,
 }
 
 /// Stores a response, and returns it. If another node has stored one first, returns that.
-async fn store(api: &Api, cipher: &MessageKey, principal: Principal, key: IdempotencyKey, response: Response) -> Response {
+async fn store(
+    api: &Api,
+    cipher: &MessageKey,
+    principal: Principal,
+    key: IdempotencyKey,
+    response: Response,
+) -> Response {
     if api.cluster.view().apply_version < STORES_SINCE {
         return response;
     }
@@ -211,7 +223,8 @@ fn replay(api: &Api, cipher: &MessageKey, stored: &StoredResponse) -> Response {
         false => STANDARD.decode(&stored.body).ok().and_then(|encrypted| cipher.decrypt(&encrypted)),
     };
     let Some(body) = body else {
-        let detail = "this request has already succeeded, and only the token that sent it can get its response again";
+        let detail =
+            "this request has already succeeded, and only the token that sent it can get its response again";
         return Problem::conflict(detail).into_response();
     };
     let status = StatusCode::from_u16(stored.status).unwrap_or(StatusCode::OK);

@@ -344,7 +344,11 @@ async fn a_patch_and_a_restore_meet_the_guards_of_a_put() {
     assert_eq!(node.request("POST", &restore, &ann, None, &[]).await.body["code"], "password_required");
     node.send("POST", "/v1/tenants/acme/standing/freeze", &node.operator, json!({})).await;
     for (method, path) in [("POST", restore.as_str()), ("DELETE", entry.as_str()), ("PATCH", ANN)] {
-        assert_eq!(node.request(method, path, &ann, None, &[]).await.body["code"], "account_frozen", "{path}");
+        assert_eq!(
+            node.request(method, path, &ann, None, &[]).await.body["code"],
+            "account_frozen",
+            "{path}"
+        );
     }
     node.stop().await;
 }

@@ -60,7 +60,9 @@ pub use rpc::faults::{LinkFault, heal_links, set_link_fault};
 pub use rpc::net::bind_with_retry;
 pub use rpc::peer::{PeerError, PeerFuture, PeerHandler};
 pub use security::ca_replacement::ReplaceCaError;
-pub use security::storage_key::{DataDirectory, KeyLocation, MessageKey, STORAGE_KEY_FILE, create_storage_key};
+pub use security::storage_key::{
+    DataDirectory, KeyLocation, MessageKey, STORAGE_KEY_FILE, create_storage_key,
+};
 pub use storage::archive::Archive;
 #[cfg(feature = "faults")]
 pub use storage::files::limit_free_space;

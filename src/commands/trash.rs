@@ -28,7 +28,12 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
 }
 
 /// A resource is deleted before those that it refers to, so the reverse order restores them first.
-pub(super) async fn restore(client: Client, tenant: Option<&str>, ids: &[u64], skip_conflicts: bool) -> anyhow::Result<()> {
+pub(super) async fn restore(
+    client: Client,
+    tenant: Option<&str>,
+    ids: &[u64],
+    skip_conflicts: bool,
+) -> anyhow::Result<()> {
     for id in ids.iter().collect::<BTreeSet<_>>().into_iter().rev() {
         let path = scoped(tenant, &format!("trash/{id}/restore?skip_conflicts={skip_conflicts}"));
         let restored: RestoredView = client.post_empty(&path).await?;

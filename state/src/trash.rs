@@ -130,7 +130,12 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: TrashAc
     let mut reply = Reply::Done;
     let verb = match action {
         TrashAction::RestorePartly(_) => {
-            reply = Reply::Configured(restore_partly(state, step, entry, &trash.items_of(id).collect::<Vec<_>>())?);
+            reply = Reply::Configured(restore_partly(
+                state,
+                step,
+                entry,
+                &trash.items_of(id).collect::<Vec<_>>(),
+            )?);
             state.trash.remove(id);
             "restore what does not conflict of"
         }
@@ -228,7 +233,9 @@ impl Trash {
     /// The transcripts of the person's deleted messages.
     pub fn transcripts_of(&self, person: &Person) -> BTreeMap<AudioKey, &Transcript> {
         let items = self.items_naming(person).into_iter();
-        items.filter_map(|(_, item)| item.resource.audio_key(person.tenant).zip(item.transcript.as_deref())).collect()
+        items
+            .filter_map(|(_, item)| item.resource.audio_key(person.tenant).zip(item.transcript.as_deref()))
+            .collect()
     }
 
     /// The files that the erasure of a person takes out of the trash.

@@ -143,9 +143,7 @@ impl CallPorts {
             // Only voicemail is checked here. The Raft log has already checked the quota of a call recording.
             Effect::Record { metadata, .. }
                 if matches!(*metadata, StoredAudio::Message(_))
-                    && !crate::mailbox::admits(&self.calls.node.cluster,
-                        self.tenant,
-                    ) =>
+                    && !crate::mailbox::admits(&self.calls.node.cluster, self.tenant) =>
             {
                 slot.answer(call::Input::FlowEvent(Event::MailboxFull));
             }

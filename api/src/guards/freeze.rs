@@ -11,5 +11,8 @@ pub(crate) fn check(Session { identity, view, .. }: &Session) -> Result<(), Prob
     if identity.role == UserRole::Operator || !view.commerce.customer(identity.owner).is_frozen() {
         return Ok(());
     }
-    Err(Problem::new(ErrorCode::AccountFrozen, "the account is frozen, so you can only read and pay; contact your provider"))
+    Err(Problem::new(
+        ErrorCode::AccountFrozen,
+        "the account is frozen, so you can only read and pay; contact your provider",
+    ))
 }

@@ -44,15 +44,18 @@ pub(super) async fn check(api: &Api, session: &Session, changes: &[ConfigChange]
     match view.find::<User>(owner, &token.user).filter(has_password) {
         Some(user) => verify(api, user, session.password.0.clone()).await,
         None if view.time.since_ms(token.created) < RECENT_LOGIN_MS => Ok(()),
-        None => Err(Problem::new(ErrorCode::RecentLoginRequired,
+        None => Err(Problem::new(
+            ErrorCode::RecentLoginRequired,
             "this change grants access, so it needs a login within the last 10 minutes; log in again",
         )),
     }
 }
 
 async fn verify(api: &Api, user: &User, password: Option<String>) -> Result<(), Problem> {
-    let refusal =
-        |detail: &str| Problem { field: Some("X-Tandem-Password".to_owned()), ..Problem::new(ErrorCode::PasswordRequired, detail) };
+    let refusal = |detail: &str| Problem {
+        field: Some("X-Tandem-Password".to_owned()),
+        ..Problem::new(ErrorCode::PasswordRequired, detail)
+    };
     let password = password.ok_or_else(|| refusal("this change grants access, so it needs your password"))?;
     let throttle_keys = [ThrottleKey::TrustedBrowser(user.email.clone())];
     check_backoff(api, &throttle_keys)?;

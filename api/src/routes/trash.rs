@@ -1,10 +1,10 @@
 //! The trash: deleted tenants and resources, their restore, and their deletion for good.
 
 use serde::Deserialize;
-use tandem_state::{Reply, TenantId};
-use utoipa::IntoParams;
 use tandem_state::config::{ConfigChange, Kind};
 use tandem_state::trash::{TrashAction, TrashEntry};
+use tandem_state::{Reply, TenantId};
+use utoipa::IntoParams;
 
 use super::Shared;
 use super::commerce::is_repeated;
@@ -90,7 +90,12 @@ fn read(
 /// anything conflicts, such as a name or a DID that is in use, nothing is restored, and the 409 lists the conflicts.
 #[utoipa::path(post, path = "/v1/trash/{id}/restore", tag = "trash", params(("id" = u64, Path), RestoreOptions),
     responses((status = 200, body = RestoredView)))]
-async fn restore_any(api: Shared, Path(id): Path<u64>, Query(options): Query<RestoreOptions>, request: WriteRequest) -> Result<JsonResponse<RestoredView>, Problem> {
+async fn restore_any(
+    api: Shared,
+    Path(id): Path<u64>,
+    Query(options): Query<RestoreOptions>,
+    request: WriteRequest,
+) -> Result<JsonResponse<RestoredView>, Problem> {
     act(&api, request, None, options.action(id)).await.map(restored)
 }
 
@@ -130,7 +135,9 @@ async fn purge(
     Path((tenant, id)): Path<(String, u64)>,
     request: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    act(&api, request, Some(tenant.as_str()), TrashAction::Purge(id)).await.map(|done| NoContent { position: done.position })
+    act(&api, request, Some(tenant.as_str()), TrashAction::Purge(id))
+        .await
+        .map(|done| NoContent { position: done.position })
 }
 
 fn restored(CommandResult { position, reply }: CommandResult) -> JsonResponse<RestoredView> {

@@ -117,7 +117,10 @@ impl MessageKey {
     /// `secret` must be random, such as a token. A password is too easy to guess.
     pub fn derive(secret: &[u8], purpose: &str) -> MessageKey {
         let bytes = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, purpose.as_bytes()), secret);
-        MessageKey(StorageKey { file: PathBuf::new(), key: hmac::Key::new(hmac::HMAC_SHA256, bytes.as_ref()) })
+        MessageKey(StorageKey {
+            file: PathBuf::new(),
+            key: hmac::Key::new(hmac::HMAC_SHA256, bytes.as_ref()),
+        })
     }
 
     /// Fails only if the system has no randomness.

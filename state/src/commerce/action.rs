@@ -287,9 +287,9 @@ fn act_for(
             freeze::set(state, step, tenant, (*frozen, reason, *by_operator))?;
         }
         TenantAction::Take(allowance) => allowance.take(&state.common, &mut state.commerce, tenant)?,
-        TenantAction::LiftProbation => {
-            state.commerce.update_customer(step, tenant, |customer| (customer.probation, customer.is_unvetted) = (None, false))
-        }
+        TenantAction::LiftProbation => state.commerce.update_customer(step, tenant, |customer| {
+            (customer.probation, customer.is_unvetted) = (None, false)
+        }),
         TenantAction::PostponeDunning(until) => {
             state.commerce.update_customer(step, tenant, |customer| customer.postponed_until = *until);
             state.commerce.update_dunning(&state.common, &state.billing, step, tenant);

@@ -68,9 +68,16 @@ pub(crate) fn restore_partly(
     restore(state, step, entry, &kept)?;
     for (kind, key) in left_out.iter().copied() {
         // A tenant's rows have returned, also those that belong to such a resource.
-        let has_rows = matches!(kind, Kind::User | Kind::IdentityProvider | Kind::Extension | Kind::Queue | Kind::ChatGroup);
+        let has_rows = matches!(
+            kind,
+            Kind::User | Kind::IdentityProvider | Kind::Extension | Kind::Queue | Kind::ChatGroup
+        );
         if entry.kind == Kind::Tenant && has_rows {
-            follow_resource(state, step, ResourceChange { owner: entry.owner, kind, key, effect: Effect::Removed });
+            follow_resource(
+                state,
+                step,
+                ResourceChange { owner: entry.owner, kind, key, effect: Effect::Removed },
+            );
         }
     }
     let more = left_out.len().saturating_sub(LEFT_OUT_SHOWN);

@@ -5,9 +5,9 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tandem_integrations::speech::{Channels, SpeechClient, prompt_sets};
 use tandem_media::audio::decode_wav;
+use tandem_state::TenantId;
 use tandem_state::config::{Object, Resource, SpeechService, SpeechSettings, Tenant};
 use tandem_state::speech::Language;
-use tandem_state::TenantId;
 use utoipa::ToSchema;
 
 use super::objects;

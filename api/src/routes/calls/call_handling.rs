@@ -116,10 +116,19 @@ pub(crate) async fn change(
 ) -> Result<Warned<JsonResponse<CallHandling>>, Problem> {
     let change = |session: &Session| -> Result<Extension, Problem> {
         let known = find_extension(session, &tenant, &number)?;
-        let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, .. } = body.clone();
+        let CallHandling { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, .. } =
+            body.clone();
         let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
-        let mut updated =
-            Extension { do_not_disturb, forward, refuses, one_call, speed_dials, calendar, pin, ..known.clone() };
+        let mut updated = Extension {
+            do_not_disturb,
+            forward,
+            refuses,
+            one_call,
+            speed_dials,
+            calendar,
+            pin,
+            ..known.clone()
+        };
         updated.mobile = body.mobile.clone().unwrap_or(updated.mobile);
         updated.complete(Some(known), "", &HostEnv)?;
         Ok(updated)

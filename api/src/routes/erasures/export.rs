@@ -103,7 +103,11 @@ impl Export<'_> {
         }
         for recording in &held.recordings {
             self.add_file(&format!("recordings/{}.wav", recording.id), recording.sound)?;
-            self.add_transcript("recordings", &AudioKey::new(tenant, AudioKind::Recording, &recording.id), None)?;
+            self.add_transcript(
+                "recordings",
+                &AudioKey::new(tenant, AudioKind::Recording, &recording.id),
+                None,
+            )?;
         }
         Ok(())
     }
@@ -129,7 +133,12 @@ impl Export<'_> {
         )
     }
 
-    fn add_transcript(&mut self, folder: &str, key: &AudioKey, deleted: Option<&Transcript>) -> io::Result<()> {
+    fn add_transcript(
+        &mut self,
+        folder: &str,
+        key: &AudioKey,
+        deleted: Option<&Transcript>,
+    ) -> io::Result<()> {
         let view = self.view;
         let Some(transcript) = view.speech.transcripts().get(key).or(deleted) else { return Ok(()) };
         match transcript.file {
@@ -173,7 +182,8 @@ fn summary(view: &State, person: &Person, held: &Holdings<'_>, deleted: &[&Exten
             "teams_number": own.teams_number, "forward": own.forward, "speed_dials": own.speed_dials,
             "refuses": own.refuses})
     };
-    let (extension, deleted) = (held.extension.map(settings), Value::from_iter(deleted.iter().copied().map(settings)));
+    let (extension, deleted) =
+        (held.extension.map(settings), Value::from_iter(deleted.iter().copied().map(settings)));
     let users =
         held.users.iter().map(|user| json!({"email": user.email, "name": user.name, "role": user.role}));
     let messages = held.messages.iter().map(|one| json!(VoicemailView::of(view, person.tenant, one)));

@@ -53,11 +53,9 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
     let mut held = view.holdings(person);
     let deleted = view.trash.add_holdings(person, &mut held);
     let extensions: Vec<&Extension> = held.extension.into_iter().chain(deleted.iter().copied()).collect();
-    let names =
-        extensions.iter().map(|own| &own.name).chain(held.contacts.iter().map(|one| &one.name));
+    let names = extensions.iter().map(|own| &own.name).chain(held.contacts.iter().map(|one| &one.name));
     let of_contacts = held.contacts.iter().flat_map(|contact| &contact.numbers).map(|one| &one.number);
-    let numbers =
-        extensions.iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
+    let numbers = extensions.iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
     let faxes = held.messages.iter().filter(|message| message.pages > 0).count();
     let configured =
         [naming::<Extension>(view, person), naming::<Callflow>(view, person), naming::<Number>(view, person)];

@@ -61,5 +61,7 @@ async fn put(
         Ok(config)
     };
     let done = edit(&api, session, key, &tenant, change).await?;
-    Ok(done.map(|(position, config)| JsonResponse::ok(position, EmergencyView::of(&api.cluster.view(), id, &config))))
+    Ok(done.map(|(position, config)| {
+        JsonResponse::ok(position, EmergencyView::of(&api.cluster.view(), id, &config))
+    }))
 }

@@ -9,17 +9,17 @@ use axum::http::{Method, header};
 use axum::response::{IntoResponse, Response};
 use subtle::ConstantTimeEq as _;
 use tandem_state::config::{ConfigChange, Device, Kind, ResourceEnv as _, Token};
-use tandem_state::{Refusal, NodeId, Principal, State, TenantId};
+use tandem_state::{NodeId, Principal, Refusal, State, TenantId};
 
 use self::template::Template;
 use self::variables::{DeviceVariables, LinkVariables};
-use crate::routes::resources::if_unchanged;
 use crate::api::Api;
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::if_unchanged;
 use crate::token;
 
 /// How long the old SIP password stays valid after the phone has fetched the new one, because it may be on a call.
@@ -145,14 +145,20 @@ async fn record_fetch(
 ) -> Result<(), Problem> {
     let tenant = view.tenant(owner).map_or("", |tenant| &tenant.name);
     let grace_end = view.time.plus_ms(PASSWORD_GRACE_MS);
-    let is_due = |one: &&Device| one.fetched.is_none() || one.former_until.is_some_and(|until| until > grace_end);
+    let is_due =
+        |one: &&Device| one.fetched.is_none() || one.former_until.is_some_and(|until| until > grace_end);
     // Each lost round means that another write to the device has succeeded.
     loop {
         let latest = api.cluster.view();
-        let mut changes = Vec::from_iter(one_time_token.map(|token| ConfigChange::remove::<Token>(tenant, token.id.clone())));
+        let mut changes = Vec::from_iter(
+            one_time_token.map(|token| ConfigChange::remove::<Token>(tenant, token.id.clone())),
+        );
         if let Some(stored) = latest.find::<Device>(owner, &device.mac).filter(is_due) {
             let former_until = stored.former_until.map(|until| until.min(grace_end));
-            changes.push(ConfigChange::put(tenant, Device { fetched: Some(view.time), former_until, ..stored.clone() }));
+            changes.push(ConfigChange::put(
+                tenant,
+                Device { fetched: Some(view.time), former_until, ..stored.clone() },
+            ));
         }
         if changes.is_empty() {
             return Ok(());

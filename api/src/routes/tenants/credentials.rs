@@ -7,8 +7,8 @@ use axum::Json;
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use serde::Deserialize;
-use tandem_state::config::{PlainPassword, Resource, Secret, User};
 use tandem_state::TenantId;
+use tandem_state::config::{PlainPassword, Resource, Secret, User};
 use utoipa::ToSchema;
 
 use super::session::{ConsoleSession, NO_STORE, check_backoff, totp_step};

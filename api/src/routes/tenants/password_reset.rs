@@ -11,7 +11,6 @@ use tandem_state::config::{ConfigChange, Kind, PlainPassword, Resource, Token, U
 use tandem_state::{Command, Principal, Refusal, State, TenantId};
 use utoipa::ToSchema;
 
-use crate::routes::resources::if_unchanged;
 use crate::api::Api;
 use crate::change::SmallJson;
 use crate::config_edge::HostEnv;
@@ -21,6 +20,7 @@ use crate::password_link::{self, PasswordLink, Purpose, has_mail_relay};
 use crate::problem::Problem;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::if_unchanged;
 use crate::token::{self, owner_name};
 
 /// Maximum number of a user's unexpired reset links. It limits the e-mails per hour across all nodes.

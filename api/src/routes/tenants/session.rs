@@ -15,7 +15,6 @@ use tandem_state::config::{ConfigChange, Digests, Kind, Resource, ResourceEnv, T
 use tandem_state::{Command, Principal, State, TenantId};
 use utoipa::ToSchema;
 
-use crate::routes::resources::if_unchanged;
 use crate::api::Api;
 use crate::change::SmallJson;
 use crate::config_edge::HostEnv;
@@ -24,6 +23,7 @@ use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::routes::resources::if_unchanged;
 use crate::server::OverTls;
 use crate::session::{TokenIdentity, bearer};
 use crate::time::rfc3339;
@@ -126,7 +126,8 @@ impl ConsoleSession {
     /// Fails with 409 if the user has changed since the request's credentials were checked.
     pub(crate) async fn update_user(&self, api: &Api, user: User) -> Result<(), Problem> {
         let owner = owner_name(&self.view, self.owner);
-        let command = if_unchanged::<User>(&self.view, owner, &self.token.user, vec![ConfigChange::put(owner, user)]);
+        let command =
+            if_unchanged::<User>(&self.view, owner, &self.token.user, vec![ConfigChange::put(owner, user)]);
         api.cluster.propose(self.principal(), None, command).await?.outcome?;
         Ok(())
     }

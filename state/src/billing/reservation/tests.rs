@@ -33,11 +33,8 @@ fn reservations_never_exceed_the_credit_and_unused_credit_is_released() {
     );
 
     // The second minute is refused at first, and granted once the other call has ended unanswered.
-    let longer = || Command::Checkpoint {
-        call: CallId(1),
-        epoch: CallEpoch(1),
-        change: change(attempt_of(&one, 61)),
-    };
+    let longer =
+        || Command::Checkpoint { call: CallId(1), epoch: CallEpoch(1), change: change(attempt_of(&one, 61)) };
     assert_eq!(run(&mut state, propose(1, 200, longer())).outcomes, [Err(Refusal::NoCredit)]);
     run(&mut state, propose(1, 201, end_call(4, CallChange::default())));
     assert_eq!(run(&mut state, propose(1, 202, longer())).outcomes, [Ok(Reply::Done)]);
@@ -91,9 +88,7 @@ fn the_opening_balance_counts_once() {
 fn limit(state: &mut State, limits: SpendLimits) {
     let mut config = state.tenant(ACME).unwrap().clone();
     config.account.as_mut().unwrap().spend_limits = limits;
-    run(state, propose(1, 70, configure(vec![ConfigChange::tenant(config)]))).outcomes[0]
-        .clone()
-        .unwrap();
+    run(state, propose(1, 70, configure(vec![ConfigChange::tenant(config)]))).outcomes[0].clone().unwrap();
 }
 
 #[test]
@@ -121,8 +116,7 @@ fn a_spend_limit_holds_for_concurrent_and_consecutive_calls() {
 fn the_spend_cap_limits_all_tenants_together() {
     let mut state = with_account("9.00");
     let currency = state.tenant(ACME).unwrap().currency.clone();
-    let cap =
-        |daily: &str| SpendCap { currency: currency.clone(), daily: daily.parse().ok(), monthly: None };
+    let cap = |daily: &str| SpendCap { currency: currency.clone(), daily: daily.parse().ok(), monthly: None };
     let capped = |state: &mut State, seq, daily: &str| {
         run(state, propose(1, seq, configure(vec![ConfigChange::put("", cap(daily))]))).outcomes[0]
             .clone()
@@ -218,8 +212,5 @@ fn each_reseller_level_needs_credit_and_is_debited_at_its_own_rate() {
     let entries: Vec<(u32, String)> =
         ledger(&ended).iter().map(|entry| (entry.tenant.0, entry.entry.amount.to_string())).collect();
     assert_eq!(entries, [(2, "-0.04".to_owned()), (1, "-0.10".to_owned())]);
-    assert_eq!(
-        state.billing.available_credit(&state.common, &state.commerce, TenantId(2)),
-        Money(10_000)
-    );
+    assert_eq!(state.billing.available_credit(&state.common, &state.commerce, TenantId(2)), Money(10_000));
 }

@@ -86,11 +86,7 @@ fn an_overly_wide_source_network_is_refused() {
 fn the_longest_prefix_counts() {
     let one = Trunk { prefixes: vec!["+".into(), "+44".into()], ..trunk("a") };
     assert_eq!(
-        (
-            one.outbound_prefix_len("+4420"),
-            one.outbound_prefix_len("+49"),
-            one.outbound_prefix_len("101")
-        ),
+        (one.outbound_prefix_len("+4420"), one.outbound_prefix_len("+49"), one.outbound_prefix_len("101")),
         (Some(3), Some(1), None)
     );
 }
