@@ -347,3 +347,17 @@ fn an_sms_beyond_the_tenants_rate_is_deferred_and_its_repetition_is_delivered() 
     world.run(SmsAction::Receive(sms)).unwrap();
     assert_eq!(world.events.iter().map(|event| event.text.as_str()).collect::<Vec<_>>(), ["a", "b"]);
 }
+
+#[test]
+fn a_further_incomplete_message_is_refused_at_the_tenants_share() {
+    let mut world = World::new();
+    world.change_acme(|acme| acme.shares = Some([("incomplete_sms".to_owned(), 1)].into()));
+    world.receive(0, &units("first"), Some((1, 2)));
+    let concatenation = Some(Concatenation { reference: 10, total: 2, number: 1 });
+    let (gateway, did, remote, fingerprint) = ("carrier".into(), DID.into(), MOBILE.into(), "other".into());
+    let sms = InboundSms { gateway, did, remote, text: units("other"), concatenation, fingerprint, session: 0 };
+    let refusal = Refusal::LimitReached { name: "incomplete_sms".into(), limit: 1 };
+    assert_eq!(world.run(SmsAction::Receive(sms)), Err(refusal));
+    world.receive(0, &units("second"), Some((2, 2)));
+    assert_eq!(world.state.sms.incomplete_of(ACME), 0);
+}

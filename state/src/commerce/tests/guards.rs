@@ -74,7 +74,9 @@ fn on_probation_only_confirmed_users_get_mail() {
 
 #[test]
 fn after_the_probation_addresses_need_confirmation_until_a_payment_or_staff_end_that() {
-    for remedy in [pay(PaymentMethod::BankTransfer, "5"), TenantAction::LiftProbation] {
+    let (method, reference) = (PaymentMethod::BankTransfer, "4711".into());
+    let transfer = NewPayment { method, amount: money("5"), reference, ..NewPayment::default() };
+    for remedy in [TenantAction::StartPayment(transfer), TenantAction::LiftProbation] {
         let mut shop = Shop::on_probation();
         let probation = Probation { until: Some(shop.state.time), daily_spend: money("5"), numbers: 1 };
         shop.state.commerce.customers.entry(ACME).or_default().probation = Some(probation);
