@@ -104,7 +104,9 @@ fn describe(data: &PersonalDataView) -> String {
         data.is_extension
             .then_some("the extension stays in service, without its name and personal settings\n"),
     );
-    text.extend((data.deleted_extensions > 0).then_some("the extension in the trash loses its name and personal settings\n"));
+    if data.deleted_extensions > 0 {
+        text.push_str("the extension in the trash loses its name and personal settings\n");
+    }
     text.extend(data.is_in_call.then_some("the person is in a call, and cannot be erased until it ends\n"));
     tandem_state::escape::escape_controls_multiline(&text) + &table(["DATA", "FOUND", "ERASURE"], rows)
 }

@@ -32,8 +32,8 @@ pub struct TrashEntryView {
 /// The result of a restore.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RestoredView {
-    /// Left out. The resources that `skip_conflicts` has not restored, and that are deleted for good. After 1,000 names,
-    /// the last item counts the others. Example: `["number +442079460100"]`.
+    /// Left out. The resources that `skip_conflicts` has not restored, and that are deleted for good. After 1,000
+    /// names, the last item counts the others. Example: `["number +442079460100"]`.
     pub left_out: Vec<String>,
 }
 

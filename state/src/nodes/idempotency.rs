@@ -4,12 +4,12 @@
 //! clients, so the keys of nodes have their own limit. Beyond it, a command is applied but its key is not stored: a
 //! duplicate CDR is better than a lost one.
 
-use crate::shares::TenantShares;
 use crate::apply::ApplyStep;
 use crate::bounds::{KEY_KEPT_MS, KEYS_MAX, NODE_KEY_KEPT_MS, NODE_KEYS_MAX, check_non_blank_len};
 use crate::command::{Principal, Proposal};
 use crate::nodes::{CachedOutcome, Nodes, is_node};
 use crate::outcome::{Outcome, Refusal, stored};
+use crate::shares::TenantShares;
 use crate::tables::State;
 
 impl State {

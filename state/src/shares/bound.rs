@@ -103,7 +103,9 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         43 | 54 => Bound::Rule("a tenant queues at most QUEUED_PER_TENANT_MAX, and has a daily limit"),
         72 => Bound::Rule("only staff add them, and a reseller has a quota"),
         80 => Bound::Rule("emergency calls are never refused, and are forgotten after an hour"),
-        88 | 89 => Bound::Rule("a tenant has a number of bytes in the trash, and its oldest entries make room"),
+        88 | 89 => {
+            Bound::Rule("a tenant has a number of bytes in the trash, and its oldest entries make room")
+        }
         _ => return None,
     })
 }

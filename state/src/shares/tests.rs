@@ -122,7 +122,8 @@ fn a_share_without_room_takes_no_row_and_emits_an_event() {
     let wake_up = ScheduledCall { id: "w".into(), calls, by, to, at: later, ..Default::default() };
     let conversation = ConversationKey::Direct(ann.clone(), "102".into());
     let chat = SendChat { tenant: ACME, from: ann, conversation, text: "Lunch?".into(), original: None };
-    let sso = json!({"name": "sso", "issuer": "https://id.example", "client_id": "tandem", "domains": ["acme.example"]});
+    let sso = json!({"name": "sso", "issuer": "https://id.example", "client_id": "tandem",
+        "domains": ["acme.example"]});
     let app = json!({"name": "m", "directory_id": "d", "client_id": "c", "client_secret": "0123456789abcdef",
         "login_url": "https://login.example", "graph_url": "https://graph.example"});
     let rows: [(Share, Command); 9] = [

@@ -355,7 +355,8 @@ fn a_further_incomplete_message_is_refused_at_the_tenants_share() {
     world.receive(0, &units("first"), Some((1, 2)));
     let concatenation = Some(Concatenation { reference: 10, total: 2, number: 1 });
     let (gateway, did, remote, fingerprint) = ("carrier".into(), DID.into(), MOBILE.into(), "other".into());
-    let sms = InboundSms { gateway, did, remote, text: units("other"), concatenation, fingerprint, session: 0 };
+    let sms =
+        InboundSms { gateway, did, remote, text: units("other"), concatenation, fingerprint, session: 0 };
     let refusal = Refusal::LimitReached { name: "incomplete_sms".into(), limit: 1 };
     assert_eq!(world.run(SmsAction::Receive(sms)), Err(refusal));
     world.receive(0, &units("second"), Some((2, 2)));

@@ -4,7 +4,8 @@ use serde_json::json;
 use tandem_state::IntegrationAction;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
-    Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, RateDeck, Tenant, Token, Trunk,
+    Callflow, ConfigChange, Extension, Location, MailRelay, Number, NumberTarget, RateDeck, Tenant, Token,
+    Trunk,
 };
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
