@@ -1,4 +1,4 @@
-//! What the Raft log and the API need to know about a command before it is applied.
+//! The properties of a command that the Raft log and the API read before it is applied.
 
 use super::Command;
 use crate::calls::{CallChange, CallEvent, NewCall};

@@ -11,7 +11,7 @@ use crate::tables::State;
 /// The state machine version from which a refusal is stored without its text.
 const WITHOUT_TEXT_SINCE: u16 = 5;
 
-/// What a [`quotation`] has in place of a text.
+/// The fixed words that a [`quotation`] has in place of a text.
 const INVALID: &str = ": is invalid";
 const CONFLICT: &str = "conflicts with the current configuration";
 const CANNOT_PAY: &str = "the account cannot pay";
