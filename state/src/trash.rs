@@ -7,6 +7,7 @@ mod item;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::OrdMap;
@@ -15,12 +16,13 @@ use tandem_encoding::Record;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, EXPIRED_PER_TICK_MAX};
 use crate::command::Command;
-use crate::config::restore::restore;
-use crate::config::{Common, Kind};
+use crate::config::restore::{restore, restore_partly};
+use crate::config::{Common, Extension, Kind};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::privacy::{Person, RetainedData, without_person};
+use crate::privacy::{Holdings, Person, RetainedData, without_person};
+use crate::speech::{AudioKey, Transcript};
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use item::{DeletedResource, TrashItem};
@@ -104,11 +106,14 @@ pub enum TrashAction {
     /// Deletes the entry for good. A tenant's entry takes the tenant's other entries with it.
     #[n(2)]
     Purge(#[n(1)] u64),
+    /// Puts back what does not conflict, and deletes the rest for good. The reply names the resources that it left out.
+    #[n(3)]
+    RestorePartly(#[n(1)] u64),
 }
 
 impl TrashAction {
     pub fn id(self) -> u64 {
-        let (TrashAction::Restore(id) | TrashAction::Purge(id)) = self;
+        let (TrashAction::Restore(id) | TrashAction::RestorePartly(id) | TrashAction::Purge(id)) = self;
         id
     }
 }
@@ -122,7 +127,18 @@ impl From<TrashAction> for Command {
 pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: TrashAction) -> Outcome {
     let (id, trash) = (action.id(), state.trash.clone());
     let entry = trash.entries.get(&id).ok_or_else(|| Refusal::NoSuch(format!("trash entry {id}")))?;
+    let mut reply = Reply::Done;
     let verb = match action {
+        TrashAction::RestorePartly(_) => {
+            reply = Reply::Configured(restore_partly(
+                state,
+                step,
+                entry,
+                &trash.items_of(id).collect::<Vec<_>>(),
+            )?);
+            state.trash.remove(id);
+            "restore what does not conflict of"
+        }
         TrashAction::Restore(_) => {
             restore(state, step, entry, &trash.items_of(id).collect::<Vec<_>>())?;
             state.trash.remove(id);
@@ -136,7 +152,7 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: TrashAc
     step.effects.push(Publication::Audit(format!("{verb} {} from the trash", entry.name())));
     let tenant = Some(entry.owner).filter(|owner| *owner != TenantId::PROVIDER);
     step.event(tenant, EventKind::Trash(action, entry.kind));
-    Ok(Reply::Done)
+    Ok(reply)
 }
 
 impl Subject for Trash {
@@ -196,6 +212,30 @@ impl Trash {
     fn items_naming(&self, person: &Person) -> Vec<(ItemKey, &TrashItem)> {
         let items = self.ids_of(person.tenant).flat_map(|id| self.keyed_items(id));
         items.filter(|(_, item)| item.resource.names(person)).collect()
+    }
+
+    /// Adds the person's deleted users, contacts and messages to `held`, and returns the deleted extensions.
+    pub fn add_holdings<'a>(&'a self, person: &Person, held: &mut Holdings<'a>) -> Vec<&'a Extension> {
+        let mut extensions = Vec::new();
+        for (_, item) in self.items_naming(person) {
+            match &item.resource {
+                // An erasure leaves the extension, without the person.
+                DeletedResource::Extension(one) if without_person(one) != **one => extensions.push(&**one),
+                DeletedResource::User(one) => held.users.push(one.as_ref()),
+                DeletedResource::Contact(one) => held.contacts.push(one.as_ref()),
+                DeletedResource::VoicemailMessage(one) => held.messages.push(one.as_ref()),
+                _ => {}
+            }
+        }
+        extensions
+    }
+
+    /// The transcripts of the person's deleted messages.
+    pub fn transcripts_of(&self, person: &Person) -> BTreeMap<AudioKey, &Transcript> {
+        let items = self.items_naming(person).into_iter();
+        items
+            .filter_map(|(_, item)| item.resource.audio_key(person.tenant).zip(item.transcript.as_deref()))
+            .collect()
     }
 
     /// The files that the erasure of a person takes out of the trash.

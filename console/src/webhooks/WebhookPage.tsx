@@ -2,11 +2,10 @@ import { Button } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, request, useUrl } from "../api";
 import { ConfirmButton, DescriptionList, Loaded, Page, Section, formatNumber, toast } from "../kit";
-import { useAction, useNavigate, useParam } from "../kit";
+import { sentence, useAction, useNavigate, useParam } from "../kit";
 import { Deliveries } from "./Deliveries";
 import { Failure } from "./Failure";
 import { useOwnedList } from "./owner";
-import { sentence } from "./save";
 import { SecretSection } from "./SecretSection";
 import { type Webhook, WebhookBadge, WebhookDialog } from "./webhook";
 import { EventNames, Url } from "./WebhookList";
@@ -41,7 +40,7 @@ function Settings({ url, webhook, status }: { url: string; webhook: Webhook; sta
       </Button>
       <ConfirmButton
         title={`Delete webhook ${webhook.name}?`}
-        message="Its pending events are not delivered, and its secret and delivery log are deleted."
+        message="Its pending events and delivery log are lost. The trash keeps it and its secret for 14 days."
         success="Webhook deleted"
         onConfirm={() => request("DELETE", url).then(() => navigate(page))}
       >
