@@ -13,7 +13,7 @@ pub(super) fn completed(reader: &Reader<'_>, order: &Order) -> Notice {
 pub(super) fn failed(reader: &Reader<'_>, order: &Order) -> Notice {
     let opening = format!("We could not complete your order {}, and it costs you nothing:", order.id);
     let items = list(order.items.iter().map(name));
-    let reason = labelled("Reason", &order.failure);
+    let reason = labelled("Reason", &order.failure_text(reader.view, reader.id));
     Notice::new("Your order has failed", [opening, items, reason, link(reader, order)])
 }
 

@@ -330,6 +330,7 @@ fn remove_tenant_rows(state: &mut State, step: &mut ApplyStep<'_>, id: TenantId,
     state.remove_all_of(id);
     follow_resource(
         state,
+        step,
         ResourceChange { owner: id, kind: Kind::Tenant, key: name, effect: Effect::Removed },
     );
     step.event(Some(id), EventKind::TenantRemoved(name.to_owned()));

@@ -146,7 +146,7 @@ fn schema_of<T: Resource>() -> ResourceSchema {
 
 /// Describes the operations of each type, and defines `add_to` and `schemas`.
 macro_rules! routes_of {
-    ($scope:expr, $root:literal, $owner:literal, $params:tt; $($list:ident $type:ident since $since:tt,)*) => {
+    ($scope:expr, $root:literal, $owner:literal, $params:tt; $($list:ident $type:ident,)*) => {
         $(describe!($root, $owner, $params; $list $type);)*
 
         pub(super) fn add_to(table: &mut RouteTable) {
