@@ -170,6 +170,6 @@ fn the_entries_cover_every_command_change_and_nearly_every_event() {
     }
     let missing: Vec<u8> = variants::<EventKind>().difference(&events).copied().collect();
     // The crate's unit tests cover these events.
-    let rare = ["appointment.missed", "call.held", "call.resumed", "limit.hit", "node.returned"];
+    let rare = ["appointment.missed", "call.held", "call.resumed", "node.returned"];
     assert_eq!(missing.len(), rare.len(), "{missing:?} and not {rare:?}");
 }
