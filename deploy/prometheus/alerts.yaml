@@ -313,6 +313,20 @@ groups:
         annotations:
           summary: "An erased person's data is still on a disk after 12 hours"
           runbook: deploy/runbooks/erasure-stalled.md
+      - alert: TandemShareNearlyFull
+        expr: max(tandem_alerts{job="tandem", kind="share_nearly_full"}) > 0 unless max(tandem_alerts_critical{job="tandem", kind="share_nearly_full"}) > 0
+        for: 15s
+        labels: {severity: ticket, kind: share_nearly_full}
+        annotations:
+          summary: "A shared table, or a tenant's share of one, is 80% full"
+          runbook: deploy/runbooks/share-full.md
+      - alert: TandemShareNearlyFull
+        expr: max(tandem_alerts_critical{job="tandem", kind="share_nearly_full"}) > 0
+        for: 15s
+        labels: {severity: page, kind: share_nearly_full}
+        annotations:
+          summary: "A shared table, or a tenant's share of one, is 80% full"
+          runbook: deploy/runbooks/share-full.md
       - alert: TandemFeedBacklog
         expr: max(tandem_alerts{job="tandem", kind="feed_backlog"}) > 0
         for: 15s
