@@ -88,7 +88,7 @@ fn read(
 ///
 /// Brings back a tenant or resource with what was deleted along with it. Passwords work again; tokens do not return. If
 /// anything conflicts, such as a name or a DID that is in use, nothing is restored, and the 409 lists the conflicts.
-#[utoipa::path(post, path = "/v1/trash/{id}/restore", tag = "trash", params(("id" = u64, Path), RestoreOptions),
+#[utoipa::path(post, path = "/v1/trash/{id}/restore", tag = "trash", params(("id" = u64, Path, example = 17), RestoreOptions),
     responses((status = 200, body = RestoredView)))]
 async fn restore_any(
     api: Shared,
@@ -102,7 +102,7 @@ async fn restore_any(
 /// Purge from the trash
 ///
 /// Deletes an entry and its audio for good. Purging a tenant also purges its other entries.
-#[utoipa::path(delete, path = "/v1/trash/{id}", tag = "trash", params(("id" = u64, Path)),
+#[utoipa::path(delete, path = "/v1/trash/{id}", tag = "trash", params(("id" = u64, Path, example = 17)),
     responses((status = 204, description = "The entry is purged")))]
 async fn purge_any(api: Shared, Path(id): Path<u64>, request: WriteRequest) -> Result<NoContent, Problem> {
     act(&api, request, None, TrashAction::Purge(id)).await.map(|done| NoContent { position: done.position })
@@ -113,7 +113,7 @@ async fn purge_any(api: Shared, Path(id): Path<u64>, request: WriteRequest) -> R
 /// Brings back a resource with what was deleted along with it. It needs the same rights as creating the resource, so
 /// only an operator restores a DID. If anything conflicts, nothing is restored, and the 409 lists the conflicts.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/trash/{id}/restore", tag = "trash",
-    params(("tenant" = String, Path), ("id" = u64, Path), RestoreOptions),
+    params(("tenant" = String, Path), ("id" = u64, Path, example = 17), RestoreOptions),
     responses((status = 200, body = RestoredView)))]
 async fn restore(
     api: Shared,
@@ -128,7 +128,7 @@ async fn restore(
 ///
 /// Deletes an entry and its audio for good. It needs the same rights as creating the resource.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/trash/{id}", tag = "trash",
-    params(("tenant" = String, Path), ("id" = u64, Path)),
+    params(("tenant" = String, Path), ("id" = u64, Path, example = 17)),
     responses((status = 204, description = "The entry is purged")))]
 async fn purge(
     api: Shared,

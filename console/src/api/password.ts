@@ -16,7 +16,8 @@ export const passwordRequests = new EventTarget();
 
 let remembered: string | undefined;
 
-export const needsPassword = (error: unknown) => error instanceof ApiError && error.code === "password_required";
+export const needsPassword = (error: unknown): error is ApiError =>
+  error instanceof ApiError && error.code === "password_required";
 
 export const encodePassword = (password: string) => btoa(String.fromCharCode(...new TextEncoder().encode(password)));
 

@@ -45,6 +45,7 @@ export function MessageActions({ message }: { message: Message }): ReactElement 
         opened={isDeleting}
         onClose={() => setDeleting(false)}
         title={`Delete the ${describe(message)}?`}
+        message="This cannot be undone."
         success="Message deleted"
         onConfirm={() => api.delete("/v1/tenants/{tenant}/messages/{id}", { path: { tenant, id: message.id } })}
       />
