@@ -216,7 +216,9 @@ fn a_call_that_gets_403_is_skipped_once_the_crm_takes_a_later_one() {
     let demo = Demo::start();
     let mut office = Office::open(&demo);
     let espo = FakeCrm::start(demo.host(), |request, before| {
-        if request.body.contains(DANA) { (403, Value::Null) } else { espocrm_response(request, before) }
+        // The CRM does not remember a call that it has refused.
+        let taken: Vec<_> = before.iter().filter(|one| !one.body.contains(DANA)).cloned().collect();
+        if request.body.contains(DANA) { (403, Value::Null) } else { espocrm_response(request, &taken) }
     });
     connect(&demo, &json!([espocrm(&espo)]));
     office.missed_call(DANA);
