@@ -17,7 +17,11 @@ use crate::route_table::{Access, BodyLimit, ListKind, Route};
 use crate::routes::tenants::session::ConsoleSession;
 use crate::session::Session;
 use crate::shares::Client;
+use crate::workers::Priority;
 use crate::{body, lists, workers};
+
+/// A request with more JSON is handled on a worker thread, because parsing and copying it would hold up calls and Raft.
+const LARGE_JSON: usize = 16 << 10;
 
 pub(crate) async fn admit(
     State((api, route)): State<(Api, &'static Route)>,
@@ -31,8 +35,15 @@ pub(crate) async fn admit(
     }
     parts.extensions.insert(route);
     let (bytes, memory) = body::read(&api, route.body, client, &parts.headers, body).await?;
-    let handled = next.run(Request::from_parts(parts, Body::from(bytes)));
-    Ok(workers::on_behalf_of(client, memory, handled).await)
+    let is_large = matches!(route.body, BodyLimit::Text(_)) && bytes.len() > LARGE_JSON;
+    let handled =
+        workers::on_behalf_of(client, memory, next.run(Request::from_parts(parts, Body::from(bytes))));
+    if !is_large {
+        return Ok(handled.await);
+    }
+    let runtime = tokio::runtime::Handle::current();
+    let handle = workers::run(&api.pools.large_json, Priority::Normal, move || runtime.block_on(handled));
+    workers::on_behalf_of(client, None, handle).await
 }
 
 /// Checks the credentials, and leaves a token's [`Session`] in the request for the handler.

@@ -124,6 +124,8 @@ fn semaphore(size: u32) -> Arc<Semaphore> {
 pub(crate) struct Pools {
     /// The memory that request bodies take while they are read and processed, in KiB.
     pub(crate) body_memory: Shares,
+    /// Threads that handle a request with a large JSON body.
+    pub(crate) large_json: Shares,
     /// Threads that read a page of a list.
     pub(crate) list_pages: Shares,
     /// Threads that search, sort or export a list.
@@ -141,6 +143,7 @@ impl Default for Pools {
         };
         Pools {
             body_memory: pool("body_memory", 96 << 10, 512 << 10, 256 << 10),
+            large_json: pool("large_json", 1, 4, 4),
             list_pages: pool("list_pages", 4, 16, 8),
             list_searches: pool("list_searches", 1, 4, 2),
             speech: pool("speech", 4, 16, 4),
