@@ -26,8 +26,6 @@ struct Provider {
     pki: Pki,
     desk: Phone,
     carrier: Phone,
-    /// The desk has made an emergency call, so it rings before the DID's normal route too.
-    is_called_back: bool,
 }
 
 impl Provider {
@@ -50,7 +48,7 @@ impl Provider {
                 "verify_trunks": ["carrier"], "trusted_roots": pki.read("root.pem"),
             }),
         );
-        Provider { pki, desk, carrier, is_called_back: false }
+        Provider { pki, desk, carrier }
     }
 
     /// The desk calls a number, which is busy. Returns the call as the carrier saw it.

@@ -18,9 +18,6 @@ impl Provider {
         // Waiting for a response lets the carrier retransmit.
         self.carrier.await_response(&mut out, 100);
         let seen = refuse_next(&mut self.desk, 486);
-        if self.is_called_back {
-            refuse_next(&mut self.desk, 486);
-        }
         let reason = self.carrier.expect(&mut out, 486).get("Reason").unwrap_or_default().to_owned();
         assert_eq!(seen.invite.get("Identity"), None);
         let verstat = |name| Some(header(&seen, name).split_once(";verstat=")?.1.split_once('>')?.0);
@@ -116,7 +113,6 @@ fn a_faulty_call_goes_on_with_verstat_and_reason_until_the_policy_rejects_it() {
     provider.call_out("999");
     cdr_where(&demo, |cdr| cdr["to"] == "999");
     demo.await_applied();
-    provider.is_called_back = true;
     provider.carrier.set_server(demo.sip(1));
     assert_eq!(provider.verstat(CALLER, &[]), UNKNOWN);
 
