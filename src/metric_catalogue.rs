@@ -710,7 +710,7 @@ const API: &[Metric] = &[
     ),
     gauge(
         "tandem_api_share_used",
-        "What API requests hold of a pool that tenants share: KiB for `body_memory`, otherwise requests.",
+        "The API requests' use of a pool that tenants share: KiB for `body_memory`, otherwise requests.",
     )
     .by(&["pool"]),
     counter(

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tandem_transport::http::HttpClientError;
 use tandem_transport::smtp::MailError;
 
-/// What a failure means for the request.
+/// The consequence of a failure for its request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ErrorKind {
     /// The request was not carried out, for a reason that can pass or that an administrator can repair.

@@ -174,7 +174,7 @@ impl Cursor for Run<'_> {
         format!("CDR {} (sequence number {sequence}) for the feed {}", cdr.id, self.key.name)
     }
 
-    /// Somebody bills by these CDRs, so only a refusal of the content itself counts against one.
+    /// The receiver bills by these CDRs, so only a refusal of the content itself counts against one.
     fn suspects_item(error: &RemoteError, failures: u32) -> bool {
         error.is_rejected() && failures >= cursors::FAILURES_MIN
     }

@@ -1,8 +1,8 @@
 //! Applies a Raft log entry to the state, and dispatches its commands.
 //!
 //! [`State::apply`] goes through the proposals of a batch. Each is deduplicated by its request ID (`nodes/dedup.rs`)
-//! and by its idempotency key (`nodes/idempotency.rs`). `dispatch` then calls the command's handler, which is a method
-//! of [`State`] in the module of its subject, such as [`crate::nodes`], [`crate::calls`] or [`crate::billing`]. A
+//! and by its idempotency key (`nodes/idempotency.rs`). `dispatch` then calls the command's handler, which is in the
+//! module of its subject, such as [`crate::nodes`], [`crate::calls`] or [`crate::billing`] (decision 0085). A
 //! handler returns an [`Outcome`], and leaves events, CDRs, ledger entries and audit records in the `ApplyStep` for
 //! `archive/publish.rs`.
 

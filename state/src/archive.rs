@@ -15,7 +15,7 @@ use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
 
 subject_tables! {
-    /// What the state knows of the archive.
+    /// The archive's part of the replicated state.
     pub struct Archive {
         stored {
             /// The heads of the streams.

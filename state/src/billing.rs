@@ -61,7 +61,7 @@ subject_tables! {
         derived {
             /// The credit reserved for active calls, by tenant, paying number and initiator.
             reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
-            /// What each tenant has reserved for active calls.
+            /// Each tenant's reservations for active calls.
             reserved: OrdMap<TenantId, Reserved>,
         }
         head {
@@ -105,7 +105,7 @@ impl Subject for Billing {
     }
 }
 
-/// What a tenant's active calls have reserved.
+/// The reservations of a tenant's active calls.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Reserved {
     pub credit: Money,

@@ -16,7 +16,7 @@ const ZONE_SLACK_MS: u64 = 2 * DAY_MS;
 const ENTRIES_MAX: usize = 24;
 const NEVER: ClusterTime = ClusterTime(u64::MAX);
 
-/// Which months an account can still open.
+/// The months that an account can still open.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct BillingCalendar {
     /// In order of time, and the last has no end. If this is empty, they are all months after the running one.

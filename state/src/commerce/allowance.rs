@@ -26,7 +26,7 @@ pub enum Allowance {
     Speech,
 }
 
-/// What a tenant has used in one UTC day.
+/// A tenant's use in one UTC day.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub struct DailyUse {
     /// Days since the Unix epoch.

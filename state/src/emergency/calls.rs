@@ -236,7 +236,7 @@ pub fn alerts<'a>(
     alerts.into_iter().chain(floods).collect()
 }
 
-/// What has gone wrong with a call, as the rest of a sentence.
+/// A call's fault, as the rest of a sentence.
 fn fault_of(call: &EmergencyCall) -> Option<String> {
     let Some(cause) = call.failure else {
         let fault = "may have no audio, because the phone and the node use different IP versions for RTP.";

@@ -1,4 +1,4 @@
-//! What a node may do now: propose commands, take calls, and serve the flows of phones.
+//! Checks whether a node may propose commands, take calls, and serve the flows of phones.
 
 use super::{NodeRecord, Role};
 use crate::apply::ApplyStep;

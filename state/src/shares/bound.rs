@@ -3,7 +3,7 @@
 use super::Share;
 use crate::config::Kind;
 
-/// What keeps one tenant from filling a table.
+/// The limit that keeps one tenant from filling a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Bound {
     /// The rows count towards this share.

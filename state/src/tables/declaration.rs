@@ -10,7 +10,7 @@ use crate::ids::TenantId;
 use crate::snapshot::RowWriter;
 
 /// Declares a subject's type. Its tables are private to the subject's module, and others get read-only accessors. Only
-/// tests can write them from outside, through `edit`.
+/// tests can write them from elsewhere, through `edit`.
 ///
 /// - A `stored` table is in snapshots, under its number. Numbers are unique among all subjects, and never reused.
 ///   It names the [`Owner`] of its rows, and needs an entry in [`crate::shares::bound::of_table`].
@@ -166,7 +166,7 @@ impl<K, V> Map for OrdMap<K, V> {
     }
 }
 
-/// Whom the rows of a table belong to.
+/// The owner of a table's rows.
 pub(crate) enum Owner<K, V> {
     /// The provider or the cluster. A row outlives any tenant that it names.
     Provider,

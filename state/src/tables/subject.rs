@@ -6,7 +6,7 @@ use crate::ids::TenantId;
 use crate::privacy::Person;
 
 /// A part of the state with private tables. No method has a default, so the compiler puts each question to a new
-/// subject. Which rows belong to a tenant is declared for each table, in [`super::subject_tables`].
+/// subject. Each table declares the owner of its rows, in [`super::subject_tables`].
 pub(crate) trait Subject: Tables {
     /// Updates the rows that depend on a resource. `common` has the change already.
     ///

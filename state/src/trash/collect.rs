@@ -16,7 +16,7 @@ const MIB: u64 = 1024 * 1024;
 pub(super) const SHARE: u64 = 64 * MIB;
 const PROBATION_SHARE: u64 = 4 * MIB;
 const CLUSTER_MAX: u64 = 512 * MIB;
-/// What an item counts beyond its encoding, for its decoded form and the indexes.
+/// The bytes that an item counts beyond its encoding, for its decoded form and the indexes.
 const ITEM_OVERHEAD: u64 = 512;
 /// An uploaded file counts this fraction of its size, so that uploading and deleting cannot fill the disks.
 pub(super) const FILE_DIVISOR: u64 = 16;
@@ -24,7 +24,7 @@ pub(super) const FILE_DIVISOR: u64 = 16;
 /// Credentials, and work that would be late after a restore.
 const NEVER_KEPT: [Kind; 5] =
     [Kind::Token, Kind::Subscription, Kind::Mail, Kind::InstantMessage, Kind::ScheduledCall];
-/// Whoever deletes one message or recording wants it gone. Imports replace rate tables and prompts as a routine.
+/// A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a routine.
 const NOT_KEPT_ALONE: [Kind; 4] =
     [Kind::VoicemailMessage, Kind::Recording, Kind::RateTable, Kind::SystemPrompt];
 

@@ -17,7 +17,7 @@ use crate::{Applied, Principal};
 const ACME: TenantId = TenantId(1);
 const DID: &str = "+442079460100";
 const CALLER: &str = "+442079460321";
-const SOUND: FileHash = FileHash([7; 32]);
+const AUDIO: FileHash = FileHash([7; 32]);
 
 fn act(state: &mut State, command: Command) -> Applied {
     let mut proposal = propose(1, state.position + 100, command);
@@ -58,7 +58,7 @@ fn wait(state: &mut State, ms: u64) {
 }
 
 fn has_sound(state: &State) -> bool {
-    state.movable_files().any(|(file, _)| file == SOUND) && state.files().any(|file| file == SOUND)
+    state.movable_files().any(|(file, _)| file == AUDIO) && state.files().any(|file| file == AUDIO)
 }
 
 fn did() -> ConfigChange {
@@ -76,13 +76,13 @@ fn office() -> State {
         extension: "101".into(),
         from: CALLER.into(),
         time: state.time,
-        sound: SOUND,
+        sound: AUDIO,
         ..VoicemailMessage::default()
     };
     let heard = VoicemailMessage { heard: true, ..message.clone() };
     let messages = [message, heard].map(|one| ConfigChange::put("acme", one));
     change(&mut state, [ConfigChange::put("", range), did()].into_iter().chain(messages).collect());
-    let transcript = Transcript { sound: SOUND, text: "Call me".into(), ..Transcript::default() };
+    let transcript = Transcript { sound: AUDIO, text: "Call me".into(), ..Transcript::default() };
     state.speech.set_transcript(AudioKey::new(ACME, AudioKind::Voicemail, "a"), Some(transcript));
     state
 }
@@ -209,7 +209,7 @@ fn an_erasure_reaches_the_trash_and_adds_nothing_to_it() {
         act(&mut state, PrivacyAction::Erase(ACME, number.into()).into()).outcomes[0].clone().unwrap();
     }
     let erasure = &state.privacy.erasures()[&1];
-    assert_eq!(erasure.files, [SOUND]);
+    assert_eq!(erasure.files, [AUDIO]);
     assert_eq!(erasure.person.as_ref().unwrap().contacts, ["kept", "deleted"]);
     assert_eq!(state.trash.ids_of(ACME).collect::<Vec<u64>>(), [id]);
     let left = format!("{:?}", state.trash);

@@ -17,7 +17,7 @@ pub(crate) struct SharesView {
 pub(crate) struct ShareView {
     /// Name. The key in a tenant's `shares`, and the `limit` of the event `limit.hit`. Example: `"voicemail"`.
     name: String,
-    /// Description. What counts towards the share. Example: `"Voicemail messages and faxes"`.
+    /// Description. The items that count towards the share. Example: `"Voicemail messages and faxes"`.
     description: String,
     /// Used. How much the tenant holds. It can exceed a share that was lowered. Example: `120`.
     used: u64,

@@ -5,20 +5,20 @@ use crate::EventKind;
 use crate::config::{Limits, Mail, SpeechService, SpeechSettings, User, UserRole, VoicemailMessage};
 
 const ANN: &str = "ann@acme.example";
-const STRANGER: &str = "owner@bakery.example";
+const NEWCOMER: &str = "owner@bakery.example";
 
 fn user(email: &str, unconfirmed: bool) -> User {
     User { email: email.into(), role: UserRole::TenantAdmin, unconfirmed, ..User::default() }
 }
 
 impl Shop {
-    /// Acme is on probation. Ann has confirmed her address, and the stranger has not.
+    /// Acme is on probation. Ann has confirmed her address, and the newcomer has not.
     fn on_probation() -> Shop {
         let mut shop = Shop::open();
         shop.state.apply_version = 5;
         let probation = Probation { until: None, daily_spend: money("5"), numbers: 1 };
         shop.state.commerce.customers.entry(ACME).or_default().probation = Some(probation);
-        let users = [user(ANN, false), user(STRANGER, true)].map(|one| ConfigChange::put("acme", one));
+        let users = [user(ANN, false), user(NEWCOMER, true)].map(|one| ConfigChange::put("acme", one));
         shop.run(configure(users.into())).unwrap();
         shop
     }
@@ -53,23 +53,23 @@ impl Shop {
 #[test]
 fn an_unconfirmed_address_blocks_nobody() {
     let mut shop = Shop::on_probation();
-    shop.run(configure(vec![ConfigChange::put("partner", user(STRANGER, false))])).unwrap();
-    let confirmed = shop.run(configure(vec![ConfigChange::put("acme", user(STRANGER, false))]));
+    shop.run(configure(vec![ConfigChange::put("partner", user(NEWCOMER, false))])).unwrap();
+    let confirmed = shop.run(configure(vec![ConfigChange::put("acme", user(NEWCOMER, false))]));
     assert!(matches!(confirmed, Err(Refusal::Taken { .. })));
-    shop.run(configure(vec![ConfigChange::remove::<User>("acme", STRANGER)])).unwrap();
-    assert_eq!(shop.state.user_in_reach(TenantId::PROVIDER, STRANGER).map(|(owner, _)| owner), Some(PARTNER));
+    shop.run(configure(vec![ConfigChange::remove::<User>("acme", NEWCOMER)])).unwrap();
+    assert_eq!(shop.state.user_in_reach(TenantId::PROVIDER, NEWCOMER).map(|(owner, _)| owner), Some(PARTNER));
 }
 
 #[test]
 fn on_probation_only_confirmed_users_get_mail() {
     let mut shop = Shop::on_probation();
     assert_eq!(shop.leave_message("Ann@acme.example"), None);
-    for to in [STRANGER, "other@elsewhere.example"] {
+    for to in [NEWCOMER, "other@elsewhere.example"] {
         assert_eq!(shop.leave_message(to).as_deref(), Some("unconfirmed_recipient"));
         assert_eq!(recipients::or_admin(&shop.state, ACME, Some(to)), Some(ANN));
     }
     shop.act(ACME, TenantAction::LiftProbation).unwrap();
-    assert_eq!(shop.leave_message(STRANGER), None);
+    assert_eq!(shop.leave_message(NEWCOMER), None);
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn after_the_probation_addresses_need_confirmation_until_a_payment_or_staff_end_
         shop.state.commerce.customers.entry(ACME).or_default().probation = Some(probation);
         shop.wait(DAY_MS);
         assert_eq!(shop.state.commerce.customer(ACME).probation, None);
-        assert_eq!(shop.leave_message(STRANGER).as_deref(), Some("unconfirmed_recipient"));
+        assert_eq!(shop.leave_message(NEWCOMER).as_deref(), Some("unconfirmed_recipient"));
         shop.act(ACME, remedy).unwrap();
         assert!(!recipients::needs_confirmation(&shop.state, ACME));
     }
@@ -104,7 +104,7 @@ fn the_daily_limit_withholds_the_mail_until_the_next_day() {
 fn before_version_5_every_mail_is_queued_and_none_is_counted() {
     let mut shop = Shop::on_probation();
     shop.state.apply_version = 4;
-    assert_eq!(shop.leave_message(STRANGER), None);
+    assert_eq!(shop.leave_message(NEWCOMER), None);
     assert_eq!(shop.state.commerce.customer(ACME).daily_use, None);
 }
 
