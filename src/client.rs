@@ -43,6 +43,8 @@ pub(crate) struct Client {
     token: String,
     /// The `Idempotency-Key` of this client's writes.
     key: Option<String>,
+    /// Follows the key in the header, for one of a command's several writes.
+    key_suffix: String,
 }
 
 impl Client {
@@ -70,7 +72,8 @@ impl Client {
         let http = http.redirect(redirect::policy(Follow::SameRequest, |_| true));
         // Plain HTTP must work on a machine that has no CA certificates.
         let http = if bases.iter().any(is_secure) { http } else { http.tls_certs_only([]) };
-        Ok(Client { http: http.no_proxy().build()?, bases, last_responder: Arc::default(), token, key: None })
+        let http = http.no_proxy().build()?;
+        Ok(Client { http, bases, last_responder: Arc::default(), token, key: None, key_suffix: String::new() })
     }
 
     /// A client for one write that must not happen twice. If the outcome is unknown, the error shows its key.
@@ -83,6 +86,11 @@ impl Client {
             ),
         };
         Ok(Client { key: Some(key), ..self.clone() })
+    }
+
+    /// Like `once`, for the write with this number among those of one command.
+    pub(crate) fn once_for(&self, number: u64) -> anyhow::Result<Client> {
+        Ok(Client { key_suffix: format!("-{number}"), ..self.once()? })
     }
 
     /// Whether a request may go to any of several URLs.
@@ -250,8 +258,10 @@ impl Client {
         let first = self.last_responder.load(Ordering::Relaxed);
         for (nth, base) in self.bases.iter().enumerate().cycle().skip(first).take(self.bases.len()) {
             let request = self.http.request(method.clone(), format!("{base}{path}")).bearer_auth(&self.token);
-            let request =
-                self.key.iter().fold(request, |request, key| request.header("idempotency-key", key));
+            let request = match &self.key {
+                Some(key) => request.header("idempotency-key", format!("{key}{}", self.key_suffix)),
+                None => request,
+            };
             let request = shape(request).build().with_context(|| base.clone())?;
             // Any other request may already have taken effect at the node that did not respond.
             let is_repeatable = method == Method::GET || self.key.is_some() || is_dry_run(&request);
@@ -271,7 +281,10 @@ impl Client {
                 Err(error) if error.is_timeout() => return Err(timeout_error(base)),
                 Err(error) => {
                     let error = anyhow::Error::from(error.without_url()).context(base.clone());
-                    return Err(self.with_key(error, true));
+                    if !is_repeatable {
+                        return Err(error);
+                    }
+                    (last, is_unknown) = (Some(error), true);
                 }
             }
         }
@@ -404,6 +417,30 @@ mod tests {
         let once = client.once().unwrap();
         let message = once.post_action("/top-up").await.unwrap_err().to_string();
         assert!(message.ends_with(&format!("TANDEM_IDEMPOTENCY_KEY={}", once.key.unwrap())), "{message}");
+    }
+
+    #[tokio::test]
+    async fn a_write_with_a_key_goes_to_the_next_node_when_its_connection_breaks() {
+        use tokio::io::{AsyncReadExt, AsyncWriteExt};
+        let dies = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let works = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let bases = [&dies, &works].map(|node| format!("http://{}", node.local_addr().unwrap())).join(",");
+        let serve = async |node: &tokio::net::TcpListener, response: &str| {
+            let (mut stream, _) = node.accept().await.unwrap();
+            let mut request = [0; 4096];
+            let _ = stream.read(&mut request).await.unwrap();
+            stream.write_all(response.as_bytes()).await.unwrap();
+            String::from_utf8_lossy(&request).into_owned()
+        };
+        let client = Client::new(&bases, String::new()).unwrap();
+        assert!(tokio::join!(client.post_action("/change"), serve(&dies, "")).0.is_err());
+        let once = client.once_for(17).unwrap();
+        let ok = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
+        let (result, first, second) =
+            tokio::join!(once.post_action("/change"), serve(&dies, ""), serve(&works, ok));
+        result.unwrap();
+        let header = format!("idempotency-key: {}-17\r\n", once.key.unwrap());
+        assert!(first.contains(&header) && second.contains(&header), "{first}{second}");
     }
 
     #[test]
