@@ -350,7 +350,8 @@ async fn check_status(response: Response) -> anyhow::Result<Response> {
     let what = match response.json::<Problem>().await {
         Ok(Problem { errors, .. }) if !errors.is_empty() => {
             let lines: Vec<String> = errors.iter().map(|error| escape_controls(error)).collect();
-            return Err(refused("nothing was imported, for these reasons:", lines.join("\n  ")));
+            let verb = if status == StatusCode::CONFLICT { "restored" } else { "imported" };
+            return Err(refused(format!("nothing was {verb}, for these reasons:"), lines.join("\n  ")));
         }
         Ok(Problem { title, detail, field: Some(field), .. }) => format!("{title}: {field}: {detail}"),
         Ok(Problem { title, detail, field: None, .. }) => format!("{title}: {detail}"),

@@ -8,7 +8,8 @@ use tandem_api::views::trash::{RestoredView, TrashEntryView};
 use super::scoped;
 use crate::cli::Format;
 use crate::client::Client;
-use crate::output::{print, show, table};
+use crate::failure::refused;
+use crate::output::{escape_controls, print, show, table};
 
 pub(super) async fn list(client: Client, tenant: Option<String>, format: Format) -> anyhow::Result<()> {
     let entries: List<TrashEntryView> =
@@ -34,10 +35,10 @@ pub(super) async fn restore(
     ids: &[u64],
     skip_conflicts: bool,
 ) -> anyhow::Result<()> {
-    for id in ids.iter().collect::<BTreeSet<_>>().into_iter().rev() {
-        let path = scoped(tenant, &format!("trash/{id}/restore?skip_conflicts={skip_conflicts}"));
-        let restored: RestoredView = client.post_empty(&path).await?;
-        print(&format!("restored entry {id}\n"))?;
+    for entry in find(&client, tenant, ids).await?.into_iter().rev() {
+        let path = scoped(tenant, &format!("trash/{}/restore?skip_conflicts={skip_conflicts}", entry.id));
+        let restored: RestoredView = client.once_for(entry.id)?.post_empty(&path).await?;
+        print(&format!("restored {}\n", describe(&entry)))?;
         for name in restored.left_out {
             print(&format!("  left out {name}\n"))?;
         }
@@ -47,9 +48,31 @@ pub(super) async fn restore(
 
 /// Goes from the oldest, because a tenant's entry takes the tenant's older ones with it.
 pub(super) async fn purge(client: Client, tenant: Option<&str>, ids: &[u64]) -> anyhow::Result<()> {
-    for id in ids.iter().collect::<BTreeSet<_>>() {
-        client.delete(&scoped(tenant, &format!("trash/{id}"))).await?;
-        print(&format!("purged entry {id}\n"))?;
+    for entry in find(&client, tenant, ids).await? {
+        client.once_for(entry.id)?.delete(&scoped(tenant, &format!("trash/{}", entry.id))).await?;
+        print(&format!("purged {}\n", describe(&entry)))?;
     }
     Ok(())
+}
+
+/// The entries with these IDs, oldest first. Absent ones are skipped, so that an interrupted command can be repeated.
+async fn find(client: &Client, tenant: Option<&str>, ids: &[u64]) -> anyhow::Result<Vec<TrashEntryView>> {
+    let all: List<TrashEntryView> =
+        client.list(&scoped(tenant, "trash"), &[("consistent", "true")], usize::MAX).await?;
+    let mut absent: BTreeSet<u64> = ids.iter().copied().collect();
+    let found: Vec<TrashEntryView> =
+        all.items.into_iter().rev().filter(|entry| absent.remove(&entry.id)).collect();
+    if found.is_empty() {
+        return Err(refused("the trash has none of these entries", "see `tandem trash list`"));
+    }
+    for id in absent {
+        print(&format!("skipped entry {id}: it is not in the trash\n"))?;
+    }
+    Ok(found)
+}
+
+fn describe(entry: &TrashEntryView) -> String {
+    let owner = entry.tenant.as_ref().filter(|_| entry.kind != "tenant");
+    let owner = owner.map(|tenant| format!("{tenant}/")).unwrap_or_default();
+    escape_controls(&format!("entry {}: {} {owner}{}", entry.id, entry.kind, entry.key))
 }

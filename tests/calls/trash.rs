@@ -32,8 +32,12 @@ fn a_deleted_tenant_is_restored_with_its_voicemail_after_the_leader_is_lost() {
     eventually(SOON * 3, "a new leader", || demo.leader(other).filter(|new| *new != leader));
     let entry = demo.json(other, &["trash", "list"])[0].clone();
     assert!(entry["kind"] == "tenant" && entry["key"] == "acme" && entry["audio_files"] == 1, "{entry}");
-    let (code, _, errors) = demo.cli(other, &["trash", "restore", &entry["id"].to_string()]);
+    let id = entry["id"].to_string();
+    let (code, printed, errors) = demo.cli(other, &["trash", "restore", &id, "9999"]);
     assert_eq!(code, 0, "{errors}");
+    assert!(printed.contains("skipped entry 9999"), "{printed}");
+    assert!(printed.contains(&format!("restored entry {id}: tenant acme")), "{printed}");
+    assert_eq!(demo.cli(other, &["trash", "restore", &id]).0, 1);
 
     assert_eq!(message(&demo, other), left);
     assert!(audio(&demo, other, &left).energy_share(TONE) > 0.8);
