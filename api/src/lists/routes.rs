@@ -28,7 +28,7 @@ const CONDITIONS: [(&str, &str); 4] = [
 ];
 
 /// The names of the field that says when an item happened or was made. The first one that a list has applies.
-const TIME_FIELDS: [&str; 7] = ["at", "time", "start", "started", "created", "made", "since"];
+const TIME_FIELDS: [&str; 8] = ["at", "time", "start", "started", "created", "made", "since", "deleted"];
 
 #[derive(Debug)]
 pub(crate) struct ListRoute {
