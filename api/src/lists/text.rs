@@ -14,7 +14,9 @@ impl Needle {
     pub(super) fn new(typed: &str) -> Needle {
         let mut text = String::new();
         set_lowercase(&mut text, typed);
-        let code = is_code(&text).then(|| text.replace(is_punctuation, ""));
+        // A plus sign only starts a phone number.
+        let has_inner_plus = text.trim_start_matches(is_punctuation).contains('+');
+        let code = (is_code(&text) && !has_inner_plus).then(|| text.replace(is_punctuation, ""));
         Needle { text, code, buffer: String::new() }
     }
 
@@ -74,7 +76,7 @@ mod tests {
         for text in ["ÅNG", "00:15:65:AA", "20 7946 0100", "(20) 7946-01"] {
             assert!(finds(text), "{text}");
         }
-        for text in ["name", "numbers", "7947", "-"] {
+        for text in ["name", "numbers", "7947", "-", "79+46"] {
             assert!(!finds(text), "{text}");
         }
     }
