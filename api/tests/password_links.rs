@@ -181,3 +181,15 @@ async fn an_administrator_invites_only_other_users_of_the_tenant() {
     }
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_invitation_that_loses_against_a_concurrent_one_is_a_conflict() {
+    let node = with_users().await;
+    assert_eq!(invite(&node, INVITE_BEN, &node.operator).await.status, 201);
+    let again = || invite(&node, INVITE_BEN, &node.operator);
+    let (one, two, three) = tokio::join!(again(), again(), again());
+    let statuses = [one.status, two.status, three.status];
+    assert!(statuses.contains(&201), "{statuses:?}");
+    assert!(statuses.iter().all(|status| matches!(*status, 201 | 409)), "{statuses:?}");
+    node.stop().await;
+}

@@ -86,7 +86,13 @@ async fn invite(
     let revoked = earlier.iter().map(|old| ConfigChange::remove::<Token>(owner_name(view, owner), &old.id));
     let changes = revoked.chain([link.put(view, owner)]).collect();
     token::purge(api, owner).await;
-    let done = execute(api, &session, key, Command::Configure { changes }).await?;
+    let done = match execute(api, &session, key, Command::Configure { changes }).await {
+        // The invitation to be revoked is gone already.
+        Err(problem) if problem.status == 404 && !earlier.is_empty() => {
+            return Err(Problem::conflict("another request has just changed this user's invitation"));
+        }
+        done => done?,
+    };
     if api.cluster.view().find::<Token>(owner, &link.token.id).is_none() {
         return Err(Problem::conflict(
             "an earlier request with this Idempotency-Key sent the invitation; to get a new link, use a new key",
