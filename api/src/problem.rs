@@ -264,6 +264,14 @@ impl From<Refusal> for Problem {
             Refusal::ResourceChanged => ErrorCode::ResourceChanged,
             Refusal::Exists(_) => ErrorCode::AlreadyExists,
             Refusal::Taken { .. } => ErrorCode::AlreadyInUse,
+            Refusal::LimitReached { name, .. } if name.starts_with("customers_") => {
+                let field = name.trim_start_matches("customers_");
+                let why = format!(
+                    "it bounds the sum of limits.{field} over all of the reseller's customers, so each of them, \
+                     including the existing ones, needs that limit"
+                );
+                return Problem::new(ErrorCode::LimitReached, text).append_detail(&why);
+            }
             Refusal::LimitReached { .. } => ErrorCode::LimitReached,
             Refusal::TrunkFull(_) => ErrorCode::TrunkFull,
             Refusal::NoCredit => ErrorCode::InsufficientCredit,
@@ -388,6 +396,13 @@ mod tests {
             let text = format!(r#"{{{code} "type": "t", "title": "T", "status": 409, "detail": "d"}}"#);
             assert_eq!(serde_json::from_str::<Problem>(&text).unwrap().code, ErrorCode::Unknown);
         }
+    }
+
+    #[test]
+    fn a_resellers_sum_names_the_limit_that_each_customer_needs() {
+        let problem = Problem::from(Refusal::LimitReached { name: "customers_calls".into(), limit: 20 });
+        assert_eq!(problem.code, ErrorCode::LimitReached);
+        assert!(problem.detail.contains("the sum of limits.calls"), "{}", problem.detail);
     }
 
     #[test]
