@@ -103,7 +103,7 @@ fn conflicts(state: &State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<
     if is_tenant && state.tenant_by_name(&entry.key).is_some() {
         found.push(Refusal::Exists(entry.name()));
     } else if !is_tenant && owner != TenantId::PROVIDER && state.tenant(owner).is_none() {
-        return Ok(vec![Refusal::Conflict(format!("tenant {} is deleted: restore it first", entry.tenant))]);
+        return Ok(vec![deleted_owner(state, entry)]);
     }
     let mut draft = state.clone();
     prepare(&mut draft, entry, items)?;
@@ -119,6 +119,18 @@ fn conflicts(state: &State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<
         });
     }
     Ok(found)
+}
+
+/// The conflict of an entry whose tenant is deleted. Another tenant may have taken the name.
+fn deleted_owner(state: &State, entry: &TrashEntry) -> Refusal {
+    let name = &entry.tenant;
+    let found = state.trash.entries().iter().find(|(_, one)| one.kind == Kind::Tenant && one.owner == entry.owner);
+    Refusal::Conflict(match found {
+        Some((id, _)) if state.tenant_by_name(name).is_some() => {
+            format!("this belongs to an earlier tenant {name}: restore trash entry {id} first")
+        }
+        _ => format!("tenant {name} is deleted: restore it first"),
+    })
 }
 
 /// An operator may assign any number, but a restore must not bring back a DID that has gone elsewhere.

@@ -150,8 +150,10 @@ fn a_restore_replaces_nothing_and_needs_its_tenant() {
     change(&mut state, vec![put_extension("acme", "101")]);
     assert_eq!(conflicts(&mut state, extension), ["extension acme/101 already exists"]);
     let acme = delete::<Tenant>(&mut state, "acme");
-    change(&mut state, vec![ConfigChange::tenant(tenant("acme"))]);
     assert_eq!(conflicts(&mut state, extension), ["tenant acme is deleted: restore it first"]);
+    change(&mut state, vec![ConfigChange::tenant(tenant("acme"))]);
+    let earlier = format!("this belongs to an earlier tenant acme: restore trash entry {acme} first");
+    assert_eq!(conflicts(&mut state, extension), [earlier]);
     act(&mut state, TrashAction::Purge(acme).into());
     assert!(state.trash.entries.is_empty() && !has_sound(&state));
 }
