@@ -1,7 +1,7 @@
 //! Products: numbers, hardware and add-ons, with their prices.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Step;
+use tandem_callflow::{Step, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -225,7 +225,13 @@ impl Resource for Product {
         check_prefixes(&self.prefixes)?;
         let unknown = self.features.iter().find(|feature| !Step::KINDS.contains(&feature.as_str()));
         if let Some(unknown) = unknown.or(self.features.get(Step::KINDS.len())) {
-            let why = format!("has {:?}; choose from {}", excerpt(unknown), Step::KINDS.join(", "));
+            let (given, kinds) = (excerpt(unknown), Step::KINDS.join(", "));
+            let why = reason!(
+                UnknownStep,
+                "has {given:?}; choose from {kinds}",
+                was = "has {given:?}; choose from menu, dial, voicemail, play, hangup, mailbox, schedule, collect, \
+                       say, http, transfer, follow, hold, queue, set, room, supervise, fax, stream"
+            );
             return Err(ValidationError::new("features", why));
         }
         self.check_kind()
@@ -239,5 +245,20 @@ impl Resource for Product {
         let in_use =
             |user| Err(ValidationError::new(field, format!("cannot change while {user} uses the product")));
         self.user(state).map_or(Ok(()), in_use)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_text_of_an_unknown_feature_lists_the_steps_of_version_4() {
+        let features = vec!["x".to_owned()];
+        let product = Product { name: "ivr".into(), currency: "GBP".into(), features, ..Product::default() };
+        let why = product.check().unwrap_err().why;
+        let old: Vec<&str> = Step::KINDS.iter().copied().filter(|kind| Step::kind_since(kind) <= 4).collect();
+        assert_eq!(why.to_string(), format!("has \"x\"; choose from {}", old.join(", ")));
+        assert!(why.text().unwrap().ends_with(&Step::KINDS.join(", ")));
     }
 }
