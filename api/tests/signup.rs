@@ -127,6 +127,7 @@ async fn a_link_opens_one_account_on_probation_and_logs_its_admin_in() {
     assert_eq!(node.request("POST", lift, session, None, &[]).await.status, 403);
     assert_eq!(node.request("POST", lift, &node.operator, None, &[]).await.status, 200);
     assert_eq!(node.get(standing).await.body["probation"], Value::Null);
+    assert_eq!(node.get(standing).await.body["unvetted"], false);
     node.stop().await;
 }
 

@@ -1,7 +1,7 @@
 //! JSON types for a customer's standing: staff's hold, dunning and probation.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::commerce::{DunningAction, Standing};
+use tandem_state::commerce::{DunningAction, Standing, recipients};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
@@ -27,6 +27,10 @@ pub struct StandingView {
     pub dunning_postponed_until: Option<String>,
     /// Probation. The limits of a new account.
     pub probation: Option<ProbationView>,
+    /// Unvetted. The probation has run out without a payment. E-mail goes only to confirmed users until the tenant
+    /// pays, or staff lift the probation.
+    #[serde(default)]
+    pub unvetted: bool,
     /// Signed up. When the tenant signed up by itself. Null if staff created it.
     #[schema(format = DateTime)]
     pub signed_up: Option<String>,
@@ -117,6 +121,7 @@ impl StandingView {
                 currency: currency.to_owned(),
                 numbers: probation.numbers,
             }),
+            unvetted: customer.probation.is_none() && recipients::needs_confirmation(state, tenant),
             signed_up: customer.signed_up.map(rfc3339),
         }
     }

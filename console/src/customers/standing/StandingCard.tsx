@@ -119,12 +119,16 @@ function Dunning({ tenant, view: { dunning, dunning_postponed_until: until } }: 
   );
 }
 
-function Probation({ tenant, view: { probation } }: Props) {
-  if (!probation) return null;
+function probationText({ probation }: StandingView): string {
+  if (!probation) return "Ended without a payment: e-mail goes only to confirmed users";
   const { until, daily_spend: cap, currency, numbers } = probation;
   const limits = `domestic calls for ${formatAmount(cap, currency)} a day, and ${plural(numbers, "phone number")}`;
+  return `Until ${until ? formatDate(until) : "you lift it"}: ${limits}`;
+}
+
+function Probation({ tenant, view }: Props) {
   return (
-    <Line text={`Until ${until ? formatDate(until) : "you lift it"}: ${limits}`}>
+    <Line text={probationText(view)}>
       <ConfirmButton
         size="xs"
         danger={false}
@@ -140,7 +144,7 @@ function Probation({ tenant, view: { probation } }: Props) {
 }
 
 export function StandingCard({ isInvoiced, ...props }: Props & { isInvoiced: boolean }) {
-  const { standing, hold, dunning, probation, signed_up: signedUp } = props.view;
+  const { standing, hold, dunning, probation, unvetted, signed_up: signedUp } = props.view;
   const isLocked = useSession().role !== "operator" && hold?.by_operator;
   const holdText =
     hold && `${humanize(hold.standing)} on ${formatDate(hold.since)}${hold.reason ? `: ${hold.reason}` : ""}`;
@@ -156,7 +160,7 @@ export function StandingCard({ isInvoiced, ...props }: Props & { isInvoiced: boo
           !!hold && { label: "Set by staff", value: holdText },
           { label: "Own changes", value: <Freeze key={String(!props.view.freeze)} {...props} /> },
           (isInvoiced || !!dunning) && { label: "Dunning", value: <Dunning {...props} /> },
-          !!probation && { label: "Probation", value: <Probation {...props} /> },
+          (!!probation || !!unvetted) && { label: "Probation", value: <Probation {...props} /> },
           !!signedUp && { label: "Signed up", value: formatDate(signedUp) },
         ]}
       />
