@@ -2,7 +2,7 @@
 
 use super::{Alert, AlertKind};
 use crate::billing::money::Money;
-use crate::commerce::{DunningAction, PortState};
+use crate::commerce::{DunningAction, PortState, recipients};
 use crate::config::{AccountSettings, Tenant};
 use crate::ids::TenantId;
 use crate::{Account, State};
@@ -10,7 +10,9 @@ use crate::{Account, State};
 pub(super) fn of_account(state: &State, id: TenantId, account: &Account) -> Vec<Alert> {
     let Some(tenant) = state.tenant(id) else { return Vec::new() };
     let limits = tenant.account.as_deref().into_iter().flat_map(|settings| {
-        let of_balance = low_balance(tenant, settings, account);
+        let of_balance = low_balance(tenant, settings, account).map(|alert| {
+            if awaits_first_payment(state, id, settings) { alert.critical_if(false) } else { alert }
+        });
         fraud_blocks(tenant, account).chain(of_balance).chain(spend_limit(tenant, settings, account))
     });
     let ports =
@@ -47,6 +49,11 @@ fn overdue_invoice(state: &State, id: TenantId, Tenant { name, currency, .. }: &
             .critical_if(!effect.is_empty())
             .since(unpaid.due),
     )
+}
+
+/// Anybody can sign up for a prepaid account and never pay, which must not raise a critical alert.
+fn awaits_first_payment(state: &State, id: TenantId, settings: &AccountSettings) -> bool {
+    settings.credit_limit.0 == 0 && recipients::needs_confirmation(state, id) && !recipients::has_paid(state, id)
 }
 
 fn low_balance(tenant: &Tenant, settings: &AccountSettings, account: &Account) -> Option<Alert> {

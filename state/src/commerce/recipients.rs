@@ -18,9 +18,13 @@ const UNCONFIRMED_RECIPIENT: &str = "unconfirmed_recipient";
 /// Whether an address that the tenant enters counts only after its owner has confirmed it.
 pub fn needs_confirmation(state: &State, tenant: TenantId) -> bool {
     let customer = state.commerce.customer(tenant);
-    let has_paid = || state.commerce.payments_of(tenant).any(|payment| payment.credit() > Money(0));
     state.apply_version >= CONFIRMATION_SINCE
-        && (customer.probation.is_some() || (customer.is_unvetted && !has_paid()))
+        && (customer.probation.is_some() || (customer.is_unvetted && !has_paid(state, tenant)))
+}
+
+/// Whether any payment of the tenant has added credit.
+pub(crate) fn has_paid(state: &State, tenant: TenantId) -> bool {
+    state.commerce.payments_of(tenant).any(|payment| payment.credit() > Money(0))
 }
 
 /// Whether an e-mail to this address may contain text that the tenant has written.

@@ -291,6 +291,19 @@ fn a_resellers_customers_stay_within_its_sums_and_their_number() {
 }
 
 #[test]
+fn an_unpaid_sign_up_raises_no_critical_alert() {
+    use crate::alerts::{AlertSeverity, of_state};
+    let severity = |state: &State| {
+        let low = of_state(state, |_| true).into_iter().find(|alert| alert.kind == AlertKind::LowBalance);
+        low.map(|alert| alert.severity)
+    };
+    let mut state = with_account("0.00").at_version(SHARES_SINCE);
+    assert_eq!(severity(&state), Some(AlertSeverity::Critical));
+    start_probation(&mut state);
+    assert_eq!(severity(&state), Some(AlertSeverity::Warning));
+}
+
+#[test]
 fn no_share_sum_or_freeze_refuses_an_emergency_call() {
     let mut state = two_tenants();
     start_probation(&mut state);
