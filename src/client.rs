@@ -73,7 +73,14 @@ impl Client {
         // Plain HTTP must work on a machine that has no CA certificates.
         let http = if bases.iter().any(is_secure) { http } else { http.tls_certs_only([]) };
         let http = http.no_proxy().build()?;
-        Ok(Client { http, bases, last_responder: Arc::default(), token, key: None, key_suffix: String::new() })
+        Ok(Client {
+            http,
+            bases,
+            last_responder: Arc::default(),
+            token,
+            key: None,
+            key_suffix: String::new(),
+        })
     }
 
     /// A client for one write that must not happen twice. If the outcome is unknown, the error shows its key.

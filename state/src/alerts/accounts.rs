@@ -53,7 +53,9 @@ fn overdue_invoice(state: &State, id: TenantId, Tenant { name, currency, .. }: &
 
 /// Anybody can sign up for a prepaid account and never pay, which must not raise a critical alert.
 fn awaits_first_payment(state: &State, id: TenantId, settings: &AccountSettings) -> bool {
-    settings.credit_limit.0 == 0 && recipients::needs_confirmation(state, id) && !recipients::has_paid(state, id)
+    settings.credit_limit.0 == 0
+        && recipients::needs_confirmation(state, id)
+        && !recipients::has_paid(state, id)
 }
 
 fn low_balance(tenant: &Tenant, settings: &AccountSettings, account: &Account) -> Option<Alert> {

@@ -124,7 +124,8 @@ fn conflicts(state: &State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<
 /// The conflict of an entry whose tenant is deleted. Another tenant may have taken the name.
 fn deleted_owner(state: &State, entry: &TrashEntry) -> Refusal {
     let name = &entry.tenant;
-    let found = state.trash.entries().iter().find(|(_, one)| one.kind == Kind::Tenant && one.owner == entry.owner);
+    let found =
+        state.trash.entries().iter().find(|(_, one)| one.kind == Kind::Tenant && one.owner == entry.owner);
     Refusal::Conflict(match found {
         Some((id, _)) if state.tenant_by_name(name).is_some() => {
             format!("this belongs to an earlier tenant {name}: restore trash entry {id} first")
