@@ -6,7 +6,7 @@ use tandem_state::config::{ConfigChange, Token};
 use tandem_state::{ClusterTime, Command, Principal, State, TenantId};
 
 use crate::api::Api;
-use crate::problem::Problem;
+use crate::problem::{ErrorCode, Problem};
 use crate::session::Session;
 
 /// The prefix of every token, so that secret scanners can find leaked ones.
@@ -78,10 +78,11 @@ pub(crate) fn check_quota(session: &Session, owner: TenantId) -> Result<(), Prob
     if session.is_operator() || live.count() < TENANT_TOKENS_MAX {
         return Ok(());
     }
-    Err(Problem::conflict(format!(
+    let detail = format!(
         "the tenant has reached its limit of {TENANT_TOKENS_MAX} tokens and unused links; revoke some, or wait until \
          links expire"
-    )))
+    );
+    Err(Problem::new(ErrorCode::LimitReached, detail))
 }
 
 #[cfg(test)]

@@ -43,10 +43,10 @@ pub(crate) fn weakness(password: &str, number: &str) -> Option<Reason> {
         return Some("is longer than 256 bytes".into());
     }
     if password.chars().count() < CHARACTERS_MIN {
-        return Some("has fewer than 10 characters".into());
+        return Some(reason!(WeakPassword, "has fewer than 10 characters"));
     }
     if !number.is_empty() && password.replace(number, "").is_empty() {
-        return Some("is the number".into());
+        return Some(reason!(WeakPassword, "is the number"));
     }
     let plain = password.to_lowercase();
     let word = plain.trim_end_matches(|c: char| !c.is_alphabetic());
@@ -86,7 +86,8 @@ mod tests {
             "q1w2e3r4t5",
             "101101101101",
         ] {
-            assert!(weakness(weak, "101").is_some(), "{weak}");
+            let code = weakness(weak, "101").and_then(|why| why.code());
+            assert_eq!(code, Some(tandem_callflow::ReasonCode::WeakPassword), "{weak}");
         }
         assert_eq!(weakness(&"ab".repeat(200), "101"), Some("is longer than 256 bytes".into()));
         for good in ["a-long-one-please", "xk27-fjw9-pq", "phones-Secret-1", "ten letters"] {
