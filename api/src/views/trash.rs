@@ -27,6 +27,9 @@ pub struct TrashEntryView {
     pub expires: String,
     /// Audio files. The voicemail messages, faxes and recordings that a restore brings back. Example: `3`.
     pub audio_files: usize,
+    /// Needs an operator. Only an operator can restore or purge the entry, as for a DID.
+    #[serde(default)]
+    pub needs_operator: bool,
 }
 
 /// The result of a restore.
@@ -47,6 +50,7 @@ impl TrashEntryView {
             deleted: rfc3339(entry.deleted),
             expires: rfc3339(entry.expires),
             audio_files: state.trash.items_of(id).filter(|item| item.resource.audio().is_some()).count(),
+            needs_operator: state.trash.items_of(id).next().is_some_and(|item| item.resource.needs_operator()),
         }
     }
 }

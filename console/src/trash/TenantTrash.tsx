@@ -1,9 +1,10 @@
-import { api, useTenant } from "../api";
+import { api, useSession, useTenant } from "../api";
 import { DataTable, Page } from "../kit";
 import { columns, empty } from "./columns";
 
 export default function TenantTrash() {
   const tenant = useTenant();
+  const isOperator = useSession().role === "operator";
   const actions = {
     restore: (id: number, skip_conflicts: boolean) =>
       api.post("/v1/tenants/{tenant}/trash/{id}/restore", { path: { tenant, id }, query: { skip_conflicts } }),
@@ -16,7 +17,7 @@ export default function TenantTrash() {
         label="Deleted items"
         search="Name or type"
         rowKey={({ id }) => String(id)}
-        columns={columns(actions)}
+        columns={columns(actions, isOperator)}
         empty={empty}
       />
     </Page>

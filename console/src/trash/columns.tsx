@@ -28,13 +28,16 @@ const buttons = (entry: Entry, { restore, purge }: Actions) => (
   </Group>
 );
 
-export const columns = (actions: Actions) => [
+export const columns = (actions: Actions, isOperator = true) => [
   { header: "Name", cell: (entry: Entry) => entry.key },
   { header: "Type", cell: typeOf },
   { header: "Audio files", secondary: true, cell: (entry: Entry) => formatNumber(entry.audio_files) },
   { header: "Deleted", secondary: true, cell: (entry: Entry) => formatDateTime(entry.deleted) },
   { header: "Kept until", secondary: true, cell: (entry: Entry) => formatDateTime(entry.expires) },
-  { header: "", cell: (entry: Entry) => buttons(entry, actions) },
+  {
+    header: "",
+    cell: (entry: Entry) => (entry.needs_operator && !isOperator ? "Ask your provider" : buttons(entry, actions)),
+  },
 ];
 
 export const empty = { icon: Trash2, title: "The trash is empty", description: "Deleted items stay here for 14 days." };
