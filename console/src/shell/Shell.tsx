@@ -19,6 +19,9 @@ import { UserMenu } from "./UserMenu";
 const SIDEBAR_WIDTH = 232;
 const PasswordPrompt = lazy(() => import("../auth/PasswordPrompt"));
 const ScreenPops = lazy(() => import("../crm/calling/ScreenPops"));
+const FreezeBanner = lazy(() => import("../customers/standing/FreezeBanner"));
+/** A tenant's home page and billing page, which show the freeze themselves. */
+const SHOWS_FREEZE = /^\/t\/[^/]+(\/billing)?$/;
 
 function Layout() {
   const session = useSession();
@@ -28,6 +31,7 @@ function Layout() {
   const [openAt, setOpenAt] = useState<string>();
   if (openAt !== undefined && openAt !== path) setOpenAt(undefined);
   const isOpen = openAt === path;
+  const needsBanner = session.role === "tenant_admin" && !SHOWS_FREEZE.test(path);
   return (
     <AppShell
       header={{ height: 56 }}
@@ -64,6 +68,7 @@ function Layout() {
         <Sidebar tenant={tenant} />
       </AppShell.Navbar>
       <AppShell.Main id="content" className="shell-main" tabIndex={-1}>
+        <Suspense>{needsBanner && tenant && <FreezeBanner tenant={tenant} />}</Suspense>
         <Pages />
         <Suspense>{session.phone && session.tenant && <ScreenPops tenant={session.tenant} />}</Suspense>
       </AppShell.Main>

@@ -26,3 +26,11 @@ test("an operator sees why a tenant cannot be restored", async ({ page, api, mak
   await page.getByRole("dialog").getByRole("button", { name: "Restore" }).click();
   await expect(page.getByRole("dialog")).toContainText(`${tenant} already exists`);
 });
+
+test("a frozen tenant's administrator sees the freeze on any page", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/trash` });
+  await api.post(`/v1/tenants/${tenant}/standing/freeze`, {});
+  await page.reload();
+  await expect(page.getByText("The account is frozen")).toBeVisible();
+});

@@ -4,6 +4,7 @@ import { api } from "../../api";
 import { DescriptionList, FormDialog, Section, formatMoney, useForm } from "../../kit";
 import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, useManages, useOffers } from "../account";
 import { PricingFields, planSummary } from "../fields/PricingFields";
+import { useStanding } from "../standing/StandingBadge";
 
 function PlanDialog({ customer, onClose }: { customer: Customer; onClose: () => void }) {
   const form = useForm({
@@ -22,6 +23,8 @@ function PlanDialog({ customer, onClose }: { customer: Customer; onClose: () => 
 export function PlanCard({ customer }: { customer: Customer }) {
   const { account, currency } = customer;
   const manages = useManages(customer.name ?? "");
+  const probation = useStanding(customer.name ?? "")?.probation;
+  const note = probation ? "The limits of the probation apply as well." : undefined;
   const { plans } = useOffers(currency);
   const [isOpen, setOpen] = useState(false);
   const describe = (name: string) => {
@@ -36,7 +39,7 @@ export function PlanCard({ customer }: { customer: Customer }) {
     </Button>
   );
   return (
-    <Section title="Plan" description={!account && "Calls are not charged."} actions={manages && change}>
+    <Section title="Plan" description={account ? note : "Calls are not charged."} actions={manages && change}>
       <DescriptionList
         items={[
           !!account && { label: "Plans", value: account.plans?.length ? account.plans.map(describe) : "Pay as you go" },
