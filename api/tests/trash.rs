@@ -23,7 +23,9 @@ async fn an_administrator_restores_only_what_it_could_create_in_its_own_tenant()
     let ann = delete(&node, "/v1/tenants/acme/extensions/101").await;
     let own = call(&node, "GET", "/v1/tenants/acme/trash", &acme).await;
     assert_eq!((own.column("kind"), own.column("key")), (vec!["extension", "number"], vec!["101", "+441"]));
-    assert!(own.body["items"][0]["needs_operator"] == false && own.body["items"][1]["needs_operator"] == true);
+    assert!(
+        own.body["items"][0]["needs_operator"] == false && own.body["items"][1]["needs_operator"] == true
+    );
     assert_eq!(node.get("/v1/trash?since=2000-01-01T00:00:00Z").await.column("key"), ["101", "+441"]);
     assert_eq!(node.get("/v1/trash?until=2000-01-01T00:00:00Z").await.body["items"], json!([]));
     assert_eq!(call(&node, "GET", "/v1/tenants/globex/trash", &globex).await.body["items"], json!([]));

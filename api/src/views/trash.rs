@@ -50,7 +50,11 @@ impl TrashEntryView {
             deleted: rfc3339(entry.deleted),
             expires: rfc3339(entry.expires),
             audio_files: state.trash.items_of(id).filter(|item| item.resource.audio().is_some()).count(),
-            needs_operator: state.trash.items_of(id).next().is_some_and(|item| item.resource.needs_operator()),
+            needs_operator: state
+                .trash
+                .items_of(id)
+                .next()
+                .is_some_and(|item| item.resource.needs_operator()),
         }
     }
 }
