@@ -93,8 +93,8 @@ pub(crate) enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Delete one configuration resource; refused while another refers to it. A tenant is deleted with all its resources.
-    /// `tandem trash restore` undoes most deletions for 14 days
+    /// Delete one configuration resource; refused while another refers to it. A tenant is deleted with all its
+    /// resources. `tandem trash restore` undoes most deletions for 14 days
     #[command(
         after_help = "Examples:\n  tandem delete extension 101 --tenant acme\n  tandem delete trunk carrier-a"
     )]
