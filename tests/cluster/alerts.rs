@@ -49,7 +49,8 @@ struct OnCall {
 
 impl OnCall {
     fn start(demo: &Demo) -> OnCall {
-        let (mails, receiver) = (add_relay(demo, "alert-mails"), WebhookReceiver::start(demo));
+        let mails = add_relay(demo, &format!("alert-mails-{}", demo.host()));
+        let receiver = WebhookReceiver::start(demo);
         receiver.try_secrets(&[SECRET]);
         demo.apply(&json!({
             "users": [{"email": OPERATOR, "role": "operator"}],
