@@ -19,8 +19,9 @@ operation names the lowest [role](../guide/tenants.md#users-and-roles) that may 
 - **Errors** are RFC 9457 problem details of the type [Problem](api-types.md#problem). Each has a stable \
 [code](#error-codes).
 - **Retries.** Send an `Idempotency-Key` header with a change. For 24 hours, the same request with the same key is \
-applied only once, at any node. Repeat an action on the cluster or on a call at the same node while the first request \
-may still be running there. Its repetition gets the first response, or 204 if that was over 2 KB. Routes that take no \
+applied only once, at any node. A repetition gets the same status, but may show later changes. An action on the \
+cluster or on a call gets its first response, or 204 if that was over 2 KB. Such an action can run twice if it goes to \
+a second node while the first still handles it. Routes that take no \
 token, and those under `/v1/session`, ignore the header.
 - **Concurrent changes.** A single resource has an `ETag` for `If-Match`, and `PATCH` changes only some of its fields; \
 see [Change one resource](../guide/tenants.md#change-one-resource).
@@ -28,7 +29,8 @@ see [Change one resource](../guide/tenants.md#change-one-resource).
 position in `X-Tandem-Applied`.
 - **Warnings.** A write that leaves a [reference](../guide/tenants.md#references-between-resources) without a \
 target succeeds, and its response has an `X-Tandem-Warning` header for each such reference.
-- **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page.
+- **Pages.** A list is returned as `{\"items\": [...], \"next_cursor\": ...}`. `next_cursor` is `null` on the last page. \
+A list with `sort` is paged by position, so a change between two pages can repeat or skip an item.
 
 Most reads accept `at_least` and `consistent`, the writes of single resources accept the two headers, and \
 lists accept the other parameters below:";
