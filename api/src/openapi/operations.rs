@@ -85,7 +85,7 @@ fn annotate_parameter(parameter: &mut Map<String, Value>) {
         Ok(number) if schema.get("type").is_some_and(|kind| kind == "integer") => number.into(),
         _ => Value::from(*example),
     });
-    let example = example(schema, &Map::new(), 1).or(listed);
+    let example = parameter.get("example").cloned().or_else(|| example(schema, &Map::new(), 1)).or(listed);
     let description = description.filter(|text| !text.is_empty());
     parameter.extend(description.map(|text| ("description".to_owned(), text.into())));
     parameter.extend(example.map(|example| ("example".to_owned(), example)));
