@@ -124,11 +124,11 @@ test("a supervisor watches a queue, and monitors, whispers and barges", async ({
   const audit = async () => JSON.stringify(await api.get(`/v1/audit?limit=1000`));
   await agent.getByRole("button", { name: "Monitor" }).click();
   await expect(page.getByText("Nobody hears you.")).toBeVisible();
-  await expect.poll(audit).toMatch(/101 listens to 102/);
+  await expect.poll(audit).toMatch(/\/101 listens to extension \S+\/102/);
   await page.getByText("Whisper", { exact: true }).click();
-  await expect.poll(audit).toMatch(/101 whispers to 102/);
+  await expect.poll(audit).toMatch(/\/101 whispers to extension \S+\/102/);
   await page.getByText("Barge", { exact: true }).click();
-  await expect.poll(audit).toMatch(/101 joins 102/);
+  await expect.poll(audit).toMatch(/\/101 joins extension \S+\/102/);
   await page.getByRole("button", { name: "Stop monitoring" }).click();
   await ann.shows("Ready");
   await ben.shows("Connected");
