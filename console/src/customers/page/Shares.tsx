@@ -1,5 +1,6 @@
 // How much a customer holds of each table that all customers use, and how much it may hold.
 
+import { Code } from "@mantine/core";
 import { useGet } from "../../api";
 import { Loaded, Section, SimpleTable, StatusBadge, formatNumber } from "../../kit";
 
@@ -17,7 +18,7 @@ export function Shares({ tenant }: { tenant: string }) {
             rowKey={(share) => share.name}
             columns={[
               { header: "Subject", cell: (share) => share.description },
-              { header: "Key", cell: (share) => share.name },
+              { header: "Key", cell: (share) => <Code>{share.name}</Code> },
               { header: "Used", cell: (share) => formatNumber(share.used) },
               { header: "Share", cell: (share) => formatNumber(share.limit) },
               {
