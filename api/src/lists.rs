@@ -142,8 +142,10 @@ impl Listing {
             return export::csv(api, search).await;
         }
         let priority = search.priority();
-        workers::run(&api.pools.list_searches, priority, move || Ok(search.page(&page)?.into_json(position)))
-            .await?
+        workers::run_paced(&api.pools.list_searches, priority, move || {
+            Ok(search.page(&page)?.into_json(position))
+        })
+        .await?
     }
 }
 

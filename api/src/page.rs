@@ -7,6 +7,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::problem::Problem;
 use crate::token::hex;
+use crate::workers::yielding;
 
 /// Default page size.
 const LIMIT_DEFAULT: usize = 100;
@@ -79,7 +80,7 @@ impl PageQuery {
         key: impl Fn(&I) -> K,
     ) -> Result<(Vec<I>, Option<String>), Problem> {
         let limit = self.limit()?;
-        let items: Vec<I> = following.by_ref().take(limit).collect();
+        let items: Vec<I> = following.by_ref().take(limit).inspect(|_| yielding::step()).collect();
         let next = match (items.last(), following.next()) {
             (Some(last), Some(_)) => Some(hex(&encode(&key(last)))),
             (None, _) | (_, None) => None,

@@ -42,9 +42,23 @@ pub(crate) struct Shares {
 /// Returns its amount to the pool when it is dropped.
 #[derive(Debug)]
 pub(crate) struct Permit {
-    _held: Vec<OwnedSemaphorePermit>,
+    /// The client's own share comes first.
+    held: Vec<OwnedSemaphorePermit>,
     used: Gauge,
     amount: u32,
+}
+
+impl Permit {
+    /// Whether another request of the same client holds or awaits a permit.
+    pub(crate) fn has_backlog(&self) -> bool {
+        self.held.first().is_some_and(|own| Arc::strong_count(own.semaphore()) > 1)
+    }
+
+    /// Returns the part that other clients compete for.
+    pub(crate) fn into_own_share(mut self) -> Permit {
+        self.held.truncate(1);
+        self
+    }
 }
 
 impl Drop for Permit {
@@ -111,7 +125,7 @@ impl Shares {
     fn permit(&self, held: Vec<OwnedSemaphorePermit>, amount: u32) -> Permit {
         let used = gauge!("tandem_api_share_used", "pool" => self.name);
         used.increment(amount);
-        Permit { _held: held, used, amount }
+        Permit { held, used, amount }
     }
 }
 

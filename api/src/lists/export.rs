@@ -60,7 +60,7 @@ async fn part(api: Api, search: Arc<Search>, cursor: Option<String>) -> Result<P
         let found = search.matches_after(cursor, LIMIT_MAX)?;
         Ok((lines(&search, found.items.into_iter()), found.next_cursor))
     };
-    workers::run(&api.pools.list_searches, priority, work).await?
+    workers::run_paced(&api.pools.list_searches, priority, work).await?
 }
 
 fn lines(search: &Search, items: impl Iterator<Item = Vec<u8>>) -> String {

@@ -3,6 +3,8 @@
 use std::cmp::Ordering;
 use std::ops::Range;
 
+use crate::workers::yielding;
+
 /// Amounts and extensions are JSON strings, and sort as numbers.
 #[derive(Debug)]
 enum Key {
@@ -46,6 +48,7 @@ impl Order {
     pub(super) fn select(self, first: usize, limit: usize) -> Vec<usize> {
         let Order { is_descending, texts, mut keys } = self;
         let compare = |one: &(Key, usize), other: &(Key, usize)| {
+            yielding::step();
             compare(texts.as_bytes(), &one.0, &other.0, is_descending).then(one.1.cmp(&other.1))
         };
         let end = first.saturating_add(limit);

@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use super::probe::{Found, find_text, write_field};
 use super::text::Needle;
+use crate::workers::yielding;
 
 /// An item of a list, as the caller may see it.
 pub(crate) trait Row {
@@ -68,6 +69,6 @@ impl<'a> Page<'a> {
     }
 
     pub(super) fn rows(&self) -> impl Iterator<Item = &dyn Row> {
-        (0..).map_while(move |at| self.row(at))
+        (0..).map_while(move |at| self.row(at)).inspect(|_| yielding::step())
     }
 }

@@ -10,7 +10,7 @@ use super::{Pager, Rendered};
 use crate::page::{LIMIT_MAX, PageQuery};
 use crate::problem::Problem;
 use crate::session::Session;
-use crate::workers::Priority;
+use crate::workers::{Priority, yielding};
 
 /// The most records of the archive that are sorted.
 const SORTED_MAX: usize = 50_000;
@@ -38,9 +38,11 @@ impl Matches<'_> {
     /// The JSON of up to `limit` matches, from the rank `first` on.
     pub(super) fn select(self, first: usize, limit: usize) -> impl Iterator<Item = Vec<u8>> {
         let Matches { mut earlier, last, order } = self;
-        order.select(first, limit).into_iter().filter_map(move |at| match at.checked_sub(earlier.len()) {
-            Some(at) => last.row(at).map(|row| row.json()),
-            None => earlier.get_mut(at).map(std::mem::take),
+        order.select(first, limit).into_iter().inspect(|_| yielding::step()).filter_map(move |at| {
+            match at.checked_sub(earlier.len()) {
+                Some(at) => last.row(at).map(|row| row.json()),
+                None => earlier.get_mut(at).map(std::mem::take),
+            }
         })
     }
 }
