@@ -448,6 +448,7 @@ fn lost_cdr(tenant: TenantId) -> String {
         carriers: Vec::new(),
         carrier_cost: None,
         endpoints: Vec::new(),
+        summary: None,
         verification: None,
     })
 }

@@ -106,6 +106,7 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         carriers: Vec::new(),
         carrier_cost: None,
         endpoints: Vec::new(),
+        summary: None,
         verification: None,
     }
 }

@@ -20,6 +20,7 @@ pub(crate) mod parties;
 pub(crate) mod salvage;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;
+pub(crate) mod timeline;
 
 use imbl::OrdMap;
 
@@ -46,6 +47,7 @@ pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use monitor::MonitorSession;
 pub use monitoring::{audited_extension, audited_supervisor};
+pub use timeline::{CallSummary, Decision, DecisionKind, TIMELINE_MAX, Timeline, TimelineEntry};
 
 subject_tables! {
     /// The replicated call tables. Rows are shared and keys are inline, because every call copies tree nodes of each table.
@@ -121,6 +123,7 @@ impl Calls {
             let attempts = call.attempts.values().flat_map(|attempt| attempt.by.iter().chain([&attempt.to]));
             let legs = call.legs.iter().filter_map(|leg| self.legs.get(leg)).map(|leg| &leg.party);
             [&call.from, &call.to].into_iter().chain(attempts).chain(legs).any(|party| person.is_party(party))
+                || call.timeline.numbers().any(|number| person.is_in(number))
         };
         self.active.values().any(|call| call.tenant == person.tenant && has_person(call))
     }

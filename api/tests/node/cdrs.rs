@@ -67,6 +67,7 @@ pub fn cdr(nth: u64, tenants: &[TenantId]) -> Cdr {
         carriers: (pick(nth, 9, 10) == 0).then_some(failed).into_iter().chain([last]).collect(),
         verification: None,
         endpoints: Vec::new(),
+        summary: None,
         carrier_cost: is_answered.then(|| CarrierCost {
             amount: Money(i64::from(billed_s) * 100),
             currency: carrier_currency.into(),

@@ -122,6 +122,7 @@ impl<'a> CallMaker<'a> {
             carriers: Vec::new(),
             carrier_cost: None,
             endpoints: Vec::new(),
+            summary: None,
             verification: None,
         }
     }

@@ -304,6 +304,9 @@ pub struct Cdr {
     /// The STIR/SHAKEN result of an inbound call.
     #[n(66, since = 4)]
     pub verification: Option<Verification>,
+    /// The call's timeline. Only its first CDR has it, and the CDR of a refused call has none.
+    #[n(81, since = 5)]
+    pub summary: Option<Box<super::CallSummary>>,
 }
 
 impl Cdr {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Attempt, Invite, LegRecord, MonitorSession};
+use super::{Attempt, Invite, LegRecord, MonitorSession, Timeline};
 use crate::conferences::ParticipantRecord;
 use crate::config::ScheduledCall;
 use crate::ids::*;
@@ -151,6 +151,9 @@ pub struct CallChange {
     /// The sum of the steps of cluster time when the owner took this change's times.
     #[n(80, since = 5)]
     pub time_offset_ms: i64,
+    /// The owner's timeline, which is merged into the stored one.
+    #[n(81, since = 5)]
+    pub timeline: Option<Box<Timeline>>,
 }
 
 /// The phase of a call.
@@ -274,6 +277,9 @@ pub struct Call {
     /// The STIR/SHAKEN result of an inbound call.
     #[n(66, since = 4)]
     pub verification: Option<Verification>,
+    /// The dialled number, and the decisions that the call has met.
+    #[n(81, since = 5)]
+    pub timeline: Timeline,
 }
 
 /// The call flow name of a call that Tandem originates, until it is answered. Its step's ID is the scheduled call's ID.

@@ -8,7 +8,8 @@ use crate::apply::{ApplyStep, Publication};
 use crate::billing::{Billing, nearest_second};
 use crate::bounds::truncate_party;
 use crate::calls::{
-    Attempt, AttemptEnd, Call, CallDirection, Calls, Cause, Cdr, LegDirection, Party, RefusedCall,
+    Attempt, AttemptEnd, Call, CallDirection, CallSummary, Calls, Cause, Cdr, LegDirection, Party,
+    RefusedCall,
 };
 use crate::config::Common;
 use crate::event::{CallInfo, EventKind};
@@ -139,6 +140,9 @@ pub(super) fn close_call(
         if with_endpoints == Some(attempt.number) {
             cdr.endpoints = std::mem::take(&mut endpoints);
         }
+        if call.attempts.keys().next() == Some(&attempt.number) {
+            cdr.summary = CallSummary::of(&state.common, &call, &cdr);
+        }
         if state.apply_version < CARRIERS_SINCE {
             cdr.carriers.clear();
         }
@@ -216,6 +220,7 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
         carriers: attempt.carriers.iter().map(|one| CarrierResponse { rate: None, ..one.clone() }).collect(),
         carrier_cost: attempt.carrier_cost(billed_s),
         endpoints: Vec::new(),
+        summary: None,
         verification: call.verification.filter(|_| direction == CallDirection::Inbound),
     }
 }
@@ -251,6 +256,7 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         carriers: Vec::new(),
         carrier_cost: None,
         endpoints: Vec::new(),
+        summary: None,
         verification: refused.verification,
     }
 }

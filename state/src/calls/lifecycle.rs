@@ -71,6 +71,7 @@ impl State {
             is_forwarded: scheduled.is_some_and(|one| one.is_forwarded),
             owner_lost_at: None,
             former_endpoints: Vec::new(),
+            timeline: Default::default(),
             verification: None,
         };
         let change = validate_change(self, &call, &new_call.change, step.now);
@@ -138,7 +139,8 @@ impl State {
         Ok(Reply::Done)
     }
 
-    /// Ends a call. Only the parts of the last change that outlive the call are applied: its attempts and its event.
+    /// Ends a call. Only the parts of the last change that outlive the call are applied: its attempts, its timeline and its
+    /// event.
     pub(crate) fn end_call(
         &mut self,
         step: &mut ApplyStep<'_>,
@@ -150,6 +152,7 @@ impl State {
         check::attempts(&change.attempts)?;
         let mut call = former.clone();
         merge_attempts(&mut call, &change.attempts, step.now);
+        change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
         // The call ends anyway, and is not charged beyond its reservation.
         if self.billing.check_credit(&self.common, &self.commerce, former, &mut call).is_err() {
             call.attempts.clone_from(&former.attempts);
@@ -222,6 +225,7 @@ pub(crate) fn validate_change(
         call.program = program.clone();
     }
     merge_attempts(&mut call, &change.attempts, now);
+    change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
     set_phase(&mut call, change.phase, now);
     call.verification = call.verification.or(change.verification);
     for (number, paid_s) in &change.paid_s {
@@ -282,6 +286,7 @@ pub(crate) fn store_changed(
         &mut call,
     );
     state.calls.sync_monitor(&state.common, step, &mut call);
+    super::timeline::note_progress(&state.common, &state.calls, step.now, &mut call);
     let (entered, id) = (room(&call), call.id);
     let former_step = state.calls.active.get(&id).and_then(Call::streaming_step);
     state.put_call(call);

@@ -40,6 +40,7 @@ impl Calls {
         }
         step.effects.push(Publication::Audit(format!("salvage CDR {}", cdr.id)));
         let mut cdr = Cdr { from: truncate_party(&cdr.from), to: truncate_party(&cdr.to), ..cdr.clone() };
+        cdr.summary = cdr.summary.as_deref().map(super::CallSummary::bounded);
         // The call took place, but this cluster has not billed it.
         if billing.accounts().contains_key(&cdr.tenant) {
             billing.settle(common, step, &mut cdr, Initiator::Payer);

@@ -97,6 +97,14 @@ impl Blanker<'_> {
             cdr.to.number = code.unwrap_or_default();
             blank_phone(cdr, EndpointRole::Callee);
         }
+        if let Some(summary) = &mut cdr.summary {
+            if let Some(from) = &mut summary.from {
+                self.party(from);
+            }
+            for number in summary.timeline.numbers_mut() {
+                self.number(number);
+            }
+        }
         let mut level = cdr.charge.as_mut();
         while let Some(charge) = level {
             if charge.prefix.starts_with('+') {

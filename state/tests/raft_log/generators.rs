@@ -280,6 +280,7 @@ pub(super) fn change() -> impl Strategy<Value = CallChange> {
             faults: BTreeMap::new(),
             verification: None,
             time_offset_ms: 0,
+            timeline: None,
         },
     )
 }

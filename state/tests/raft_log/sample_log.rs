@@ -256,6 +256,7 @@ fn salvaged() -> Cdr {
         carriers: Vec::new(),
         carrier_cost: None,
         endpoints: Vec::new(),
+        summary: None,
         verification: None,
     }
 }

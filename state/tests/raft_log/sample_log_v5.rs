@@ -2,6 +2,7 @@
 
 use serde_json::json;
 use tandem_state::IntegrationAction;
+use tandem_state::calls::{CallChange, Decision, DecisionKind, Timeline};
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
     Callflow, CdrFeed, ConfigChange, Crm, Extension, Location, MailRelay, Number, NumberTarget, RateDeck,
@@ -130,6 +131,21 @@ fn deliveries() -> Vec<Command> {
     ]
 }
 
+/// Two calls with a timeline. One ends, and the snapshot has the other.
+fn timelines() -> Vec<Command> {
+    let mut timeline = Timeline::of_dialled("+441134960700");
+    timeline.note(3, Decision::at(DecisionKind::Schedule, "hours").with_result("open"));
+    timeline.note(9, Decision::by(DecisionKind::Forward, "102").with_target("101").with_result("busy"));
+    let change = CallChange { timeline: timeline.for_change(), ..CallChange::default() };
+    let epoch = tandem_state::CallEpoch(1);
+    vec![
+        create(81, None),
+        Command::EndCall { call: CallId(81), epoch, change: change.clone() },
+        create(82, None),
+        Command::Checkpoint { call: CallId(82), epoch, change },
+    ]
+}
+
 /// An operator's commands. The snapshot has the last entry, a tenant with an account, so later releases must read it.
 fn deletions() -> Vec<Command> {
     let delete = |change| Command::Configure { changes: vec![change] };
@@ -161,7 +177,7 @@ pub(crate) fn entries() -> Vec<Batch> {
             vec![Proposal { principal: Principal::Token("ops".into()), ..node_proposal(1, seq, command) }],
         )
     };
-    let by_node = commands().into_iter().chain(deliveries()).zip(7..).map(one);
+    let by_node = commands().into_iter().chain(deliveries()).chain(timelines()).zip(7..).map(one);
     let commands = by_node.chain(deletions().into_iter().zip(100..).map(by_operator));
     [genesis(), at(2_000, raise())].into_iter().chain(commands).collect()
 }

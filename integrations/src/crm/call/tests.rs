@@ -49,6 +49,7 @@ fn cdr(from: &str, to: &str, answer_s: Option<u64>, cause: Cause) -> Cdr {
         carriers: Vec::new(),
         carrier_cost: None,
         endpoints: Vec::new(),
+        summary: None,
         verification: None,
     }
 }

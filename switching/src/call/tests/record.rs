@@ -24,6 +24,7 @@ pub(super) fn apply_to_record(record: &mut Option<Record>, command: &Command) {
                 is_forwarded: false,
                 owner_lost_at: None,
                 former_endpoints: Vec::new(),
+                timeline: Default::default(),
                 verification: None,
                 scheduled_call: String::new(),
                 id: new.id,

@@ -129,6 +129,7 @@ impl Decode for Call {
             is_forwarded: false,
             owner_lost_at: None,
             former_endpoints: Vec::new(),
+            timeline: Default::default(),
             verification: None,
         })
     }
