@@ -60,27 +60,30 @@ impl Mention<'_> {
     }
 }
 
-/// The mentions of all resources of a tenant.
-pub(super) fn of_tenant(state: &State, tenant: TenantId) -> impl Iterator<Item = Mention<'_>> {
-    let extensions = state.all_of::<Extension>(tenant).flat_map(of_extension);
-    extensions
-        .chain(state.all_of::<Conference>(tenant).flat_map(of_conference))
-        .chain(state.all_of::<Callflow>(tenant).flat_map(of_callflow))
-        .chain(state.all_of::<Device>(tenant).flat_map(of_device))
-        .chain(state.all_of::<ScheduledCall>(tenant).flat_map(of_scheduled_call))
+macro_rules! with_mentions {
+    ($($type:ident $of:ident,)*) => {
+        /// The mentions of all resources of a tenant.
+        pub(super) fn of_tenant(state: &State, tenant: TenantId) -> impl Iterator<Item = Mention<'_>> {
+            std::iter::empty()$(.chain(state.all_of::<$type>(tenant).flat_map($of)))*
+        }
+
+        /// The mentions of one resource.
+        pub(super) fn of_resource(resource: &AnyResource) -> Vec<Mention<'_>> {
+            match resource {
+                $(AnyResource::$type(one) => $of(one),)*
+                AnyResource::User(user) => of_user(user),
+                _ => Vec::new(),
+            }
+        }
+    };
 }
 
-/// The mentions of one resource.
-pub(super) fn of_resource(resource: &AnyResource) -> Vec<Mention<'_>> {
-    match resource {
-        AnyResource::Extension(extension) => of_extension(extension),
-        AnyResource::Conference(room) => of_conference(room),
-        AnyResource::Callflow(flow) => of_callflow(flow),
-        AnyResource::Device(device) => of_device(device),
-        AnyResource::ScheduledCall(call) => of_scheduled_call(call),
-        AnyResource::User(user) => of_user(user),
-        _ => Vec::new(),
-    }
+with_mentions! {
+    Extension of_extension,
+    Conference of_conference,
+    Callflow of_callflow,
+    Device of_device,
+    ScheduledCall of_scheduled_call,
 }
 
 /// Collects the mentions of one resource.
