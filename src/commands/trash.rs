@@ -18,9 +18,9 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
         let row = |one: TrashEntryView| {
             let (id, tenant, audio) =
                 (one.id.to_string(), one.tenant.unwrap_or_default(), one.audio_files.to_string());
-            [id, tenant, one.kind, one.key, audio, one.deleted, one.expires]
+            [id, tenant, one.kind, one.key, audio, one.deleted, one.expires, one.deleted_by.unwrap_or_default()]
         };
-        let head = ["ID", "TENANT", "KIND", "KEY", "AUDIO", "DELETED", "EXPIRES"];
+        let head = ["ID", "TENANT", "KIND", "KEY", "AUDIO", "DELETED", "EXPIRES", "BY"];
         match entries.items.is_empty() {
             true => "the trash is empty\n".to_owned(),
             false => table(head, entries.items.iter().cloned().map(row)),

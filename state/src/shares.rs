@@ -6,6 +6,7 @@
 mod admission;
 pub(crate) mod alerts;
 pub mod bound;
+mod defaults;
 mod resale;
 mod table;
 #[cfg(test)]
@@ -24,6 +25,7 @@ use crate::outcome::Refusal;
 use crate::tables::State;
 
 pub(crate) use admission::{admit, expire_tokens, is_event_of};
+pub use defaults::DefaultShare;
 pub use table::{Share, ShareTerms};
 pub use usage::Usage;
 
@@ -71,7 +73,7 @@ impl<'a> TenantShares<'a> {
         if self.common.apply_version < SHARES_SINCE {
             return None;
         }
-        let (tenant, terms) = (self.common.tenant(self.tenant)?, share.terms());
+        let (tenant, terms) = (self.common.tenant(self.tenant)?, share.terms_in(self.common));
         let own = tenant.shares.as_ref().and_then(|shares| shares.get(terms.name)).copied();
         Some(own.unwrap_or(if self.is_on_probation { terms.probation } else { terms.standard }))
     }
@@ -121,18 +123,20 @@ impl Share {
             Share::ErasuresPerDay => state.privacy.recent_erasures_of(tenant, state.time),
             Share::InboundSmsPerMinute => state.sms.received_in_minute(tenant, state.time) as usize,
             Share::IncompleteSms => state.sms.incomplete_of(tenant),
+            Share::TrashMb => state.trash.mib_of(tenant),
             _ => state.index().usage.of(tenant, self),
         }
     }
 
     /// The rows and the limit of the cluster's table, if it has a limit and shares apply.
     pub fn in_cluster(self, state: &State) -> Option<(usize, u32)> {
-        let limit = self.terms().cluster.filter(|_| state.apply_version >= SHARES_SINCE)?;
+        let limit = self.terms_in(state).cluster.filter(|_| state.apply_version >= SHARES_SINCE)?;
         let rows = match self {
             Share::IdempotencyKeys => state.nodes.client_keys(),
             Share::PendingTranscripts => state.speech.pending().len(),
             Share::ErasuresPerDay => state.privacy.open_erasures().count(),
             Share::IncompleteSms => state.sms.fragments().len(),
+            Share::TrashMb => state.trash.mib(),
             _ => state.index().usage.total(self),
         };
         Some((rows, limit))

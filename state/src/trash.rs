@@ -1,8 +1,8 @@
-//! The trash: what a user has deleted stays for 14 days, and can be restored (decision 0083).
+//! The trash: what a user has deleted stays for 14 days by default, and can be restored (decision 0083).
 //!
 //! `collect` fills an entry from the state before a deletion, and `config/restore.rs` puts it back.
 
-mod collect;
+pub(crate) mod collect;
 mod item;
 #[cfg(test)]
 mod tests;
@@ -15,20 +15,31 @@ use tandem_encoding::Record;
 
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, EXPIRED_PER_TICK_MAX};
-use crate::command::Command;
+use crate::command::{Command, Principal};
 use crate::config::restore::{restore, restore_partly};
 use crate::config::{Common, Extension, Kind};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::{Holdings, Person, RetainedData, without_person};
+use crate::shares::{DefaultShare, Share};
 use crate::speech::{AudioKey, Transcript};
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use item::{DeletedResource, TrashItem};
 
+/// How long an entry stays, unless an operator has set another time.
+const KEPT_MS: u64 = 14 * DAY_MS;
+const MIB: u64 = 1024 * 1024;
+
 /// How long an entry stays.
-pub const KEPT_MS: u64 = 14 * DAY_MS;
+pub fn kept_ms(common: &Common) -> u64 {
+    DefaultShare::of(common, Share::TrashMb).and_then(|share| share.keep).map_or(KEPT_MS, |keep| keep.0)
+}
+
+fn whole_mib(bytes: u64) -> usize {
+    usize::try_from(bytes.div_ceil(MIB)).unwrap_or(usize::MAX)
+}
 
 /// An entry's ID, and an item's place in the order of a restore. The deleted resource itself has place 0.
 pub type ItemKey = (u64, u64);
@@ -74,8 +85,9 @@ pub struct TrashEntry {
     pub key: String,
     #[n(5)]
     pub deleted: ClusterTime,
+    /// The time from which its stay counts. Unlike `deleted`, it moves with a step of cluster time.
     #[n(6)]
-    pub expires: ClusterTime,
+    kept_since: ClusterTime,
     /// The bytes that count against the limits, as of the deletion.
     #[n(7)]
     pub size: u64,
@@ -85,9 +97,16 @@ pub struct TrashEntry {
     /// The files that `rows` refer to.
     #[n(9)]
     pub(crate) files: Vec<FileHash>,
+    /// Who deleted it. `None` after that person's erasure.
+    #[n(10)]
+    pub deleted_by: Option<Principal>,
 }
 
 impl TrashEntry {
+    pub fn expires(&self, common: &Common) -> ClusterTime {
+        self.kept_since.plus_ms(kept_ms(common))
+    }
+
     /// The name in messages, such as `extension acme/101`.
     pub fn name(&self) -> String {
         match self.kind == Kind::Tenant || self.tenant.is_empty() {
@@ -174,13 +193,14 @@ impl Subject for Trash {
                 _ => self.remove_item(key),
             }
         }
+        self.forget_deleter(person);
     }
 
     /// An entry may be older than the time that a step back takes away, so such a step only caps its deadline.
     fn shift_times(&mut self, common: &Common, by_ms: i64) {
         for (id, entry) in self.entries.clone() {
-            let expires = entry.expires.shifted(by_ms.max(0)).min(common.time.plus_ms(KEPT_MS));
-            self.entries.insert(id, Arc::new(TrashEntry { expires, ..TrashEntry::clone(&entry) }));
+            let kept_since = entry.kept_since.shifted(by_ms.max(0)).min(common.time);
+            self.entries.insert(id, Arc::new(TrashEntry { kept_since, ..TrashEntry::clone(&entry) }));
         }
     }
 }
@@ -189,6 +209,16 @@ impl Trash {
     /// The IDs of an owner's entries, oldest first.
     pub fn ids_of(&self, owner: TenantId) -> impl DoubleEndedIterator<Item = u64> {
         self.by_owner.range((owner, 0)..=(owner, u64::MAX)).map(|((_, id), ())| *id)
+    }
+
+    /// The size of an owner's entries in MiB, rounded up.
+    pub(crate) fn mib_of(&self, owner: TenantId) -> usize {
+        whole_mib(self.sizes.get(&owner).copied().unwrap_or(0))
+    }
+
+    /// The size of all entries in MiB, rounded up.
+    pub(crate) fn mib(&self) -> usize {
+        whole_mib(self.size)
     }
 
     /// An entry's resources, in the order of a restore.
@@ -259,11 +289,23 @@ impl Trash {
         }
     }
 
+    /// A reseller's user deletes in other tenants too, so this reads all entries.
+    fn forget_deleter(&mut self, person: &Person) {
+        if person.emails.is_empty() {
+            return;
+        }
+        for (id, entry) in self.entries.clone() {
+            if matches!(&entry.deleted_by, Some(Principal::Token(by)) if person.emails.contains(by)) {
+                self.entries.insert(id, Arc::new(TrashEntry { deleted_by: None, ..TrashEntry::clone(&entry) }));
+            }
+        }
+    }
+
     /// Removes the entries whose time is over, and the audio that retention would have removed outside the trash.
     pub(crate) fn expire(&mut self, common: &Common) {
         let now = common.clock.confirmed(common.time);
         for _ in 0..EXPIRED_PER_TICK_MAX {
-            let oldest = self.entries.iter().next().filter(|(_, entry)| entry.expires <= now);
+            let oldest = self.entries.iter().next().filter(|(_, entry)| entry.expires(common) <= now);
             let Some(id) = oldest.map(|(id, _)| *id) else { break };
             self.purge(id);
         }

@@ -68,6 +68,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("plans_key", ("basic",), example("Plan", "name")),
         ("spend_caps_key", ("GBP",), example("SpendCap", "currency")),
         ("retention_key", ("cdrs",), example("Retention", "name")),
+        ("default_shares_key", ("trash_mb",), example("DefaultShare", "name")),
         *commerce_resources(api),
         ("users_key", ("bob@example.com",), {"name": "Bob", "role": "operator"}),
         ("tenants_tenant", (tenant,), example("Tenant", "name reseller speech main_number default_location")),

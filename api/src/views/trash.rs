@@ -22,6 +22,10 @@ pub struct TrashEntryView {
     /// Deleted. When it was deleted.
     #[schema(format = DateTime)]
     pub deleted: String,
+    /// Deleted by. The user or API token that deleted it, as in the audit log. `null` after that user's erasure.
+    /// Example: `"user:ann@example.com"`.
+    #[serde(default)]
+    pub deleted_by: Option<String>,
     /// Expires. When Tandem purges the entry.
     #[schema(format = DateTime)]
     pub expires: String,
@@ -48,7 +52,8 @@ impl TrashEntryView {
             kind: kind_name(entry.kind),
             key: entry.key.clone(),
             deleted: rfc3339(entry.deleted),
-            expires: rfc3339(entry.expires),
+            deleted_by: entry.deleted_by.as_ref().map(|by| super::principal(state, by)),
+            expires: rfc3339(entry.expires(state)),
             audio_files: state.trash.items_of(id).filter(|item| item.resource.audio().is_some()).count(),
             needs_operator: state
                 .trash

@@ -64,6 +64,7 @@ pub use crate::push::{PushKeys, PushKind, PushService};
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
 pub use crate::recordings::recording::{Recording, RecordingMode, RecordingQuota, StoredAudio};
 pub use crate::registrations::subscription::{EventPackage, Subscription};
+pub use crate::shares::DefaultShare;
 pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsRate};
 pub use crate::speech::{SpeechService, SpeechSettings, SystemPrompt};
 pub use crate::stir::StirShaken;
@@ -129,6 +130,7 @@ macro_rules! for_each_provider_resource {
     ([$($then:tt)*] $($before:tt)*) => {
         $($then)*! {
             $($before)*
+            59 default_shares DefaultShare since 5,
             6 trunks Trunk since 1,
             11 mail_relays MailRelay since 1,
             12 inner_networks InnerNetwork since 1,

@@ -12,8 +12,9 @@ fn is_nearly_full(used: usize, limit: u32) -> bool {
     used * 100 >= limit as usize * NEARLY_FULL_PERCENT
 }
 
+/// A full trash refuses nothing, so it has no alert.
 pub(crate) fn of_cluster(state: &State) -> impl Iterator<Item = Alert> {
-    Share::ALL.iter().filter_map(move |share| {
+    Share::ALL.iter().filter(|share| **share != Share::TrashMb).filter_map(move |share| {
         let (rows, _) = share.in_cluster(state)?;
         let limit = share.terms().for_tenants().filter(|limit| is_nearly_full(rows, *limit))?;
         let name = share.name();

@@ -72,6 +72,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         | Kind::Retention
         | Kind::DeniedPhone
         | Kind::StirShaken
+        | Kind::DefaultShare
         | Kind::ObjectStore => Bound::Provider,
     }
 }
@@ -102,9 +103,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         43 | 54 => Bound::Rule("a tenant queues at most QUEUED_PER_TENANT_MAX, and has a daily limit"),
         72 => Bound::Rule("only staff add them, and a reseller has a quota"),
         80 => Bound::Rule("emergency calls are never refused, and are forgotten after an hour"),
-        88 | 89 => {
-            Bound::Rule("a tenant has a number of bytes in the trash, and its oldest entries make room")
-        }
+        88 | 89 => Bound::Share(Share::TrashMb),
         91 => Bound::Rule("a CRM has one row, and a webhook one more for each of its few replays"),
         _ => return None,
     })

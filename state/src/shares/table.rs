@@ -1,7 +1,7 @@
 //! The table of shares. `apply` reads it, so a change takes a new state machine version. A test compares the sizing
 //! page with it.
 
-/// A row of the table.
+/// A row of the table. [`Share::terms_in`] has an operator's defaults in place of the built-in ones.
 #[derive(Debug, Clone, Copy)]
 pub struct ShareTerms {
     /// The key in a tenant's `shares`, and the name in refusals and events.
@@ -88,6 +88,7 @@ shares! {
     IncompleteSms "incomplete_sms" 1_000 50 (Some(10_000)) 0 false "Inbound SMS that wait for further parts",
     Calls "calls" 10_000 30 (None) 0 false "Concurrent calls",
     Customers "customers" 10_000 10 (None) 0 false "A reseller's customers",
+    TrashMb "trash_mb" 64 4 (Some(512)) 0 false "The trash, in MiB",
 }
 
 impl Share {

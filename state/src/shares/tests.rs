@@ -193,6 +193,47 @@ fn an_unknown_share_and_a_capped_one_above_its_cap_are_invalid() {
     assert_eq!([check("flows", 1_000_000), check("webhooks", 20)], [true; 2]);
 }
 
+fn default_share(fields: Value) -> DefaultShare {
+    serde_json::from_value(fields).unwrap()
+}
+
+#[test]
+fn an_operators_default_applies_to_the_tenants_without_a_share_of_their_own() {
+    let mut state = two_tenants();
+    let limits = |state: &State| {
+        [ACME, GLOBEX].map(|id| TenantShares::of(&state.common, &state.commerce, id).limit(Share::Extensions).unwrap())
+    };
+    let set = |state: &mut State, fields| change(state, vec![ConfigChange::put("", default_share(fields))]).unwrap();
+    set(&mut state, json!({"name": "extensions", "standard": 2}));
+    assert_eq!(change(&mut state, vec![put_extension("acme", "103")]), reached("extensions", 2));
+    set_share(&mut state, "globex", Share::Extensions, 7);
+    start_probation(&mut state);
+    assert_eq!(limits(&state), [2, 7], "probation gives no more than the default");
+    set(&mut state, json!({"name": "extensions", "probation": 500}));
+    assert_eq!(limits(&state), [500, 7]);
+    change(&mut state, vec![ConfigChange::remove::<DefaultShare>("", "extensions")]).unwrap();
+    assert_eq!(limits(&state), [200, 7]);
+}
+
+#[test]
+fn a_default_stays_within_its_cap_and_its_table() {
+    let cases = [
+        (json!({"name": "flow"}), Some("name")),
+        (json!({"name": "webhooks", "standard": 21}), Some("standard")),
+        (json!({"name": "tokens", "standard": 190_001}), Some("standard")),
+        (json!({"name": "tokens", "standard": 190_000}), None),
+        (json!({"name": "flows", "standard": 5, "probation": 6}), Some("probation")),
+        (json!({"name": "voicemail", "cluster": 1_000_000}), Some("cluster")),
+        (json!({"name": "voicemail", "keep": "30d"}), Some("keep")),
+        (json!({"name": "trash_mb", "keep": "6m"}), Some("keep")),
+        (json!({"name": "trash_mb", "standard": 600}), Some("standard")),
+        (json!({"name": "trash_mb", "standard": 600, "cluster": 2_000, "keep": "30d"}), None),
+    ];
+    for (fields, wrong) in cases {
+        assert_eq!(default_share(fields.clone()).check().err().map(|error| error.field), wrong, "{fields}");
+    }
+}
+
 #[test]
 fn a_full_table_refuses_probation_first_then_customers_and_the_provider_last() {
     let mut state = two_tenants();

@@ -5,33 +5,41 @@ use std::sync::Arc;
 
 use tandem_encoding::encode;
 
-use super::{DeletedResource, KEPT_MS, Trash, TrashEntry, TrashItem};
+use super::{DeletedResource, MIB, Trash, TrashEntry, TrashItem};
 use crate::command::Principal;
 use crate::config::{Common, ConfigChange, Kind, Reference};
 use crate::ids::TenantId;
+use crate::shares::{Share, TenantShares};
 use crate::tables::State;
 
-const MIB: u64 = 1024 * 1024;
-/// The size of the entries of one tenant, of one on probation, and of the cluster.
-pub(super) const SHARE: u64 = 64 * MIB;
-const PROBATION_SHARE: u64 = 4 * MIB;
-const CLUSTER_MAX: u64 = 512 * MIB;
 /// The bytes that an item counts beyond its encoding, for its decoded form and the indexes.
 const ITEM_OVERHEAD: u64 = 512;
 /// An uploaded file counts this fraction of its size, so that uploading and deleting cannot fill the disks.
 pub(super) const FILE_DIVISOR: u64 = 16;
 
-/// Credentials, and work that would be late after a restore.
-const NEVER_KEPT: [Kind; 5] =
-    [Kind::Token, Kind::Subscription, Kind::Mail, Kind::InstantMessage, Kind::ScheduledCall];
-/// A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a routine.
-const NOT_KEPT_ALONE: [Kind; 4] =
-    [Kind::VoicemailMessage, Kind::Recording, Kind::RateTable, Kind::SystemPrompt];
+/// Whether a deleted resource goes to the trash.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kept {
+    Always,
+    /// Only along with its tenant, or with the resource that it belongs to.
+    NotAlone,
+    Never,
+}
+
+fn kept(kind: Kind) -> Kept {
+    match kind {
+        // Credentials, and work that would be late after a restore.
+        Kind::Token | Kind::Subscription | Kind::Mail | Kind::InstantMessage | Kind::ScheduledCall => Kept::Never,
+        // A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a routine.
+        Kind::VoicemailMessage | Kind::Recording | Kind::RateTable | Kind::SystemPrompt => Kept::NotAlone,
+        Kind::Addon | Kind::Callflow | Kind::CdrFeed | Kind::ChatGroup | Kind::Conference | Kind::Contact | Kind::Crm | Kind::CrmTemplate | Kind::DefaultShare | Kind::DeniedPhone | Kind::Device | Kind::DunningPolicy | Kind::ExchangeRate | Kind::Extension | Kind::Handset | Kind::HepCollector | Kind::IdentityProvider | Kind::InnerNetwork | Kind::Invoice | Kind::Issuer | Kind::Location | Kind::MailRelay | Kind::MicrosoftApp | Kind::Number | Kind::NumberRange | Kind::NumberSupplier | Kind::Object | Kind::ObjectStore | Kind::PaymentGateway | Kind::Plan | Kind::Product | Kind::PushService | Kind::Queue | Kind::RateDeck | Kind::RedirectService | Kind::ResalePrice | Kind::Retention | Kind::SignupPage | Kind::SmsGateway | Kind::SpeechService | Kind::SpendCap | Kind::StirShaken | Kind::StreamToken | Kind::Tenant | Kind::Trunk | Kind::User | Kind::Webhook => Kept::Always,
+    }
+}
 
 /// The tables whose rows return with a tenant: its account and unpaid invoices, queue agents and statistics, recorded
 /// minutes, orders, port orders, payments, standing, links of single sign-on, conversations, and today's SMS parts.
-/// No derived table depends on them.
-const KEPT_TABLES: [u64; 14] = [12, 20, 16, 17, 18, 23, 25, 26, 27, 28, 33, 40, 41, 45];
+/// No derived table depends on them. A test lists the tenant's other tables, so a new one must be in one of the lists.
+pub(crate) const KEPT_TABLES: [u64; 14] = [12, 20, 16, 17, 18, 23, 25, 26, 27, 28, 33, 40, 41, 45];
 
 impl Trash {
     /// Keeps what the changes of a command have removed from `before`. A node's own removals, such as those of
@@ -50,7 +58,7 @@ impl Trash {
         for change in changes {
             let ConfigChange::Remove { tenant, kind, key } = change else { continue };
             let has_moved = *kind == Kind::Number && now.find_did(key).is_some();
-            if has_moved || NEVER_KEPT.contains(kind) || NOT_KEPT_ALONE.contains(kind) {
+            if has_moved || kept(*kind) != Kept::Always {
                 continue;
             }
             let tenant = if *kind == Kind::Tenant { key } else { tenant };
@@ -58,13 +66,14 @@ impl Trash {
                 && let Some((entry, items)) = collect(before, tenant, *kind, key)
             {
                 let owner = entry.owner;
-                self.insert(entry, items);
+                self.insert(TrashEntry { deleted_by: Some(by.clone()), ..entry }, items);
                 if *kind != Kind::Tenant {
                     self.keep_share(before, owner);
                 }
             }
         }
-        while self.size > CLUSTER_MAX {
+        let most = Share::TrashMb.terms_in(now).cluster.map_or(u64::MAX, |mib| u64::from(mib) * MIB);
+        while self.size > most {
             // A tenant that is larger than the limit stays until the next deletion.
             let Some(id) = self.entries.keys().next().copied().filter(|id| *id < self.last_id) else {
                 return;
@@ -74,7 +83,9 @@ impl Trash {
     }
 
     fn keep_share(&mut self, state: &State, owner: TenantId) {
-        let share = if state.commerce.customer(owner).probation.is_some() { PROBATION_SHARE } else { SHARE };
+        let own = TenantShares::of(&state.common, &state.commerce, owner).limit(Share::TrashMb);
+        // The provider has the default of a tenant.
+        let share = u64::from(own.unwrap_or_else(|| Share::TrashMb.terms_in(state).standard)) * MIB;
         while self.sizes.get(&owner).is_some_and(|size| *size > share) {
             let oldest = self.ids_of(owner).next();
             let Some(id) = oldest.filter(|id| *id < self.last_id) else { return };
@@ -99,7 +110,7 @@ fn collect(state: &State, tenant: &str, kind: Kind, key: &str) -> Option<(TrashE
         let dependents = dependents.filter_map(|by| DeletedResource::find(state, owner, by.kind, &by.key));
         std::iter::once(DeletedResource::find(state, owner, kind, key)?).chain(dependents).collect()
     };
-    resources.retain(|one| !NEVER_KEPT.contains(&one.kind()));
+    resources.retain(|one| kept(one.kind()) != Kept::Never);
     // Every other type is listed after the types that it refers to.
     resources.sort_by_key(|one| one.audio().is_some());
     let items: Vec<TrashItem> = resources.into_iter().map(|one| TrashItem::new(state, owner, one)).collect();
@@ -109,8 +120,8 @@ fn collect(state: &State, tenant: &str, kind: Kind, key: &str) -> Option<(TrashE
         .chain(rows.iter().map(|(_, row)| length(row)))
         .fold(0, u64::saturating_add);
     let (tenant, key, deleted) = (tenant.to_owned(), key.to_owned(), state.time);
-    let expires = deleted.plus_ms(KEPT_MS);
-    Some((TrashEntry { owner, tenant, kind, key, deleted, expires, size, rows, files }, items))
+    let (kept_since, deleted_by) = (deleted, None);
+    Some((TrashEntry { owner, tenant, kind, key, deleted, kept_since, size, rows, files, deleted_by }, items))
 }
 
 fn item_size(item: &TrashItem) -> u64 {

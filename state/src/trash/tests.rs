@@ -6,7 +6,7 @@ use crate::billing::money::Money;
 use crate::commerce::NumberState;
 use crate::config::{
     ConfigChange, Contact, Extension, Number, NumberRange, NumberTarget, Object, RateDeck, ResourceTable,
-    Retention, Tenant, Token, VoicemailMessage, diff,
+    Retention, Tenant, Token, User, VoicemailMessage, diff,
 };
 use crate::fixture::*;
 use crate::nodes::clock::TimeStep;
@@ -223,7 +223,7 @@ fn a_tenant_beyond_its_share_loses_only_its_own_oldest_entries() {
     let mut state = office();
     change(&mut state, globex());
     change(&mut state, vec![ConfigChange::remove::<Tenant>("", "globex")]);
-    let bytes = collect::SHARE * collect::FILE_DIVISOR * 2 / 5;
+    let bytes = 64 * MIB * collect::FILE_DIVISOR * 2 / 5;
     for name in ["a", "b", "c"] {
         state.put_resource(ACME, Object { name: name.into(), bytes, ..Object::default() });
         delete::<Object>(&mut state, name);
@@ -270,4 +270,47 @@ fn a_partial_restore_needs_the_deleted_resource_itself() {
     let applied = act(&mut state, TrashAction::RestorePartly(id).into());
     assert!(matches!(applied.outcomes[0], Err(Refusal::RestoreConflicts { .. })));
     assert!(state.config().messages.is_empty() && state.trash.entries.contains_key(&id));
+}
+
+fn set_limits(state: &mut State, limits: serde_json::Value) {
+    let limits: DefaultShare = serde_json::from_value(limits).unwrap();
+    change(state, vec![ConfigChange::put("", DefaultShare { name: "trash_mb".into(), ..limits })]);
+}
+
+#[test]
+fn an_operators_time_applies_to_the_entries_that_exist() {
+    let mut state = office();
+    delete::<Extension>(&mut state, "101");
+    set_limits(&mut state, json!({"keep": "30d"}));
+    wait(&mut state, 20 * DAY_MS);
+    assert!(has_sound(&state));
+    set_limits(&mut state, json!({"keep": "19d"}));
+    act(&mut state, Command::Tick);
+    assert!(state.trash.entries.is_empty());
+}
+
+#[test]
+fn an_operators_sizes_bound_a_tenant_and_the_cluster() {
+    let mut state = office();
+    set_limits(&mut state, json!({"standard": 3}));
+    for name in ["a", "b", "c"] {
+        let bytes = MIB * collect::FILE_DIVISOR;
+        state.put_resource(ACME, Object { name: name.into(), bytes, ..Object::default() });
+        delete::<Object>(&mut state, name);
+    }
+    assert_eq!((state.trash.ids_of(ACME).count(), Share::TrashMb.used_by(&state, ACME)), (2, 3));
+    set_limits(&mut state, json!({"standard": 2, "cluster": 2}));
+    assert_eq!((state.trash.ids_of(ACME).count(), Share::TrashMb.in_cluster(&state)), (1, Some((2, 2))));
+}
+
+#[test]
+fn an_entry_names_who_deleted_it_until_that_person_is_erased() {
+    let (mut state, email) = (office(), "bob@acme.example");
+    state.put_resource(ACME, User { email: email.into(), extension: Some("102".into()), ..User::default() });
+    let mut proposal = propose(1, state.position + 100, configure(vec![ConfigChange::remove::<Extension>("acme", "101")]));
+    proposal.principal = Principal::Token(email.into());
+    run(&mut state, proposal).outcomes[0].clone().unwrap();
+    assert_eq!(state.trash.entries[&1].deleted_by, Some(Principal::Token(email.into())));
+    act(&mut state, PrivacyAction::Erase(ACME, "102".into()).into()).outcomes[0].clone().unwrap();
+    assert_eq!(state.trash.entries[&1].deleted_by, None);
 }

@@ -44,6 +44,7 @@ served! {
 
     CdrFeed: read Operator, write Operator, body JSON;
     CrmTemplate: read Operator, write Operator, body JSON;
+    DefaultShare: read Operator, write Operator, body JSON;
     DeniedPhone: read Operator, write Operator, body JSON;
     DunningPolicy: read Operator, write Operator, body JSON;
     ExchangeRate: read Operator, write Operator, body JSON;

@@ -1,0 +1,103 @@
+//! An operator's defaults for the shares of all tenants.
+
+use serde::{Deserialize, Serialize};
+use tandem_callflow::Span;
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use super::{Share, ShareTerms};
+use crate::bounds::DAY_MS;
+use crate::config::{Common, Resource, ValidationError};
+use crate::ids::TenantId;
+
+/// The default of one share, in place of the built-in one. It applies to each tenant whose own `shares` omit the share.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct DefaultShare {
+    /// Share. The name of the share, as `GET /v1/shares` lists it. Example: `"trash_mb"`.
+    #[n(1)]
+    pub name: String,
+    /// Default. The most that a tenant may hold. If omitted, the built-in default applies. Example: `128`.
+    #[n(2)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub standard: Option<u32>,
+    /// On probation. The most that a tenant on probation may hold. If omitted, the built-in value applies, or
+    /// `standard` if that is lower. Example: `8`.
+    #[n(3)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub probation: Option<u32>,
+    /// In the cluster. Only for `trash_mb`: the size of the whole trash, which each node holds in memory. If omitted,
+    /// it is 512 MiB. Example: `1024`.
+    #[n(4)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cluster: Option<u32>,
+    /// Time in the trash. Only for `trash_mb`: how long an entry stays, from 1d to 365d. It applies to existing entries
+    /// too. If omitted, it is 14 days. Example: `"30d"`.
+    #[n(5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub keep: Option<Span>,
+}
+
+impl DefaultShare {
+    pub(crate) fn of(common: &Common, share: Share) -> Option<&DefaultShare> {
+        common.find(TenantId::PROVIDER, share.name())
+    }
+
+    fn over(&self, built_in: ShareTerms) -> ShareTerms {
+        let standard = self.standard.unwrap_or(built_in.standard);
+        let probation = self.probation.unwrap_or(built_in.probation.min(standard));
+        ShareTerms { standard, probation, cluster: self.cluster.or(built_in.cluster), ..built_in }
+    }
+
+    fn check_trash_fields(&self, share: Share) -> Result<(), ValidationError> {
+        for (field, is_set) in [("cluster", self.cluster.is_some()), ("keep", self.keep.is_some())] {
+            if is_set && share != Share::TrashMb {
+                return Err(ValidationError::new(field, "can be set only for trash_mb"));
+            }
+        }
+        if self.keep.is_some_and(|keep| !(DAY_MS..=365 * DAY_MS).contains(&keep.0)) {
+            return Err(ValidationError::new("keep", "must be 1d to 365d"));
+        }
+        Ok(())
+    }
+}
+
+impl Resource for DefaultShare {
+    const NOUN: &'static str = "default share";
+    const KEY: &'static str = "name";
+    const PROVIDER_OWNED: bool = true;
+
+    fn key(&self) -> &str {
+        &self.name
+    }
+
+    fn is_operator_managed(_: &str) -> bool {
+        true
+    }
+
+    fn check(&self) -> Result<(), ValidationError> {
+        let Some(share) = Share::named(&self.name) else {
+            return Err(ValidationError::new("name", "is not the name of a share"));
+        };
+        self.check_trash_fields(share)?;
+        let (built_in, wanted) = (share.terms(), self.over(share.terms()));
+        // A default above the tenants' part of a table would let the first tenant take all of it.
+        let most = if built_in.is_capped { Some(built_in.standard) } else { wanted.for_tenants() };
+        if let Some(most) = most.filter(|most| wanted.standard > *most) {
+            return Err(ValidationError::new("standard", format!("must be at most {most}")));
+        }
+        if wanted.probation > wanted.standard {
+            let why = format!("must be at most the default, which is {}", wanted.standard);
+            return Err(ValidationError::new("probation", why));
+        }
+        Ok(())
+    }
+}
+
+impl Share {
+    /// The terms with the operator's defaults.
+    pub fn terms_in(self, common: &Common) -> ShareTerms {
+        DefaultShare::of(common, self).map_or(self.terms(), |default| default.over(self.terms()))
+    }
+}
