@@ -491,7 +491,23 @@ impl Step {
             StepSettings::Dial(dial) if dial.ignore_forwarding => Forwarding::Ignored,
             StepSettings::Dial(dial) if dial.to.len() == 1 => alone,
             StepSettings::Transfer(_) | StepSettings::Stream(_) => alone,
-            _ => Forwarding::Group,
+            StepSettings::Menu(_)
+            | StepSettings::Dial(_)
+            | StepSettings::Voicemail(_)
+            | StepSettings::Play(_)
+            | StepSettings::Hangup(_)
+            | StepSettings::Mailbox(_)
+            | StepSettings::Schedule(_)
+            | StepSettings::Collect(_)
+            | StepSettings::Say(_)
+            | StepSettings::Http(_)
+            | StepSettings::Follow(_)
+            | StepSettings::Hold(_)
+            | StepSettings::QueueStep(_)
+            | StepSettings::Setting(_)
+            | StepSettings::ConferenceStep(_)
+            | StepSettings::Supervise(_)
+            | StepSettings::Fax(_) => Forwarding::Group,
         }
     }
 
