@@ -18,7 +18,16 @@ pub(super) async fn list(client: Client, tenant: Option<String>, format: Format)
         let row = |one: TrashEntryView| {
             let (id, tenant, audio) =
                 (one.id.to_string(), one.tenant.unwrap_or_default(), one.audio_files.to_string());
-            [id, tenant, one.kind, one.key, audio, one.deleted, one.expires, one.deleted_by.unwrap_or_default()]
+            [
+                id,
+                tenant,
+                one.kind,
+                one.key,
+                audio,
+                one.deleted,
+                one.expires,
+                one.deleted_by.unwrap_or_default(),
+            ]
         };
         let head = ["ID", "TENANT", "KIND", "KEY", "AUDIO", "DELETED", "EXPIRES", "BY"];
         match entries.items.is_empty() {

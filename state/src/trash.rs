@@ -296,7 +296,8 @@ impl Trash {
         }
         for (id, entry) in self.entries.clone() {
             if matches!(&entry.deleted_by, Some(Principal::Token(by)) if person.emails.contains(by)) {
-                self.entries.insert(id, Arc::new(TrashEntry { deleted_by: None, ..TrashEntry::clone(&entry) }));
+                self.entries
+                    .insert(id, Arc::new(TrashEntry { deleted_by: None, ..TrashEntry::clone(&entry) }));
             }
         }
     }

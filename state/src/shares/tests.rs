@@ -201,9 +201,12 @@ fn default_share(fields: Value) -> DefaultShare {
 fn an_operators_default_applies_to_the_tenants_without_a_share_of_their_own() {
     let mut state = two_tenants();
     let limits = |state: &State| {
-        [ACME, GLOBEX].map(|id| TenantShares::of(&state.common, &state.commerce, id).limit(Share::Extensions).unwrap())
+        [ACME, GLOBEX]
+            .map(|id| TenantShares::of(&state.common, &state.commerce, id).limit(Share::Extensions).unwrap())
     };
-    let set = |state: &mut State, fields| change(state, vec![ConfigChange::put("", default_share(fields))]).unwrap();
+    let set = |state: &mut State, fields| {
+        change(state, vec![ConfigChange::put("", default_share(fields))]).unwrap()
+    };
     set(&mut state, json!({"name": "extensions", "standard": 2}));
     assert_eq!(change(&mut state, vec![put_extension("acme", "103")]), reached("extensions", 2));
     set_share(&mut state, "globex", Share::Extensions, 7);

@@ -29,10 +29,58 @@ enum Kept {
 fn kept(kind: Kind) -> Kept {
     match kind {
         // Credentials, and work that would be late after a restore.
-        Kind::Token | Kind::Subscription | Kind::Mail | Kind::InstantMessage | Kind::ScheduledCall => Kept::Never,
+        Kind::Token | Kind::Subscription | Kind::Mail | Kind::InstantMessage | Kind::ScheduledCall => {
+            Kept::Never
+        }
         // A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a routine.
         Kind::VoicemailMessage | Kind::Recording | Kind::RateTable | Kind::SystemPrompt => Kept::NotAlone,
-        Kind::Addon | Kind::Callflow | Kind::CdrFeed | Kind::ChatGroup | Kind::Conference | Kind::Contact | Kind::Crm | Kind::CrmTemplate | Kind::DefaultShare | Kind::DeniedPhone | Kind::Device | Kind::DunningPolicy | Kind::ExchangeRate | Kind::Extension | Kind::Handset | Kind::HepCollector | Kind::IdentityProvider | Kind::InnerNetwork | Kind::Invoice | Kind::Issuer | Kind::Location | Kind::MailRelay | Kind::MicrosoftApp | Kind::Number | Kind::NumberRange | Kind::NumberSupplier | Kind::Object | Kind::ObjectStore | Kind::PaymentGateway | Kind::Plan | Kind::Product | Kind::PushService | Kind::Queue | Kind::RateDeck | Kind::RedirectService | Kind::ResalePrice | Kind::Retention | Kind::SignupPage | Kind::SmsGateway | Kind::SpeechService | Kind::SpendCap | Kind::StirShaken | Kind::StreamToken | Kind::Tenant | Kind::Trunk | Kind::User | Kind::Webhook => Kept::Always,
+        Kind::Addon
+        | Kind::Callflow
+        | Kind::CdrFeed
+        | Kind::ChatGroup
+        | Kind::Conference
+        | Kind::Contact
+        | Kind::Crm
+        | Kind::CrmTemplate
+        | Kind::DefaultShare
+        | Kind::DeniedPhone
+        | Kind::Device
+        | Kind::DunningPolicy
+        | Kind::ExchangeRate
+        | Kind::Extension
+        | Kind::Handset
+        | Kind::HepCollector
+        | Kind::IdentityProvider
+        | Kind::InnerNetwork
+        | Kind::Invoice
+        | Kind::Issuer
+        | Kind::Location
+        | Kind::MailRelay
+        | Kind::MicrosoftApp
+        | Kind::Number
+        | Kind::NumberRange
+        | Kind::NumberSupplier
+        | Kind::Object
+        | Kind::ObjectStore
+        | Kind::PaymentGateway
+        | Kind::Plan
+        | Kind::Product
+        | Kind::PushService
+        | Kind::Queue
+        | Kind::RateDeck
+        | Kind::RedirectService
+        | Kind::ResalePrice
+        | Kind::Retention
+        | Kind::SignupPage
+        | Kind::SmsGateway
+        | Kind::SpeechService
+        | Kind::SpendCap
+        | Kind::StirShaken
+        | Kind::StreamToken
+        | Kind::Tenant
+        | Kind::Trunk
+        | Kind::User
+        | Kind::Webhook => Kept::Always,
     }
 }
 

@@ -307,7 +307,8 @@ fn an_operators_sizes_bound_a_tenant_and_the_cluster() {
 fn an_entry_names_who_deleted_it_until_that_person_is_erased() {
     let (mut state, email) = (office(), "bob@acme.example");
     state.put_resource(ACME, User { email: email.into(), extension: Some("102".into()), ..User::default() });
-    let mut proposal = propose(1, state.position + 100, configure(vec![ConfigChange::remove::<Extension>("acme", "101")]));
+    let mut proposal =
+        propose(1, state.position + 100, configure(vec![ConfigChange::remove::<Extension>("acme", "101")]));
     proposal.principal = Principal::Token(email.into());
     run(&mut state, proposal).outcomes[0].clone().unwrap();
     assert_eq!(state.trash.entries[&1].deleted_by, Some(Principal::Token(email.into())));

@@ -5,8 +5,8 @@ use tandem_state::IntegrationAction;
 use tandem_state::calls::{CallChange, Decision, DecisionKind, Timeline};
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
-    Callflow, CdrFeed, ConfigChange, Crm, Extension, Location, MailRelay, Number, NumberTarget, RateDeck,
-    Tenant, Token, Trunk, Webhook,
+    Callflow, CdrFeed, ConfigChange, Crm, DefaultShare, Extension, Location, MailRelay, Number, NumberTarget,
+    RateDeck, Tenant, Token, Trunk, Webhook,
 };
 use tandem_state::cursors::{Advance, Progress, Reached};
 use tandem_state::emergency::EmergencyCall;
@@ -150,6 +150,10 @@ fn timelines() -> Vec<Command> {
 fn deletions() -> Vec<Command> {
     let delete = |change| Command::Configure { changes: vec![change] };
     vec![
+        put::<DefaultShare>(
+            "",
+            json!({"name": "trash_mb", "standard": 128, "probation": 8, "cluster": 1_024, "keep": "30d"}),
+        ),
         delete(ConfigChange::remove::<Location>("acme", "york")),
         TrashAction::Restore(1).into(),
         delete(ConfigChange::remove::<Location>("acme", "york")),
