@@ -10,6 +10,7 @@ mod examples;
 mod holdings;
 mod index;
 mod mentions;
+pub mod packed;
 mod reference_report;
 pub(crate) mod resource;
 pub(crate) mod restore;

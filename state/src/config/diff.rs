@@ -11,6 +11,7 @@ use serde::Serialize;
 use tandem_callflow::Reason;
 
 use super::apply_file::*;
+use super::packed::PackedChange;
 use super::submitted::Submitted;
 use super::*;
 use crate::calls::Call;
@@ -19,14 +20,20 @@ use crate::ids::TenantId;
 use crate::tables::State;
 
 /// The changes that applying a file would make.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct ConfigDiff {
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ConfigDiff<C = ConfigChange> {
     /// In an order that `apply` accepts.
-    pub changes: Vec<ConfigChange>,
+    pub changes: Vec<C>,
     /// One line for each change, removals first: `- number acme/+44`, `+ tenant acme`, `~ extension acme/101 name`.
     pub lines: Vec<String>,
     /// Resources that would be removed while they have active calls, such as `extension acme/101`.
     pub busy: Vec<String>,
+}
+
+impl Default for ConfigDiff {
+    fn default() -> ConfigDiff {
+        ConfigDiff { changes: Vec::new(), lines: Vec::new(), busy: Vec::new() }
+    }
 }
 
 /// Why a file cannot be applied. [`State::check_changes`] validates the values further.
@@ -46,6 +53,17 @@ pub fn plan(
     prune: bool,
     edge: &dyn ResourceEnv,
 ) -> Result<ConfigDiff, PlanError> {
+    let ConfigDiff { changes, lines, busy } = plan_packed(wanted, state, prune, edge)?;
+    Ok(ConfigDiff { changes: changes.iter().filter_map(PackedChange::unpack).collect(), lines, busy })
+}
+
+/// Like [`plan`], for a file of any size. Each of the changes can be unpacked.
+pub fn plan_packed(
+    wanted: &ApplyFile,
+    state: &State,
+    prune: bool,
+    edge: &dyn ResourceEnv,
+) -> Result<ConfigDiff<PackedChange>, PlanError> {
     let mut draft = Planner { state, prune, edge, steps: BTreeMap::new(), busy: Vec::new() };
     draft.provider_resources(wanted)?;
     let Some(tenants) = &wanted.tenants else { return Ok(draft.into_plan()) };
@@ -71,7 +89,7 @@ struct Planner<'a> {
     prune: bool,
     edge: &'a dyn ResourceEnv,
     /// Each change with its line of output.
-    steps: BTreeMap<Stage, Vec<(ConfigChange, String)>>,
+    steps: BTreeMap<Stage, Vec<(PackedChange, String)>>,
     busy: Vec<String>,
 }
 
@@ -129,7 +147,7 @@ struct PlanOwner<'a> {
 }
 
 impl Planner<'_> {
-    fn into_plan(self) -> ConfigDiff {
+    fn into_plan(self) -> ConfigDiff<PackedChange> {
         let (changes, mut lines): (_, Vec<String>) = self.steps.into_values().flatten().unzip();
         lines.sort_by_key(|line| !line.starts_with('-'));
         ConfigDiff { changes, lines, busy: self.busy }
@@ -153,7 +171,7 @@ impl Planner<'_> {
                     "~ {} (new SIP password for the new domain)",
                     display_name::<Device>(&name, device.key())
                 );
-                let change = ConfigChange::put(name.as_str(), device);
+                let change = PackedChange::of(&ConfigChange::put(name.as_str(), device));
                 self.steps.entry(Stage::Put(Kind::Device)).or_default().push((change, line));
             }
         }
@@ -225,7 +243,10 @@ impl Planner<'_> {
             Some(former) if now != *former => format!("~ {name} {}", changed(former, &now)),
             Some(_) => return Ok(now),
         };
-        let change = ConfigChange::put(of.name, now.clone());
+        let change = PackedChange::of(&ConfigChange::put(of.name, now.clone()));
+        if change.unpack().is_none() {
+            return Err(PlanError { what: path(), why: "has a value that cannot be stored".into() });
+        }
         let stage = if T::SERVES_TENANTS { Stage::PutForTenants(T::KIND) } else { Stage::Put(T::KIND) };
         self.steps.entry(stage).or_default().push((change, line));
         Ok(now)
@@ -249,7 +270,7 @@ impl Planner<'_> {
             None if T::SERVES_TENANTS => Stage::RemoveForTenants(order),
             None => Stage::Remove(order),
         };
-        let change = ConfigChange::remove::<T>(tenant, one.key());
+        let change = PackedChange::of(&ConfigChange::remove::<T>(tenant, one.key()));
         self.steps.entry(stage).or_default().push((change, format!("- {name}{contents}")));
         self.busy.extend(busy.then_some(name));
     }

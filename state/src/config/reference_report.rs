@@ -2,6 +2,7 @@
 //!
 //! `apply` uses none of this, so these texts are not replicated and may change.
 
+use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
 use super::changes::draft_change;
@@ -26,36 +27,38 @@ pub struct ReferenceReport<'a> {
 
 impl<'a> ReferenceReport<'a> {
     /// The state that the changes would produce. A refused removal names every reference to the resource.
-    pub fn preview<'c>(self, changes: impl Iterator<Item = &'c ConfigChange>) -> Result<State, Refusal> {
-        let (mut draft, mut affected) = (self.state.clone(), BTreeSet::new());
+    pub fn preview(self, changes: impl Iterator<Item = impl Borrow<ConfigChange>>) -> Result<State, Refusal> {
+        let (mut draft, mut affected) = (self.state.clone(), BTreeSet::<String>::new());
         for change in changes {
-            affected.extend(setup::affected_tenant(change));
+            let change: &ConfigChange = change.borrow();
+            affected.extend(setup::affected_tenant(change).map(str::to_owned));
             if let Err(refusal) = draft_change(&mut draft, change) {
                 let report = ReferenceReport { state: &draft, is_for_operator: self.is_for_operator };
                 return Err(report.completed(change, refusal));
             }
         }
-        affected.into_iter().try_for_each(|tenant| setup::check_references(self.state, &draft, tenant))?;
+        affected.iter().try_for_each(|tenant| setup::check_references(self.state, &draft, tenant))?;
         Ok(draft)
     }
 
     /// The warnings about the changes that turned `before` into this state.
-    pub fn warnings<'c>(
+    pub fn warnings(
         self,
         before: &State,
-        changes: impl Iterator<Item = &'c ConfigChange>,
+        changes: impl Iterator<Item = impl Borrow<ConfigChange>>,
     ) -> Vec<String> {
         let (mut warnings, mut renumbered, mut numbered) =
             (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
         for change in changes {
+            let change: &ConfigChange = change.borrow();
             match change {
                 ConfigChange::Put { resource: AnyResource::Tenant(tenant), .. } => {
-                    renumbered.insert(tenant.name.as_str());
+                    renumbered.insert(tenant.name.clone());
                 }
                 ConfigChange::Put { tenant, resource } => {
                     warnings.extend(self.of_put(before, tenant, resource));
                     if matches!(resource, AnyResource::Extension(_) | AnyResource::Number(_)) {
-                        numbered.insert(tenant.as_str());
+                        numbered.insert(tenant.clone());
                     }
                 }
                 ConfigChange::Remove { tenant, kind, key } => {
@@ -65,7 +68,7 @@ impl<'a> ReferenceReport<'a> {
                         &Reference { kind: *kind, key: key.clone() },
                     ));
                     if matches!(kind, Kind::Extension | Kind::Number) {
-                        renumbered.insert(tenant.as_str());
+                        renumbered.insert(tenant.clone());
                     }
                 }
             }
@@ -75,7 +78,7 @@ impl<'a> ReferenceReport<'a> {
             warnings
                 .extend(setup::clashes(self.state, tenant).into_iter().filter(|one| !known.contains(one)));
         }
-        warnings.extend(renumbered.into_iter().flat_map(|tenant| self.of_new_numbering(before, tenant)));
+        warnings.extend(renumbered.iter().flat_map(|tenant| self.of_new_numbering(before, tenant)));
         warnings.into_iter().collect()
     }
 

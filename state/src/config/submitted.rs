@@ -13,11 +13,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
 
 use super::Resource;
+use super::packed::PackedFields;
 
 /// Some or all fields of a resource.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Submitted<T> {
-    fields: Map<String, Value>,
+    fields: PackedFields,
     /// Fields to reset to their default: those given as `null`, or with a value that the type does not serialise.
     cleared: BTreeSet<String>,
     of: PhantomData<T>,
@@ -28,6 +29,7 @@ impl<T: Resource> Submitted<T> {
     pub fn all(of: &T) -> Submitted<T> {
         let (cleared, fields): (Map<_, _>, Map<_, _>) =
             fields(of).into_iter().partition(|(_, value)| value.is_null());
+        let fields = PackedFields::of(&fields);
         Submitted { fields, cleared: cleared.into_iter().map(|(name, _)| name).collect(), of: PhantomData }
     }
 
@@ -43,14 +45,14 @@ impl<T: Resource> Submitted<T> {
 
     /// The value of a string field.
     pub fn text(&self, field: &str) -> Option<&str> {
-        self.fields.get(field).and_then(Value::as_str)
+        self.fields.text(field)
     }
 
     /// Merges the submitted fields over the stored version. Omitted fields keep their values.
     pub fn merge_over(&self, former: Option<&T>) -> Result<T, serde_json::Error> {
         let mut all = former.map(fields).unwrap_or_default();
         all.retain(|field, _| !self.cleared.contains(field));
-        all.extend(self.fields.clone());
+        all.extend(self.fields.unpack());
         serde_json::from_value(Value::Object(all))
     }
 
@@ -68,7 +70,7 @@ impl<T: Resource> Submitted<T> {
             is_known::<T>(&name).map_err(A::Error::custom)?;
         }
         match alone.and_then(|alone| fields(&alone).remove(&name)) {
-            Some(value) => drop(self.fields.insert(name, value)),
+            Some(value) => self.fields.push(&name, &value),
             None => drop(self.cleared.insert(name)),
         }
         Ok(())
@@ -81,7 +83,7 @@ impl<T: Resource> Submitted<T> {
 
 impl<T> Default for Submitted<T> {
     fn default() -> Self {
-        Submitted { fields: Map::new(), cleared: BTreeSet::new(), of: PhantomData }
+        Submitted { fields: PackedFields::default(), cleared: BTreeSet::new(), of: PhantomData }
     }
 }
 
@@ -101,8 +103,8 @@ fn fields<T: Resource>(of: &T) -> Map<String, Value> {
 
 impl<T> Serialize for Submitted<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let cleared = self.cleared.iter().map(|name| (name, &Value::Null));
-        serializer.collect_map(self.fields.iter().chain(cleared))
+        let cleared = self.cleared.iter().map(|name| (name.clone(), Value::Null));
+        serializer.collect_map(self.fields.unpack().into_iter().chain(cleared))
     }
 }
 
