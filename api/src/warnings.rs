@@ -82,7 +82,7 @@ pub(crate) async fn configure_if(
     check_emergency_references(session, &changes)?;
     let command = match expected {
         Some(expected) => {
-            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes: changes.clone() }))
+            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes: changes.clone(), others: Vec::new() }))
         }
         None => Command::Configure { changes: changes.clone() },
     };

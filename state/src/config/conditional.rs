@@ -8,7 +8,7 @@ use crate::config::*;
 use crate::outcome::{Outcome, Refusal};
 use crate::tables::State;
 
-/// Configuration changes that depend on the stored version of one resource.
+/// Configuration changes that depend on the stored versions of resources.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ConditionalChanges {
     #[n(1)]
@@ -16,6 +16,9 @@ pub struct ConditionalChanges {
     /// Applied in order, all or none.
     #[n(2)]
     pub changes: Vec<ConfigChange>,
+    /// Further resources that must be unchanged.
+    #[n(3)]
+    pub others: Vec<StoredVersion>,
 }
 
 /// One version of a resource, or its absence.
@@ -62,7 +65,7 @@ pub(crate) fn configure_if(
     step: &mut ApplyStep<'_>,
     wanted: &ConditionalChanges,
 ) -> Outcome {
-    if !wanted.expected.is_current(state) {
+    if !std::iter::once(&wanted.expected).chain(&wanted.others).all(|one| one.is_current(state)) {
         return Err(Refusal::ResourceChanged);
     }
     state.configure(step, &wanted.changes)
@@ -86,7 +89,7 @@ mod tests {
     fn rename(seen: &State, number: &str, name: &str) -> Command {
         let expected = StoredVersion::of::<Extension>(seen, "acme", number);
         let changes = vec![ConfigChange::put("acme", Extension { name: name.into(), ..extension(number) })];
-        Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes }))
+        Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: Vec::new() }))
     }
 
     #[test]
@@ -120,5 +123,16 @@ mod tests {
             run(&mut state, fresh).outcomes,
             [Ok(Reply::Configured(vec!["extension acme/101".into()]))]
         );
+    }
+
+    #[test]
+    fn a_change_to_any_of_several_resources_refuses_all() {
+        let mut state = upgraded();
+        let [expected, other] = ["777", "101"].map(|key| StoredVersion::of::<Extension>(&state, "acme", key));
+        let changes = vec![ConfigChange::put("acme", extension("777"))];
+        let both = Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: vec![other] }));
+        let between = rename(&state, "101", "Theirs");
+        run(&mut state, propose(2, 90, between));
+        assert_eq!(run(&mut state, propose(1, 90, both)).outcomes, [Err(Refusal::ResourceChanged)]);
     }
 }
