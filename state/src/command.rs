@@ -452,9 +452,15 @@ pub enum Command {
     /// Like `Configure`, but refused if a resource has changed since the proposer read it.
     #[n(45, since = 5)]
     ConfigureIf(#[n(1)] Box<crate::config::conditional::ConditionalChanges>),
-    /// Stores an API response under the proposal's idempotency key, for a request that has no command of its own.
+    /// Stores an API response under the proposal's idempotency key, unless the key has one.
     #[n(46, since = 5)]
     StoreResponse(#[n(1)] crate::outcome::StoredResponse),
+    /// Takes or releases a lock that the proposal's idempotency key names. The key's hash identifies the holder.
+    #[n(72, since = 5)]
+    LockKey {
+        #[n(1)]
+        is_held: bool,
+    },
     /// Restores or purges an entry of the trash.
     #[n(53, since = 5)]
     Trash(#[n(1)] crate::trash::TrashAction),

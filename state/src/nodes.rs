@@ -104,6 +104,9 @@ pub struct CachedOutcome {
     /// The tenant, or the provider, towards whose share the key counts. `None` for a node's key.
     #[n(40, since = 5)]
     pub owner: Option<TenantId>,
+    /// The API's response to the request whose command had this outcome.
+    #[n(41, since = 5)]
+    pub response: Option<crate::outcome::StoredResponse>,
 }
 
 pub(crate) fn is_node(principal: &Principal) -> bool {

@@ -45,6 +45,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::Configure { .. } => "Configure",
         Command::ConfigureIf(_) => "ConfigureIf",
         Command::StoreResponse(_) => "StoreResponse",
+        Command::LockKey { .. } => "LockKey",
         Command::Bind { .. } => "Bind",
         Command::Unbind { .. } => "Unbind",
         Command::CreateCall { .. } => "CreateCall",

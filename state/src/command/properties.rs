@@ -32,6 +32,7 @@ impl Command {
             | Command::Configure { .. }
             | Command::ConfigureIf(_)
             | Command::StoreResponse(_)
+            | Command::LockKey { .. }
             | Command::Bind { .. }
             | Command::CreateCall { .. }
             | Command::Renew { .. }
@@ -83,6 +84,7 @@ impl Command {
             | Command::Configure { .. }
             | Command::ConfigureIf(_)
             | Command::StoreResponse(_)
+            | Command::LockKey { .. }
             | Command::Bind { .. }
             | Command::Unbind { .. }
             | Command::Renew { .. }

@@ -6,11 +6,14 @@
 
 use crate::apply::ApplyStep;
 use crate::bounds::{KEY_KEPT_MS, KEYS_MAX, NODE_KEY_KEPT_MS, NODE_KEYS_MAX, check_non_blank_len};
-use crate::command::{Principal, Proposal};
+use crate::command::{Command, Principal, Proposal};
 use crate::nodes::{CachedOutcome, Nodes, is_node};
-use crate::outcome::{Outcome, Refusal, stored};
+use crate::outcome::{Outcome, Refusal, Reply, stored};
 use crate::shares::TenantShares;
 use crate::tables::State;
+
+/// The lifetime of a lock whose node does not release it. It is longer than a request can take.
+const LOCK_KEPT_MS: u64 = 40_000;
 
 impl State {
     /// Dispatches a command, unless its idempotency key has a cached outcome.
@@ -20,10 +23,14 @@ impl State {
         let row = (proposal.principal.clone(), key.key.clone());
         if let Some(kept) = self.nodes.idempotency.get(&row) {
             return if kept.body_hash == key.body_hash {
-                kept.outcome.clone()
+                let kept = kept.clone();
+                self.nodes.repeat(row, kept, &proposal.command)
             } else {
                 Err(Refusal::KeyReused)
             };
+        }
+        if proposal.command == (Command::LockKey { is_held: false }) {
+            return self.dispatch(step, &proposal.command);
         }
         let owner = super::key_owners::owner_of(&self.common, &proposal.principal);
         let displaced = owner.and_then(|owner| {
@@ -37,8 +44,11 @@ impl State {
             return self.dispatch(step, &proposal.command);
         };
         // Chat messages are frequent, and their keys must not crowd out those of other requests.
-        let kept_ms =
-            if crate::messaging::chat::is_chat(&proposal.command) { NODE_KEY_KEPT_MS } else { kept_ms };
+        let kept_ms = match &proposal.command {
+            command if crate::messaging::chat::is_chat(command) => NODE_KEY_KEPT_MS,
+            Command::LockKey { .. } => LOCK_KEPT_MS,
+            _ => kept_ms,
+        };
         let outcome = self.dispatch(step, &proposal.command);
         if outcome == Err(Refusal::ResourceChanged) {
             return outcome;
@@ -51,6 +61,7 @@ impl State {
                 outcome: stored::form(&self.common, &outcome),
                 expires,
                 owner,
+                response: None,
             },
         );
         outcome
@@ -58,6 +69,25 @@ impl State {
 }
 
 impl Nodes {
+    /// The outcome of a command whose key is already stored for the same request.
+    fn repeat(&mut self, row: (Principal, String), mut kept: CachedOutcome, command: &Command) -> Outcome {
+        // Only keys from state machine version 5 on have an owner.
+        if kept.owner.is_none() || matches!(kept.outcome, Err(_) | Ok(Reply::Response(_))) {
+            return kept.outcome;
+        }
+        match command {
+            Command::LockKey { is_held: false } => self.remove_idempotency_key((kept.expires, row.0, row.1)),
+            Command::StoreResponse(response) => {
+                response.reply()?;
+                let first = kept.response.get_or_insert_with(|| response.clone()).clone();
+                self.idempotency.insert(row, kept);
+                return Ok(Reply::Response(first));
+            }
+            _ => {}
+        }
+        kept.outcome
+    }
+
     /// The lifetime of a new key in milliseconds, or `None` if it is not stored.
     fn new_key_lifetime(&self, principal: &Principal) -> Result<Option<u64>, Refusal> {
         if is_node(principal) {
@@ -74,9 +104,9 @@ impl Nodes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Command, IdempotencyKey};
+    use crate::command::IdempotencyKey;
     use crate::fixture::*;
-    use crate::outcome::{Applied, Reply};
+    use crate::outcome::{Applied, StoredResponse};
     use crate::{Cause, ClusterTime, NodeId};
 
     fn keyed(node: u64, seq: u64, body: u8) -> Proposal {
@@ -128,6 +158,44 @@ mod tests {
         }
     }
 
+    fn upgraded() -> State {
+        let mut state = started();
+        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        state
+    }
+
+    #[test]
+    fn the_first_response_is_kept_beside_the_outcome() {
+        let mut state = upgraded();
+        let outcomes = run(&mut state, keyed(1, 90, 7)).outcomes;
+        let response = |body: &str| StoredResponse { status: 200, body: body.into() };
+        for (seq, body) in [(91, "first"), (92, "second")] {
+            let store = Proposal { command: Command::StoreResponse(response(body)), ..keyed(1, seq, 7) };
+            assert_eq!(run(&mut state, store).outcomes, [Ok(Reply::Response(response("first")))]);
+        }
+        assert_eq!(run(&mut state, keyed(2, 40, 7)).outcomes, outcomes);
+    }
+
+    #[test]
+    fn a_lock_has_one_holder_until_it_is_released_or_expires() {
+        let mut state = upgraded();
+        let steps = [
+            (1_000, 1, true, true),
+            (1_000, 2, true, false),
+            (1_000, 2, false, false),
+            (1_000, 1, false, true),
+            (1_000, 1, false, true),
+            (1_000, 2, true, true),
+            (LOCK_KEPT_MS, 3, true, false),
+            (LOCK_KEPT_MS + 1_000, 3, true, true),
+        ];
+        for ((at, holder, is_held, is_granted), seq) in steps.into_iter().zip((90..).step_by(2)) {
+            run_at(&mut state, at, propose(1, seq, Command::Tick));
+            let lock = Proposal { command: Command::LockKey { is_held }, ..keyed(1, seq + 1, holder) };
+            assert_eq!(run(&mut state, lock).outcomes[0].is_ok(), is_granted, "{seq}");
+        }
+    }
+
     /// A node's proposal with an idempotency key.
     fn node_proposal(seq: u64, key: &str) -> Proposal {
         let mut proposal = propose(1, seq, refuse_call(u128::from(seq), Cause::Busy));
@@ -143,6 +211,7 @@ mod tests {
             outcome: Ok(Reply::Done),
             expires: ClusterTime(9_000_000),
             owner: None,
+            response: None,
         };
         for number in 0..NODE_KEYS_MAX {
             state.nodes.put_idempotency_key((Principal::Node(NodeId(9)), number.to_string()), kept.clone());

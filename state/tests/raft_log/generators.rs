@@ -479,6 +479,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::Configure { .. }
         | Command::ConfigureIf(_)
         | Command::StoreResponse(_)
+        | Command::LockKey { .. }
         | Command::Trash(_)
         | Command::Unbind { .. }
         | Command::Checkpoint { .. }

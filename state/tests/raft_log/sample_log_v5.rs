@@ -101,6 +101,7 @@ fn commands() -> Vec<Command> {
         create_location("york"),
         create_location("york"),
         Command::StoreResponse(StoredResponse { status: 201, body: r#"{"key_id":"7"}"#.into() }),
+        Command::LockKey { is_held: true },
         put::<Tenant>(
             "acme",
             json!({"name": "acme", "domain": "acme.example", "currency": "GBP", "limits": {"customers_calls": 50},

@@ -55,6 +55,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::Configure { .. }
             | Command::ConfigureIf(_)
             | Command::StoreResponse(_)
+            | Command::LockKey { .. }
             | Command::Bind { .. }
             | Command::Unbind { .. }
             | Command::Audit { .. }

@@ -70,7 +70,7 @@ fn read_replies(from: &mut Input<'_>, state: &mut Format0Tables) -> Result<(), M
         if let Some(reply) = reply {
             state
                 .idempotency
-                .insert(key, CachedOutcome { body_hash, outcome: Ok(reply), expires, owner: None });
+                .insert(key, CachedOutcome { body_hash, outcome: Ok(reply), expires, owner: None, response: None });
         }
     }
     Ok(())
