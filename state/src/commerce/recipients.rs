@@ -11,7 +11,7 @@ use crate::ids::TenantId;
 use crate::tables::State;
 
 /// The state machine version from which a tenant on probation needs confirmed addresses.
-pub(super) const CONFIRMATION_SINCE: u16 = 5;
+pub const CONFIRMATION_SINCE: u16 = 5;
 /// The `limit` of the event about an e-mail that probation withholds.
 const UNCONFIRMED_RECIPIENT: &str = "unconfirmed_recipient";
 

@@ -280,7 +280,15 @@ pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Sign
         settings.limits = default_limits();
     }
     let first = ConfigChange::tenant(settings);
-    state.change_all(step, std::iter::once(&first).chain(&signup.changes))?;
+    // The visitor has confirmed the address, so a provisional user elsewhere gives it up.
+    let displaced = signup.changes.iter().filter_map(|change| match change {
+        ConfigChange::Put { resource: crate::config::AnyResource::User(user), .. } => {
+            state.provisional_login(&user.email).map(|(_, change)| change)
+        }
+        _ => None,
+    });
+    let displaced: Vec<ConfigChange> = displaced.collect();
+    state.change_all(step, displaced.iter().chain([&first]).chain(&signup.changes))?;
     let (tenant, now, terms) = (state.last_tenant, step.now, page.probation);
     let until = (terms.days > 0).then(|| now.plus_ms(u64::from(terms.days) * DAY_MS));
     state.commerce.update_customer(step, tenant, |customer| {

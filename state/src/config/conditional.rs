@@ -130,7 +130,8 @@ mod tests {
         let mut state = upgraded();
         let [expected, other] = ["777", "101"].map(|key| StoredVersion::of::<Extension>(&state, "acme", key));
         let changes = vec![ConfigChange::put("acme", extension("777"))];
-        let both = Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: vec![other] }));
+        let both =
+            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: vec![other] }));
         let between = rename(&state, "101", "Theirs");
         run(&mut state, propose(2, 90, between));
         assert_eq!(run(&mut state, propose(1, 90, both)).outcomes, [Err(Refusal::ResourceChanged)]);

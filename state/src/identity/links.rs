@@ -8,7 +8,7 @@ use tandem_encoding::Record;
 use super::IdentityProvider;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{check_non_blank_len, invalid};
-use crate::commerce::recipients::needs_confirmation;
+use crate::commerce::recipients::{CONFIRMATION_SINCE, needs_confirmation};
 use crate::config::{Common, ConfigChange, Kind, User, display_name};
 use crate::identity::Identities;
 use crate::ids::TenantId;
@@ -195,7 +195,8 @@ fn ensure_user(
     // A tenant runs its own identity provider, which can therefore assert any address.
     let role = provider.default_role.filter(|_| is_free && !needs_confirmation(state, *owner));
     let role = role.ok_or_else(|| invalid("email", "has no user here; ask your administrator for one"))?;
-    let user = User { email: email.clone(), name: name.clone(), role, ..User::default() };
+    let provisional = state.apply_version >= CONFIRMATION_SINCE && *owner != TenantId::PROVIDER;
+    let user = User { email: email.clone(), name: name.clone(), role, provisional, ..User::default() };
     state.change_all(step, [ConfigChange::put(tenant, user)].iter()).map(drop)
 }
 

@@ -9,8 +9,8 @@ use utoipa::ToSchema;
 
 use crate::bounds::{DISPLAY_NAME_MAX, NAME_MAX, USERS_MAX};
 use crate::config::{
-    Common, Kind, PlainPassword, Reference, Resource, ResourceEnv, Secret, StatField, Token, ValidationError,
-    check_email,
+    Common, ConfigChange, Kind, PlainPassword, Reference, Resource, ResourceEnv, Secret, StatField, Token,
+    ValidationError, check_email,
 };
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -70,11 +70,16 @@ pub struct User {
     #[n(10, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub queues: Vec<String>,
-    /// Unconfirmed. A tenant on probation has added the user, who has not yet opened an invitation. The user cannot log
+    /// Unconfirmed. The user must open an invitation first, as in a tenant on probation. Until then the user cannot log
     /// in, and the address is free for other tenants. Only an apply file can set it; other requests ignore it.
     #[n(11, since = 5)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub unconfirmed: bool,
+    /// Provisional. Only the tenant says that the address is this user's. The user can log in, but becomes unconfirmed
+    /// if the address's owner confirms it for another account. Only an apply file can set it; other requests ignore it.
+    #[n(12, since = 5)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub provisional: bool,
 }
 
 /// A role, from the fewest rights to the most.
@@ -228,6 +233,9 @@ impl Resource for User {
                     self.role
                 ),
             )),
+            (true, _) if self.provisional => {
+                Err(ValidationError::new("provisional", reason!(NotApplicable, "is for a tenant's users")))
+            }
             (true, _) if self.unconfirmed => {
                 Err(ValidationError::new("unconfirmed", "is for a tenant's users"))
             }
@@ -332,6 +340,15 @@ fn is_derived_from_email(password: &str, address: &str) -> bool {
 }
 
 impl Common {
+    /// The tenant whose provisional user has this login, and the change that makes that user give it up.
+    pub fn provisional_login(&self, email: &str) -> Option<(&str, ConfigChange)> {
+        let (owner, user) =
+            self.user_in_reach(TenantId::PROVIDER, email).filter(|(_, user)| user.provisional)?;
+        let tenant = self.tenant(owner)?.name.as_str();
+        let user = User { unconfirmed: true, provisional: false, ..user.clone() };
+        Some((tenant, ConfigChange::put(tenant, user)))
+    }
+
     /// The tenant of a session's browser phone. For the provider's users, it is the user's `tenant`.
     pub fn browser_phone_tenant(&self, owner: TenantId, session: &Token) -> Option<TenantId> {
         if owner != TenantId::PROVIDER {

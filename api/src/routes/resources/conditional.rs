@@ -94,7 +94,9 @@ pub(crate) fn if_unchanged<T: ResourceTable>(
     changes: Vec<ConfigChange>,
 ) -> Command {
     match version_seen::<T>(view, tenant, key) {
-        Some(expected) => Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: Vec::new() })),
+        Some(expected) => {
+            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: Vec::new() }))
+        }
         None => Command::Configure { changes },
     }
 }

@@ -68,9 +68,10 @@ fn read_replies(from: &mut Input<'_>, state: &mut Format0Tables) -> Result<(), M
     for _ in 0..from.read::<usize>()? {
         let (key, body_hash, Success(reply), expires) = from.read()?;
         if let Some(reply) = reply {
-            state
-                .idempotency
-                .insert(key, CachedOutcome { body_hash, outcome: Ok(reply), expires, owner: None, response: None });
+            state.idempotency.insert(
+                key,
+                CachedOutcome { body_hash, outcome: Ok(reply), expires, owner: None, response: None },
+            );
         }
     }
     Ok(())
