@@ -14,6 +14,9 @@ use crate::tables::{ResourceChange, State, Subject, subject_tables};
 
 pub use participant::{ConferenceChange, ParticipantRecord};
 
+/// The state machine version from which a room with participants cannot be deleted.
+const IN_USE_SINCE: u16 = 5;
+
 subject_tables! {
     /// The replicated tables of conferences.
     pub struct Conferences {
@@ -27,8 +30,11 @@ subject_tables! {
 impl Subject for Conferences {
     fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
 
-    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
-        None
+    fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
+        let is_in_use = kind == Kind::Conference
+            && state.apply_version >= IN_USE_SINCE
+            && self.participants_of(&state.calls, owner, key).next().is_some();
+        is_in_use.then(|| "has participants; delete it when the conference has ended".to_owned())
     }
 
     fn erase(&mut self, _: &Common, _: &Person) {}

@@ -116,3 +116,15 @@ fn an_external_caller_triggers_dial_out_to_extensions_only() {
     run(&mut state, propose(1, 52, Command::CreateCall { node_epoch, call, invite }));
     assert!(state.config().appointments.values().map(|one| one.calls.as_str()).eq(["102"]));
 }
+
+#[test]
+fn a_room_with_participants_cannot_be_deleted_from_version_5() {
+    let delete = |seq| propose(1, seq, configure(vec![ConfigChange::remove::<Conference>("acme", "board")]));
+    let mut state = acme().at_version(5);
+    run(&mut state, propose(1, 60, join(1, 1, true)));
+    assert!(run(&mut state.clone().at_version(4), delete(61)).outcomes[0].is_ok());
+    let refusal = run(&mut state, delete(61)).outcomes.remove(0).unwrap_err();
+    assert!(refusal.to_string().contains("has participants"), "{refusal}");
+    run(&mut state, propose(1, 62, end_call(1, CallChange::default())));
+    assert!(run(&mut state, delete(63)).outcomes[0].is_ok());
+}
