@@ -1,7 +1,7 @@
 //! Plans: monthly fees, free minutes and paid features.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::{Step, reason};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -14,7 +14,7 @@ use crate::commerce::catalog::product::check_prices;
 use crate::config::{Kind, Reference, ResaleItem, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
-use crate::tables::State;
+use crate::tables::{NEWEST_APPLY_VERSION, State};
 
 /// A subscription with a monthly fee, which can include free minutes and paid features.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -128,6 +128,10 @@ impl Resource for Plan {
     }
 
     fn check(&self) -> Result<(), ValidationError> {
+        self.check_at(NEWEST_APPLY_VERSION)
+    }
+
+    fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         check_currency(&self.currency)?;
         if self.monthly < Money(0) {
@@ -143,7 +147,8 @@ impl Resource for Plan {
         if self.free_minutes > FREE_MINUTES_MAX {
             return Err(ValidationError::new("free_minutes", format!("are more than {FREE_MINUTES_MAX}")));
         }
-        match self.features.iter().find(|feature| !Step::KINDS.contains(&feature.as_str())) {
+        let known = super::features::known_at(apply_version);
+        match self.features.iter().find(|feature| !known.contains(&feature.as_str())) {
             Some(odd) => Err(ValidationError::new(
                 "features",
                 reason!(

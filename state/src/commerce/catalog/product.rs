@@ -1,7 +1,7 @@
 //! Products: numbers, hardware and add-ons, with their prices.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::{Step, reason};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -15,7 +15,7 @@ use crate::config::{
     check_prefixes,
 };
 use crate::ids::TenantId;
-use crate::tables::State;
+use crate::tables::{NEWEST_APPLY_VERSION, State};
 
 /// The kind of a product.
 ///
@@ -214,6 +214,10 @@ impl Resource for Product {
     }
 
     fn check(&self) -> Result<(), ValidationError> {
+        self.check_at(NEWEST_APPLY_VERSION)
+    }
+
+    fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         check_currency(&self.currency)?;
         check_line("title", &self.title)?;
@@ -223,9 +227,10 @@ impl Resource for Product {
         check_prices(&[("reseller_setup", wholesale.setup), ("reseller_monthly", wholesale.monthly)])?;
         self.check_one_time_fees()?;
         check_prefixes(&self.prefixes)?;
-        let unknown = self.features.iter().find(|feature| !Step::KINDS.contains(&feature.as_str()));
-        if let Some(unknown) = unknown.or(self.features.get(Step::KINDS.len())) {
-            let (given, kinds) = (excerpt(unknown), Step::KINDS.join(", "));
+        let known = crate::billing::features::known_at(apply_version);
+        let unknown = self.features.iter().find(|feature| !known.contains(&feature.as_str()));
+        if let Some(unknown) = unknown.or(self.features.get(known.len())) {
+            let (given, kinds) = (excerpt(unknown), known.join(", "));
             let why = reason!(
                 UnknownStep,
                 "has {given:?}; choose from {kinds}",
@@ -250,6 +255,8 @@ impl Resource for Product {
 
 #[cfg(test)]
 mod tests {
+    use tandem_callflow::Step;
+
     use super::*;
 
     #[test]
