@@ -2,8 +2,11 @@
 
 pub(crate) mod distribution;
 pub(crate) mod members;
+mod misses;
 pub(crate) mod queue;
 pub(crate) mod statistics;
+
+use std::collections::BTreeMap;
 
 use imbl::OrdMap;
 
@@ -15,6 +18,10 @@ use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use tandem_encoding::Record;
 
 pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
+
+/// The state machine version from which blocklists and rejected offers affect distribution, a dropped call does not
+/// count as answered, and an agent's time counts for as long as the agent is in a queue.
+const CORRECTED_SINCE: u16 = 5;
 
 subject_tables! {
     /// The replicated tables of queues.
@@ -40,7 +47,10 @@ subject_tables! {
 }
 
 impl Subject for Queues {
-    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
+        if change.kind == Kind::Queue {
+            self.sync_available_time(common, change.owner);
+        }
         if change.removes(Kind::Extension) {
             self.agents.remove(&(change.owner, change.key.to_owned()));
         }
@@ -67,6 +77,47 @@ impl Common {
 }
 
 impl Queues {
+    /// The place in line, from 1, of the caller with this position, or of one who joins next. Pending callbacks count.
+    pub fn place_in_line(&self, common: &Common, tenant: TenantId, queue: &str, position: Option<u64>) -> u32 {
+        let is_ahead = |other: &&Queued| other.queue == queue && position.is_none_or(|own| other.position < own);
+        let callbacks = common.callbacks(tenant).filter_map(|one| Some(&one.callback.as_deref()?.queued));
+        let callbacks = u32::try_from(callbacks.filter(is_ahead).count()).unwrap_or(u32::MAX);
+        self.waiting_before(tenant, queue, position).saturating_add(callbacks).saturating_add(1)
+    }
+
+    /// The tenants with waiting callers in which an agent's wrap-up or backoff ends later than `after` and no later than
+    /// `until`, each with the first such time. Empty until the cluster accepts [`crate::Command::OfferCalls`].
+    pub fn awaiting_wrap_up(
+        &self,
+        common: &Common,
+        after: ClusterTime,
+        until: ClusterTime,
+    ) -> BTreeMap<TenantId, ClusterTime> {
+        if common.apply_version < CORRECTED_SINCE {
+            return BTreeMap::new();
+        }
+        let first_end = |tenant| {
+            let ends = self.agents_of(tenant).map(|(_, agent)| agent.wrap_up_until);
+            Some((tenant, ends.filter(|end| after < *end && *end <= until).min()?))
+        };
+        self.tenants_with_callers().filter_map(first_end).collect()
+    }
+
+    /// The tenants that have a caller without an offer.
+    fn tenants_with_callers(&self) -> impl Iterator<Item = TenantId> {
+        let first_from = move |tenant: TenantId| {
+            self.waiting.range((tenant, String::new(), 0)..).next().map(|((tenant, _, _), _)| *tenant)
+        };
+        std::iter::successors(first_from(TenantId::PROVIDER), move |tenant| {
+            first_from(TenantId(tenant.0.checked_add(1)?))
+        })
+    }
+
+    fn agents_of(&self, tenant: TenantId) -> impl Iterator<Item = (&String, &Agent)> {
+        let rows = self.agents.range((tenant, String::new())..).take_while(move |((of, _), _)| *of == tenant);
+        rows.map(|((_, number), agent)| (number, agent))
+    }
+
     /// Adds a queued call to the `waiting` or `offers` index.
     pub(crate) fn index_queued(&mut self, call: &Call) {
         let Some(queued) = &call.queued else { return };

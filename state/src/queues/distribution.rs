@@ -6,6 +6,8 @@
 
 use tandem_callflow::{QueueStepState, StepState, reason};
 
+use super::CORRECTED_SINCE;
+use super::misses::is_blocked;
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::lifecycle::call_info;
@@ -17,11 +19,7 @@ use crate::outcome::{Outcome, Reply};
 use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued, Queues};
 use crate::tables::State;
 
-/// How long an agent is skipped after a missed offer. The time doubles with each consecutive miss.
-const MISSED_MS: u64 = 10_000;
-/// The upper limit of that backoff.
-const MISSED_MS_MAX: u64 = 320_000;
-/// How many waiting callers are searched for one whose skill requirement an idle agent meets.
+/// How many waiting callers are searched for one that an idle agent can take.
 const SKILL_SEARCH_MAX: usize = 100;
 /// The state machine version from which a caller that an agent has answered can wait in a queue again.
 const RETURN_SINCE: u16 = 3;
@@ -73,7 +71,7 @@ impl State {
         if let Some(Absence::Paused(why)) = absence {
             check_len("absence", why, DISPLAY_NAME_MAX)?;
         }
-        self.queues.count_available_time(tenant, number, step.now);
+        self.queues.count_available_time(&self.common, tenant, number);
         let agent = self.queues.agents.entry((tenant, number.to_owned())).or_default();
         agent.missed = 0;
         if agent.absence != *absence {
@@ -86,14 +84,12 @@ impl State {
 
     /// Runs on each tick: times out callers, and offers calls to agents whose wrap-up has ended.
     pub(crate) fn tick_queues(&mut self, step: &mut ApplyStep<'_>) {
-        let mut from = (TenantId::PROVIDER, String::new(), 0);
-        while let Some((tenant, _, _)) = self.queues.waiting.range(from..).next().map(|(row, _)| row.clone())
-        {
+        let tenants: Vec<TenantId> = self.queues.tenants_with_callers().collect();
+        for tenant in tenants {
             for (_, queue) in self.queues.queues_with_callers(tenant) {
                 time_out_callers(self, step, tenant, &queue);
             }
             self.distribute_calls(step, tenant);
-            from = (TenantId(tenant.0.saturating_add(1)), String::new(), 0);
         }
     }
 
@@ -105,7 +101,7 @@ impl State {
                 && let Some(queued) = &mut call.queued
             {
                 for agent in &to {
-                    self.queues.count_available_time(tenant, agent, step.now);
+                    self.queues.count_available_time(&self.common, tenant, agent);
                     self.queues.agents.entry((tenant, agent.clone())).or_default().last_offered = step.now;
                 }
                 queued.stage = QueueStage::Offered(to.clone());
@@ -188,7 +184,7 @@ impl Queues {
                 self.return_to_queue(common, calls, step, call, queued, step_state)
             }
             (Some(queued), Some(step_state)) if queued.queue == step_state.queue => {
-                call.queued = Some(self.update_queued(step, call, queued, step_state.unanswered_offers));
+                call.queued = Some(self.update_queued(common, calls, step, call, queued, step_state.unanswered_offers));
             }
             (Some(queued), step_state) => {
                 self.after_queue_step(common, calls, step, call, queued);
@@ -229,6 +225,8 @@ impl Queues {
 
     fn update_queued(
         &mut self,
+        common: &Common,
+        calls: &Calls,
         step: &mut ApplyStep<'_>,
         call: &Call,
         mut queued: Queued,
@@ -239,10 +237,10 @@ impl Queues {
         }
         queued.unanswered_offers = unanswered_offers;
         let QueueStage::Offered(to) = &queued.stage else { return queued };
-        let to = to.clone();
+        let by: Vec<String> = to.iter().filter(|agent| !is_blocked(common, calls, call, agent)).cloned().collect();
         queued.stage = QueueStage::Waiting;
-        to.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
-        self.emit_queue_event(step, call, &queued, QueueEventKind::Missed(to));
+        by.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
+        self.emit_queue_event(step, call, &queued, QueueEventKind::Missed(by));
         queued
     }
 
@@ -259,9 +257,13 @@ impl Queues {
     ) {
         let QueueStage::Served(by, answered) = queued.stage.clone() else { return };
         if queued.queue == step_state.queue && step_state.unanswered_offers > queued.unanswered_offers {
+            if common.apply_version >= CORRECTED_SINCE {
+                let in_time = is_in_time(common, call.tenant, &queued, answered);
+                self.retract_answer(call.tenant, &queued, (&by, answered), in_time);
+            }
             queued.stage =
                 QueueStage::Offered(Vec::from_iter(common.is_agent(call.tenant, &by).then_some(by)));
-            call.queued = Some(self.update_queued(step, call, queued, step_state.unanswered_offers));
+            call.queued = Some(self.update_queued(common, calls, step, call, queued, step_state.unanswered_offers));
         } else {
             self.start_wrap_up(common, step, call, &queued, by, answered);
             self.join_queue(common, calls, step, call, step_state.queue);
@@ -291,16 +293,15 @@ impl Queues {
             QueueStage::Offered(to) => to.clone(),
             QueueStage::Waiting | QueueStage::TurnedAway(_) => Vec::new(),
         };
+        self.record_rejections(common, step, call, &queued);
         let Some(by) = call.answered_by(&offered).map(str::to_owned) else {
             return self.emit_queue_event(step, call, &queued, QueueEventKind::Left);
         };
-        if let Some(agent) = self.agents.get_mut(&(call.tenant, by.clone())) {
-            agent.missed = 0;
+        if common.apply_version < CORRECTED_SINCE {
+            self.confirm_answer(call.tenant, &queued, &by, step.now);
         }
         queued.stage = QueueStage::Served(by.clone(), step.now);
-        let within_ms =
-            common.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.answer_within.0);
-        let in_time = step.now.since_ms(queued.since) <= within_ms;
+        let in_time = is_in_time(common, call.tenant, &queued, step.now);
         self.emit_queue_event(step, call, &queued, QueueEventKind::Answered { by, in_time });
         call.queued = Some(queued);
     }
@@ -314,6 +315,7 @@ impl Queues {
                 self.start_wrap_up(common, step, call, &queued, by, answered);
             }
             QueueStage::Waiting | QueueStage::Offered(_) => {
+                self.record_rejections(common, step, call, &queued);
                 self.emit_queue_event(step, call, &queued, QueueEventKind::Abandoned);
             }
             QueueStage::TurnedAway(_) => self.emit_queue_event(step, call, &queued, QueueEventKind::Left),
@@ -330,6 +332,9 @@ impl Queues {
         answered: ClusterTime,
     ) {
         let wrap_up_ms = common.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.wrap_up.0);
+        if common.apply_version >= CORRECTED_SINCE {
+            self.confirm_answer(call.tenant, queued, &by, answered);
+        }
         // An extension that picked the call up but is not an agent gets no wrap-up.
         if common.is_agent(call.tenant, &by) {
             let agent = self.agents.entry((call.tenant, by.clone())).or_default();
@@ -339,13 +344,12 @@ impl Queues {
         self.emit_queue_event(step, call, queued, QueueEventKind::Served { by, answered, wrap_up_ms });
     }
 
-    /// Records a missed offer, and skips the agent for the backoff time.
-    fn record_missed_offer(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
-        let agent = self.agents.entry((tenant, number.to_owned())).or_default();
-        let backoff_ms =
-            MISSED_MS.checked_shl(agent.missed).map_or(MISSED_MS_MAX, |rest| rest.min(MISSED_MS_MAX));
-        agent.missed = agent.missed.saturating_add(1).min(10);
-        agent.wrap_up_until = agent.wrap_up_until.max(now.plus_ms(backoff_ms));
+    /// Records the effects of an answer that could not be taken back if the agent dropped the call.
+    fn confirm_answer(&mut self, tenant: TenantId, queued: &Queued, by: &str, answered: ClusterTime) {
+        if let Some(agent) = self.agents.get_mut(&(tenant, by.to_owned())) {
+            agent.missed = 0;
+        }
+        self.count_longest_wait(tenant, queued, answered);
     }
 
     fn turn_away(&mut self, step: &mut ApplyStep<'_>, call: &Call, mut queued: Queued, why: &str) -> Queued {
@@ -453,6 +457,12 @@ impl Common {
     }
 }
 
+/// Whether an answer at this time meets the queue's service level threshold.
+fn is_in_time(common: &Common, tenant: TenantId, queued: &Queued, answered: ClusterTime) -> bool {
+    let within_ms = common.find::<Queue>(tenant, &queued.queue).map_or(0, |queue| queue.answer_within.0);
+    answered.since_ms(queued.since) <= within_ms
+}
+
 /// Times out the callers that have reached `longest_wait`, or all callers if the queue was deleted.
 fn time_out_callers(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId, queue: &str) {
     let longest_ms = state.find::<Queue>(tenant, queue).map_or(0, |queue| queue.longest_wait.0);
@@ -469,8 +479,8 @@ fn time_out_callers(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantI
     }
 }
 
-/// The next caller, the agents to ring, and the ring time. A caller is passed over while no idle agent has the
-/// required skill.
+/// The next caller, the agents to ring, and the ring time. A caller is passed over while every idle agent lacks the
+/// required skill or blocks the caller.
 fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
     let queue = state.find::<Queue>(tenant, name)?;
     let idle: Vec<&QueueAgent> = state.idle_agents(tenant, queue).collect();
@@ -482,7 +492,8 @@ fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<(Call, Vec<
         let step_state = call.queue_step()?;
         let skilled =
             idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
-        let to = state.queues.select_agents(tenant, queue, skilled.collect());
+        let willing = skilled.filter(|agent| !is_blocked(&state.common, &state.calls, call, &agent.extension));
+        let to = state.queues.select_agents(tenant, queue, willing.collect());
         (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
     })
 }

@@ -61,9 +61,17 @@ pub struct Agent {
     /// The number of consecutive missed offers.
     #[n(6)]
     pub missed: u32,
-    /// The time up to which the agent's available time has been added to the statistics.
+    /// The time up to which the agent's available time has been added to the statistics. Zero while it is not
+    /// counted.
     #[n(7)]
     pub counted_until: ClusterTime,
+}
+
+impl Agent {
+    /// Whether the time since `counted_until` is available time.
+    pub(super) fn is_counted_as_available(&self) -> bool {
+        self.absence.is_none() && self.counted_until > ClusterTime(0)
+    }
 }
 
 /// Why an agent gets no queue calls.

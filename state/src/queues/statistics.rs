@@ -1,10 +1,13 @@
 //! Hourly queue and agent statistics. They are counted where the queue events are emitted, so the two always agree.
 
-use super::Queues;
-use crate::config::Common;
+use std::collections::BTreeSet;
+
+use super::{CORRECTED_SINCE, Queues};
+use crate::calls::Calls;
+use crate::config::{Common, Queue};
 use crate::event::QueueEventKind;
 use crate::ids::*;
-use crate::queues::{QueueStats, StatsSubject};
+use crate::queues::{QueueStage, QueueStats, Queued, StatsSubject};
 
 const HOUR_MS: u64 = 3_600_000;
 /// How long statistics are kept.
@@ -12,6 +15,11 @@ const KEPT_MS: u64 = 40 * 24 * HOUR_MS;
 
 fn hour_of(at: ClusterTime) -> ClusterTime {
     ClusterTime(at.0 - at.0 % HOUR_MS)
+}
+
+/// The first hour whose statistics are still kept.
+fn oldest_hour(now: ClusterTime) -> ClusterTime {
+    hour_of(ClusterTime(now.0.saturating_sub(KEPT_MS)))
 }
 
 /// Splits a time span at hour boundaries into (start, milliseconds) parts.
@@ -62,8 +70,7 @@ impl Queues {
                 self.update_stats(tenant, &agent(by), now, |all| all.answered += 1);
                 self.update_stats(tenant, &queue, since, |all| {
                     (all.answered, all.in_time) = (all.answered + 1, all.in_time + u32::from(*in_time));
-                    (all.waited_ms, all.longest_ms) =
-                        (all.waited_ms + waited_ms, all.longest_ms.max(waited_ms));
+                    all.waited_ms += waited_ms;
                 });
             }
             QueueEventKind::Left => self.update_stats(tenant, &queue, since, |all| all.left += 1),
@@ -81,17 +88,52 @@ impl Queues {
         }
     }
 
+    /// Takes back the counts of an answer, because the agent dropped the call at once.
+    pub(super) fn retract_answer(
+        &mut self,
+        tenant: TenantId,
+        queued: &Queued,
+        (by, answered): (&str, ClusterTime),
+        in_time: bool,
+    ) {
+        let agent = StatsSubject::Agent(by.to_owned());
+        self.update_stats(tenant, &agent, answered, |all| all.answered = all.answered.saturating_sub(1));
+        self.update_stats(tenant, &StatsSubject::Queue(queued.queue.clone()), queued.since, |all| {
+            all.answered = all.answered.saturating_sub(1);
+            all.in_time = all.in_time.saturating_sub(u32::from(in_time));
+            all.waited_ms = all.waited_ms.saturating_sub(answered.since_ms(queued.since));
+        });
+    }
+
+    /// Counts an answered caller's wait towards the queue's longest one.
+    pub(super) fn count_longest_wait(&mut self, tenant: TenantId, queued: &Queued, answered: ClusterTime) {
+        self.update_stats(tenant, &StatsSubject::Queue(queued.queue.clone()), queued.since, |all| {
+            all.longest_ms = all.longest_ms.max(answered.since_ms(queued.since));
+        });
+    }
+
     /// The tenant's queue and agent statistics for the hours that start in this range, up to the present.
     pub fn stats_of(
         &self,
         common: &Common,
+        calls: &Calls,
         tenant: TenantId,
         (from, until): (ClusterTime, ClusterTime),
     ) -> Vec<(ClusterTime, StatsSubject, QueueStats)> {
         // Include the agents' available time since they were last counted.
         let mut now = self.clone();
-        let agents = self.agents.range((tenant, String::new())..).take_while(|((of, _), _)| *of == tenant);
-        agents.for_each(|((_, number), _)| now.count_available_time(tenant, number, common.time));
+        let (start, end) = (from.max(oldest_hour(common.time)), common.time.min(until.plus_ms(HOUR_MS)));
+        for (number, agent) in self.agents_of(tenant).filter(|(_, agent)| agent.is_counted_as_available()) {
+            let of = StatsSubject::Agent(number.clone());
+            now.count_span(tenant, &of, (agent.counted_until.max(start), end), |stats| &mut stats.available_ms);
+        }
+        // The wait of a caller who is still talking is not stored as the longest yet.
+        let own = calls.active().values().filter(|call| call.tenant == tenant);
+        for queued in own.filter_map(|call| call.queued.as_ref()) {
+            if let QueueStage::Served(_, answered) = &queued.stage {
+                now.count_longest_wait(tenant, queued, *answered);
+            }
+        }
         let first = (tenant, from, StatsSubject::FIRST);
         let rows =
             now.statistics.range(first..).take_while(|((of, hour, _), _)| *of == tenant && *hour < until);
@@ -140,13 +182,41 @@ impl Queues {
     }
 
     /// Adds the time since the last count to the agent's available time, unless the agent is paused or logged out.
-    pub(crate) fn count_available_time(&mut self, tenant: TenantId, number: &str, now: ClusterTime) {
+    pub(super) fn count_available_time(&mut self, common: &Common, tenant: TenantId, number: &str) {
         let agent = self.agents.entry((tenant, number.to_owned())).or_default();
-        let counted = std::mem::replace(&mut agent.counted_until, now);
-        if agent.absence.is_none() && counted > ClusterTime(0) {
-            let of = StatsSubject::Agent(number.to_owned());
-            self.count_span(tenant, &of, (counted, now), |stats| &mut stats.available_ms);
+        let is_available = agent.is_counted_as_available();
+        let mut from = std::mem::replace(&mut agent.counted_until, common.time);
+        if common.apply_version >= CORRECTED_SINCE {
+            from = from.max(oldest_hour(common.time));
         }
+        if is_available {
+            let of = StatsSubject::Agent(number.to_owned());
+            self.count_span(tenant, &of, (from, common.time), |stats| &mut stats.available_ms);
+        }
+    }
+
+    /// Starts to count the available time of the tenant's new agents, and stops for those who are in no queue any more.
+    pub(super) fn sync_available_time(&mut self, common: &Common, tenant: TenantId) {
+        if common.apply_version < CORRECTED_SINCE {
+            return;
+        }
+        let members = common.all_of::<Queue>(tenant).flat_map(|queue| &queue.agents);
+        let members: BTreeSet<String> = members.map(|agent| agent.extension.clone()).collect();
+        let counted = self.agents_of(tenant).filter(|(_, agent)| agent.counted_until > ClusterTime(0));
+        let counted: BTreeSet<String> = counted.map(|(number, _)| number.clone()).collect();
+        for number in members.difference(&counted) {
+            self.count_available_time(common, tenant, number);
+        }
+        for number in counted.difference(&members) {
+            self.count_available_time(common, tenant, number);
+            self.agents.entry((tenant, number.clone())).or_default().counted_until = ClusterTime(0);
+        }
+    }
+
+    /// Starts to count the available time of the agents that earlier state machine versions have left out.
+    pub(crate) fn start_available_time(&mut self, common: &Common) {
+        let tenants: BTreeSet<TenantId> = common.config().queues.keys().map(|(tenant, _)| *tenant).collect();
+        tenants.into_iter().for_each(|tenant| self.sync_available_time(common, tenant));
     }
 }
 

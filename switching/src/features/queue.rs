@@ -25,22 +25,35 @@ pub(crate) fn queue_status(
         .get(&call)
         .and_then(|call| call.queued.as_ref())
         .filter(|own| own.queue == queue);
-    let before = state.queues.waiting_before(tenant, queue, own.map(|own| own.position));
+    // A caller with a pending callback is about to resume its position.
+    let kept = own.or_else(|| pending_callback(state, (tenant, call), &parties.0, queue));
+    let position = state.queues.place_in_line(&state.common, tenant, queue, kept.map(|kept| kept.position));
     Some(QueueStatus {
         music: settings.music.clone(),
         announce: settings.announce,
-        position: before.saturating_add(1),
-        minutes: minutes(state, tenant, settings, before.saturating_add(1)),
+        position,
+        minutes: minutes(state, tenant, settings, position),
         offers_callback: settings.calls_back && can_call_back(ctx, (tenant, call), parties),
         decision: match own {
             Some(own) => queue_event_of(own, settings.ring),
             // The caller has not joined the queue yet, and can be rejected without being answered.
             None => settings
                 .places
-                .filter(|places| before >= *places)
+                .filter(|places| kept.is_none() && state.queues.waiting_before(tenant, queue, None) >= *places)
                 .map(|_| QueueDecision::Ended("full".to_owned())),
         },
     })
+}
+
+/// The queue entry of the callback that this call fulfils, whether Tandem called back or the caller called again.
+fn pending_callback<'a>(
+    state: &'a State,
+    (tenant, call): (TenantId, CallId),
+    from: &Party,
+    queue: &str,
+) -> Option<&'a Queued> {
+    let own = state.callbacks(tenant).filter(|one| one.call == Some(call) || one.calls == from.number);
+    own.filter_map(|one| Some(&one.callback.as_deref()?.queued)).find(|queued| queued.queue == queue)
 }
 
 /// Whether the caller can be offered a callback. A PSTN caller's caller ID may be a premium-rate number, so only the

@@ -324,3 +324,158 @@ fn an_unanswered_callback_is_retried_and_then_dropped() {
 fn set_status(absence: Option<Absence>) -> Command {
     Command::SetAgentStatus { tenant: TenantId(1), number: "101".into(), absence }
 }
+
+const ACME: TenantId = TenantId(1);
+
+impl Run {
+    fn at_version_5(queue: Queue) -> Run {
+        Run(with_queue(queue).at_version(5), 100)
+    }
+
+    fn stats(&self, of: &StatsSubject) -> QueueStats {
+        let all = (ClusterTime(0), ClusterTime(u64::MAX));
+        let rows = self.0.queues.stats_of(&self.0.common, &self.0.calls, ACME, all);
+        rows.iter().filter(|(_, subject, _)| subject == of).fold(QueueStats::default(), |sum, row| sum.plus(row.2))
+    }
+
+    fn agent_stats(&self, number: &str) -> QueueStats {
+        self.stats(&StatsSubject::Agent(number.into()))
+    }
+
+    fn block(&mut self, agent: &str, caller: &str) {
+        let own = crate::config::Extension { refuses: vec![caller.into()], ..extension(agent) };
+        self.at(1_500, configure(vec![ConfigChange::put("acme", own)]));
+    }
+}
+
+/// The attempt to agent 101, which failed at `end`.
+fn failed(start: u64, end: u64, cause: Cause) -> Attempt {
+    let end = Some(AttemptEnd { at: ClusterTime(end), cause });
+    Attempt { to: party("101"), start: ClusterTime(start), end, ..attempt(3) }
+}
+
+fn with_attempt(mut command: Command, attempt: Attempt) -> Command {
+    command.call_change_mut().unwrap().attempts.push(attempt);
+    command
+}
+
+/// Returns the caller to the queue, because the agent who answered has hung up.
+fn dropped(id: u128, count: u32) -> Command {
+    let mut command = unanswered(id, count);
+    command.call_change_mut().unwrap().legs_removed.push(LegId(2_000 + id));
+    command
+}
+
+#[test]
+fn a_call_that_the_agent_drops_at_once_is_not_counted_as_answered() {
+    let mut run = Run::at_version_5(queue(&["101"]));
+    let totals = |run: &Run| {
+        let all = run.stats(&StatsSubject::Queue("support".into()));
+        (all.answered, all.in_time, all.waited_ms, all.longest_ms, run.agent_stats("101").answered)
+    };
+    run.at(2_000, caller(11));
+    run.at(5_000, answered(11, "101", 5_000));
+    assert_eq!(totals(&run), (1, 1, 3_000, 3_000, 1));
+    assert_eq!(run.at(5_500, dropped(11, 1)), ["11 missed by 101"]);
+    assert_eq!((totals(&run), run.agent_stats("101").missed), ((0, 0, 0, 0, 0), 1));
+
+    assert_eq!(run.at(15_500, Command::Tick), ["11 offered to 101"]);
+    run.at(16_000, answered(11, "101", 16_000));
+    run.at(16_500, dropped(11, 2));
+    assert_eq!(run.at(36_000, Command::Tick), [""; 0], "the backoff doubles");
+    assert_eq!(run.at(36_500, Command::Tick), ["11 offered to 101"]);
+    run.at(37_000, answered(11, "101", 37_000));
+    run.at(50_000, end_call(11, CallChange::default()));
+    assert_eq!(totals(&run), (1, 0, 35_000, 35_000, 1));
+    assert_eq!(run.0.agent(ACME, "101").0, AgentState::WrapUp);
+}
+
+#[test]
+fn the_place_in_line_counts_the_callbacks_ahead() {
+    let mut run = Run::of(Queue { calls_back: true, ..queue(&[]) });
+    for id in 11..=13 {
+        run.at(2_000, caller(id));
+    }
+    let mut program = queue_program(0);
+    program.path[0].kind = StepKind::Named(StepState::QueueStep(QueueStepState::awaiting_callback("support")));
+    let leaves = checkpoint(12, CallChange { program: Some(program), ..CallChange::default() });
+    assert_eq!(run.at(3_000, leaves), ["12 callback"]);
+    let place = |position| run.0.queues.place_in_line(&run.0.common, ACME, "support", position);
+    assert_eq!([Some(1), Some(2), Some(3), None].map(place), [1, 2, 3, 4]);
+}
+
+#[test]
+fn a_waiting_caller_is_offered_when_wrap_up_ends_without_a_tick() {
+    let mut run = Run::at_version_5(queue(&["101"]));
+    let ends = |run: &Run, after, until| {
+        Vec::from_iter(run.0.queues.awaiting_wrap_up(&run.0.common, ClusterTime(after), ClusterTime(until)))
+    };
+    run.at(2_000, caller(11));
+    run.at(3_000, answered(11, "101", 3_000));
+    run.at(4_250, end_call(11, CallChange::default()));
+    assert!(ends(&run, 0, 20_000).is_empty(), "no caller waits");
+    run.at(5_000, caller(12));
+    assert_eq!(ends(&run, 14_200, 14_250), [(ACME, ClusterTime(14_250))]);
+    assert!(ends(&run, 14_200, 14_249).is_empty() && ends(&run, 14_250, 14_300).is_empty());
+    assert_eq!(run.at(14_250, Command::OfferCalls { tenant: ACME }), ["12 offered to 101"]);
+}
+
+#[test]
+fn an_agent_who_declines_a_ring_all_offer_is_not_offered_the_next_caller_at_once() {
+    let ringing = || {
+        let strategy = crate::config::QueueStrategy::RingAll;
+        let mut run = Run::at_version_5(Queue { strategy, ..queue(&["101", "102"]) });
+        run.at(2_000, caller(11));
+        run.at(2_000, caller(12));
+        run
+    };
+    let answer = |cause| with_attempt(answered(11, "102", 3_000), failed(2_000, 2_500, cause));
+    let mut run = ringing();
+    assert_eq!(run.at(3_000, answer(Cause::Declined)), ["11 missed by 101", "11 answered by 102"]);
+    assert_eq!(run.at(13_000, Command::Tick), ["12 offered to 101"]);
+    assert_eq!(ringing().at(3_000, answer(Cause::AnsweredElsewhere)), ["11 answered by 102", "12 offered to 101"]);
+    let hangs_up = with_attempt(end_call(11, CallChange::default()), failed(2_000, 2_500, Cause::Busy));
+    assert_eq!(ringing().at(3_000, hangs_up), ["11 missed by 101", "11 abandoned", "12 offered to 102"]);
+}
+
+#[test]
+fn a_caller_is_not_offered_to_an_agent_who_blocks_that_caller() {
+    let mut run = Run::at_version_5(queue(&["101", "102"]));
+    run.block("101", "+441");
+    assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 102"]);
+    assert_eq!(run.at(2_000, caller(12)), ["12 joined"]);
+    let Command::CreateCall { node_epoch, call, invite } = caller(13) else { unreachable!() };
+    let other = Command::CreateCall { node_epoch, call: NewCall { from: party("+442"), ..call }, invite };
+    assert_eq!(run.at(2_000, other), ["13 joined", "13 offered to 101"]);
+}
+
+#[test]
+fn a_withheld_number_that_an_agent_blocks_is_not_a_missed_offer() {
+    let mut run = Run::at_version_5(queue(&["101"]));
+    run.block("101", "anonymous");
+    assert_eq!(run.at(2_000, caller(11)), ["11 joined", "11 offered to 101"]);
+    let blocked = with_attempt(unanswered(11, 1), failed(2_050, 2_050, Cause::Declined));
+    assert_eq!(run.at(2_100, blocked), ["11 missed by "]);
+    assert_eq!(run.agent_stats("101").missed, 0);
+    assert_eq!(run.at(2_200, caller(12)), ["12 joined", "12 offered to 101"]);
+}
+
+#[test]
+fn an_agents_time_counts_from_joining_the_first_queue_to_leaving_the_last() {
+    let mut run = Run::at_version_5(queue(&[]));
+    let put = |agents: &[&str]| configure(vec![ConfigChange::put("acme", queue(agents))]);
+    run.at(10_000, put(&["101", "102"]));
+    run.at(30_000, put(&["102"]));
+    run.at(70_000, Command::Tick);
+    assert_eq!(["101", "102"].map(|number| run.agent_stats(number).available_ms), [20_000, 60_000]);
+}
+
+#[test]
+fn the_time_of_an_agent_without_any_offer_counts_from_the_upgrade() {
+    let mut run = Run::of(queue(&["101"]));
+    run.at(10_000, Command::Tick);
+    run.0.apply_version = 5;
+    run.0.queues.start_available_time(&run.0.common);
+    run.at(25_000, Command::Tick);
+    assert_eq!(run.agent_stats("101").available_ms, 15_000);
+}

@@ -1,0 +1,85 @@
+//! Decides which agents have missed an offer, and skips them for a while.
+
+use super::{CORRECTED_SINCE, QueueStage, Queued, Queues};
+use crate::apply::ApplyStep;
+use crate::calls::{Attempt, Call, Calls, Cause};
+use crate::config::Common;
+use crate::event::QueueEventKind;
+use crate::ids::{ClusterTime, TenantId};
+use crate::numbers::dialled::e164;
+
+/// How long an agent is skipped after a missed offer. The time doubles with each consecutive miss.
+const MISSED_MS: u64 = 10_000;
+/// The upper limit of that backoff.
+const MISSED_MS_MAX: u64 = 320_000;
+/// How far the clock of a call's owner may lag behind the leader's. The backoff keeps earlier offers further away.
+const CLOCK_LAG_MS: u64 = 1_000;
+
+impl Queues {
+    /// Records a missed offer, and skips the agent for the backoff time.
+    pub(super) fn record_missed_offer(&mut self, now: ClusterTime, tenant: TenantId, number: &str) {
+        let agent = self.agents.entry((tenant, number.to_owned())).or_default();
+        let backoff_ms =
+            MISSED_MS.checked_shl(agent.missed).map_or(MISSED_MS_MAX, |rest| rest.min(MISSED_MS_MAX));
+        agent.missed = agent.missed.saturating_add(1).min(10);
+        agent.wrap_up_until = agent.wrap_up_until.max(now.plus_ms(backoff_ms));
+    }
+
+    /// Records a miss for the agents who rejected an offer that went on ringing for others, when that offer ends.
+    pub(super) fn record_rejections(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        call: &Call,
+        queued: &Queued,
+    ) {
+        let QueueStage::Offered(to) = &queued.stage else { return };
+        if common.apply_version < CORRECTED_SINCE {
+            return;
+        }
+        let by: Vec<String> = to.iter().filter(|agent| self.has_rejected(common, call, agent)).cloned().collect();
+        if !by.is_empty() {
+            by.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
+            self.emit_queue_event(step, call, queued, QueueEventKind::Missed(by));
+        }
+    }
+
+    fn has_rejected(&self, common: &Common, call: &Call, agent: &str) -> bool {
+        let offered = self.agents.get(&(call.tenant, agent.to_owned())).map(|agent| agent.last_offered);
+        let is_rejection = last_attempt(call, agent).and_then(|attempt| attempt.end.as_ref()).is_some_and(|end| {
+            matches!(end.cause, Cause::Busy | Cause::Declined | Cause::NoAnswer)
+                && Some(end.at.plus_ms(CLOCK_LAG_MS)) >= offered
+        });
+        is_rejection && !is_blocked_as_anonymous(common, call, agent)
+    }
+}
+
+/// Whether the agent's blocklist rejects this caller, so that the agent's phones would not ring.
+pub(super) fn is_blocked(common: &Common, calls: &Calls, call: &Call, agent: &str) -> bool {
+    if common.apply_version < CORRECTED_SINCE {
+        return false;
+    }
+    let Some(extension) = common.extension(call.tenant, agent).filter(|one| !one.refuses.is_empty()) else {
+        return false;
+    };
+    let from = &calls.party_in_flow(call).number;
+    let rules = common.tenant(call.tenant).and_then(|tenant| tenant.dial_rules.as_ref());
+    // Users enter blocked numbers as they would dial them.
+    extension.refuses(from)
+        || extension.refuses.iter().any(|refused| e164(rules, refused).as_ref() == Some(from))
+        || is_blocked_as_anonymous(common, call, agent)
+}
+
+/// Only the call's owner knows that a caller withholds a number. It shows as an attempt that was declined without
+/// ringing, for an agent who blocks anonymous callers.
+fn is_blocked_as_anonymous(common: &Common, call: &Call, agent: &str) -> bool {
+    let has_not_rung = |attempt: &Attempt| {
+        attempt.end.as_ref().is_some_and(|end| end.cause == Cause::Declined && end.at == attempt.start)
+    };
+    common.extension(call.tenant, agent).is_some_and(|extension| extension.refuses(""))
+        && last_attempt(call, agent).is_some_and(has_not_rung)
+}
+
+fn last_attempt<'a>(call: &'a Call, agent: &str) -> Option<&'a Attempt> {
+    call.attempts.values().rev().find(|attempt| attempt.to.number == agent)
+}
