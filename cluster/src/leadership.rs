@@ -11,3 +11,4 @@ pub(crate) mod slow_disk;
 pub(crate) mod time_steps;
 pub(crate) mod transfer;
 pub(crate) mod witness;
+pub(crate) mod wrap_up;

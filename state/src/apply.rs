@@ -87,7 +87,11 @@ impl State {
             Command::StepTime { to } => self.step_time(*to),
             Command::Time(to) => crate::nodes::clock::apply_step(self, step, *to),
             Command::Emergency(call) => crate::emergency::calls::apply_report(self, step, call),
-            Command::RaiseApplyVersion { to } => self.nodes.raise_apply_version(&mut self.common, *to),
+            Command::RaiseApplyVersion { to } => {
+                let outcome = self.nodes.raise_apply_version(&mut self.common, *to);
+                self.queues.start_available_time(&self.common);
+                outcome
+            }
             Command::NodeStarted { node } => self.node_started(step, node),
             Command::NodeRemoved { node } => self.node_removed(step, *node),
             Command::Configure { changes } => self.configure(step, changes),
@@ -127,6 +131,10 @@ impl State {
             Command::Privacy(action) => self.privacy_action(step, action),
             Command::RegisterAddress(report) => {
                 crate::emergency::registration::apply_report(self, step, report)
+            }
+            Command::OfferCalls { tenant } => {
+                self.distribute_calls(step, *tenant);
+                Ok(crate::outcome::Reply::Done)
             }
             Command::LiftBan { address } => self.registrations.lift_ban(step, *address),
             Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry),

@@ -8,6 +8,7 @@ pub(crate) mod cdr_feed;
 pub(crate) mod charge;
 pub mod currency;
 pub(crate) mod exchange_rate;
+pub(crate) mod features;
 pub(crate) mod fraud;
 pub(crate) mod invoice;
 pub(crate) mod issuer;

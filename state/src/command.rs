@@ -467,6 +467,12 @@ pub enum Command {
     /// Moves the cursor of a webhook, a CRM or a CDR feed.
     #[n(56, since = 5)]
     Advance(#[n(1)] Box<crate::cursors::Advance>),
+    /// Offers a tenant's waiting callers to its idle agents. The leader proposes it when an agent's wrap-up ends.
+    #[n(66, since = 5)]
+    OfferCalls {
+        #[n(1)]
+        tenant: TenantId,
+    },
 }
 
 impl From<Action> for Command {

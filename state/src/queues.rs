@@ -78,8 +78,15 @@ impl Common {
 
 impl Queues {
     /// The place in line, from 1, of the caller with this position, or of one who joins next. Pending callbacks count.
-    pub fn place_in_line(&self, common: &Common, tenant: TenantId, queue: &str, position: Option<u64>) -> u32 {
-        let is_ahead = |other: &&Queued| other.queue == queue && position.is_none_or(|own| other.position < own);
+    pub fn place_in_line(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        queue: &str,
+        position: Option<u64>,
+    ) -> u32 {
+        let is_ahead =
+            |other: &&Queued| other.queue == queue && position.is_none_or(|own| other.position < own);
         let callbacks = common.callbacks(tenant).filter_map(|one| Some(&one.callback.as_deref()?.queued));
         let callbacks = u32::try_from(callbacks.filter(is_ahead).count()).unwrap_or(u32::MAX);
         self.waiting_before(tenant, queue, position).saturating_add(callbacks).saturating_add(1)

@@ -165,9 +165,12 @@ impl Observer {
 
     pub(super) fn check_stats(&self, state: &State) -> Result<(), String> {
         let mut kept: BTreeMap<StatsSubject, QueueStats> = BTreeMap::new();
-        for (_, subject, stats) in
-            state.queues.stats_of(&state.common, &state.calls, TENANT, (ClusterTime(0), ClusterTime(u64::MAX)))
-        {
+        for (_, subject, stats) in state.queues.stats_of(
+            &state.common,
+            &state.calls,
+            TENANT,
+            (ClusterTime(0), ClusterTime(u64::MAX)),
+        ) {
             let sum = kept.entry(subject).or_default();
             *sum = sum.plus(QueueStats { available_ms: 0, ..stats });
         }

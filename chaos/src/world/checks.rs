@@ -53,6 +53,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::Drain { .. } => "Drain",
         Command::ServeSip { .. } => "ServePhones",
         Command::ReportAuthFailures { .. } => "Refused",
+        Command::OfferCalls { .. } => "OfferCalls",
         Command::LiftBan { .. } => "LiftBan",
         Command::Time(_) => "Time",
         Command::Emergency(_) => "Emergency",

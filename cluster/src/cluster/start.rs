@@ -17,7 +17,7 @@ use crate::files;
 use crate::leadership::election::{self, SharedLossReports};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
 use crate::leadership::quorum::LastContact;
-use crate::leadership::{leader, slow_disk, transfer};
+use crate::leadership::{leader, slow_disk, transfer, wrap_up};
 use crate::membership::identity::{DirectoryLock, Identity, IdentityError, has_run, increment_incarnation};
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
@@ -177,6 +177,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::critical(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
     tasks::critical(&node, "election-pacing", slow_disk::pace_elections(Arc::clone(&node)));
     tasks::restarted(&node, "raft-leader", leader::run);
+    tasks::restarted(&node, "queue-wrap-up", wrap_up::run);
     tasks::restarted(&node, "raft-leadership-transfer", transfer::run);
     tasks::restarted(&node, "raft-leader-watch", election::watch);
     tasks::restarted(&node, "member-addresses", sync_addresses);

@@ -57,6 +57,7 @@ impl Command {
             | Command::Advance(_)
             | Command::Rerate { .. }
             | Command::SetAgentStatus { .. }
+            | Command::OfferCalls { .. }
             | Command::Moderate { .. }
             | Command::SetRecording { .. }
             | Command::Privacy(_)
@@ -109,6 +110,7 @@ impl Command {
             | Command::Advance(_)
             | Command::Rerate { .. }
             | Command::SetAgentStatus { .. }
+            | Command::OfferCalls { .. }
             | Command::Moderate { .. }
             | Command::Privacy(_)
             | Command::Trash(_)

@@ -167,7 +167,9 @@ fn put_one<T: ResourceTable>(
     submitted: &T,
 ) -> Result<Change, Refusal> {
     let name = display_name::<T>(tenant, submitted.key());
-    submitted.check().map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
+    submitted
+        .check_at(state.apply_version)
+        .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
     let known = state.owner(if T::IS_TENANT { submitted.key() } else { tenant });
     if let Some(claim) = submitted.claim()
         && let Some((owner, key)) = state.index.claims.get(&(T::KIND, claim.to_owned()))

@@ -245,6 +245,11 @@ pub trait Resource:
     /// Validates the resource's own fields.
     fn check(&self) -> Result<(), ValidationError>;
 
+    /// [`Resource::check`] as `apply` runs it, for a type whose valid values depend on the state machine version.
+    fn check_at(&self, _apply_version: u16) -> Result<(), ValidationError> {
+        self.check()
+    }
+
     /// Validates that the provider, or a tenant, can own this resource.
     fn check_owner(&self, _is_provider: bool) -> Result<(), ValidationError> {
         Ok(())

@@ -184,7 +184,8 @@ impl Queues {
                 self.return_to_queue(common, calls, step, call, queued, step_state)
             }
             (Some(queued), Some(step_state)) if queued.queue == step_state.queue => {
-                call.queued = Some(self.update_queued(common, calls, step, call, queued, step_state.unanswered_offers));
+                call.queued =
+                    Some(self.update_queued(common, calls, step, call, queued, step_state.unanswered_offers));
             }
             (Some(queued), step_state) => {
                 self.after_queue_step(common, calls, step, call, queued);
@@ -237,7 +238,8 @@ impl Queues {
         }
         queued.unanswered_offers = unanswered_offers;
         let QueueStage::Offered(to) = &queued.stage else { return queued };
-        let by: Vec<String> = to.iter().filter(|agent| !is_blocked(common, calls, call, agent)).cloned().collect();
+        let by: Vec<String> =
+            to.iter().filter(|agent| !is_blocked(common, calls, call, agent)).cloned().collect();
         queued.stage = QueueStage::Waiting;
         by.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
         self.emit_queue_event(step, call, &queued, QueueEventKind::Missed(by));
@@ -263,7 +265,8 @@ impl Queues {
             }
             queued.stage =
                 QueueStage::Offered(Vec::from_iter(common.is_agent(call.tenant, &by).then_some(by)));
-            call.queued = Some(self.update_queued(common, calls, step, call, queued, step_state.unanswered_offers));
+            call.queued =
+                Some(self.update_queued(common, calls, step, call, queued, step_state.unanswered_offers));
         } else {
             self.start_wrap_up(common, step, call, &queued, by, answered);
             self.join_queue(common, calls, step, call, step_state.queue);
@@ -492,7 +495,8 @@ fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<(Call, Vec<
         let step_state = call.queue_step()?;
         let skilled =
             idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
-        let willing = skilled.filter(|agent| !is_blocked(&state.common, &state.calls, call, &agent.extension));
+        let willing =
+            skilled.filter(|agent| !is_blocked(&state.common, &state.calls, call, &agent.extension));
         let to = state.queues.select_agents(tenant, queue, willing.collect());
         (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
     })

@@ -37,7 +37,8 @@ impl Queues {
         if common.apply_version < CORRECTED_SINCE {
             return;
         }
-        let by: Vec<String> = to.iter().filter(|agent| self.has_rejected(common, call, agent)).cloned().collect();
+        let by: Vec<String> =
+            to.iter().filter(|agent| self.has_rejected(common, call, agent)).cloned().collect();
         if !by.is_empty() {
             by.iter().for_each(|agent| self.record_missed_offer(step.now, call.tenant, agent));
             self.emit_queue_event(step, call, queued, QueueEventKind::Missed(by));
@@ -46,10 +47,11 @@ impl Queues {
 
     fn has_rejected(&self, common: &Common, call: &Call, agent: &str) -> bool {
         let offered = self.agents.get(&(call.tenant, agent.to_owned())).map(|agent| agent.last_offered);
-        let is_rejection = last_attempt(call, agent).and_then(|attempt| attempt.end.as_ref()).is_some_and(|end| {
-            matches!(end.cause, Cause::Busy | Cause::Declined | Cause::NoAnswer)
-                && Some(end.at.plus_ms(CLOCK_LAG_MS)) >= offered
-        });
+        let is_rejection =
+            last_attempt(call, agent).and_then(|attempt| attempt.end.as_ref()).is_some_and(|end| {
+                matches!(end.cause, Cause::Busy | Cause::Declined | Cause::NoAnswer)
+                    && Some(end.at.plus_ms(CLOCK_LAG_MS)) >= offered
+            });
         is_rejection && !is_blocked_as_anonymous(common, call, agent)
     }
 }

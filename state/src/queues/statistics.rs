@@ -125,7 +125,9 @@ impl Queues {
         let (start, end) = (from.max(oldest_hour(common.time)), common.time.min(until.plus_ms(HOUR_MS)));
         for (number, agent) in self.agents_of(tenant).filter(|(_, agent)| agent.is_counted_as_available()) {
             let of = StatsSubject::Agent(number.clone());
-            now.count_span(tenant, &of, (agent.counted_until.max(start), end), |stats| &mut stats.available_ms);
+            now.count_span(tenant, &of, (agent.counted_until.max(start), end), |stats| {
+                &mut stats.available_ms
+            });
         }
         // The wait of a caller who is still talking is not stored as the longest yet.
         let own = calls.active().values().filter(|call| call.tenant == tenant);

@@ -111,6 +111,7 @@ fn commands() -> Vec<Command> {
         put::<Token>("acme", json!({"id": "displaced", "until": 90_000_000})),
         put::<Token>("acme", json!({"id": "expired", "until": 1})),
         Command::Tick,
+        Command::OfferCalls { tenant: TenantId(1) },
     ]
 }
 

@@ -39,7 +39,9 @@ pub(crate) fn queue_status(
             // The caller has not joined the queue yet, and can be rejected without being answered.
             None => settings
                 .places
-                .filter(|places| kept.is_none() && state.queues.waiting_before(tenant, queue, None) >= *places)
+                .filter(|places| {
+                    kept.is_none() && state.queues.waiting_before(tenant, queue, None) >= *places
+                })
                 .map(|_| QueueDecision::Ended("full".to_owned())),
         },
     })

@@ -160,7 +160,8 @@ pub(crate) async fn queue_stats(
     }
     let (from, to) = bounds(&session, tenant, &query)?;
     let own = StatsSubject::Queue(queue);
-    let mut rows = session.view.queues.stats_of(&session.view.common, tenant, (from, to));
+    let mut rows =
+        session.view.queues.stats_of(&session.view.common, &session.view.calls, tenant, (from, to));
     rows.retain(|(_, subject, _)| *subject == own);
     if wants_csv(&query)? {
         return Ok(csv(&rows));
@@ -185,7 +186,8 @@ pub(crate) async fn tenant_stats(
 ) -> Result<Response, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
     let (from, to) = bounds(&session, tenant, &query)?;
-    let mut rows = session.view.queues.stats_of(&session.view.common, tenant, (from, to));
+    let mut rows =
+        session.view.queues.stats_of(&session.view.common, &session.view.calls, tenant, (from, to));
     rows.retain(|(_, subject, _)| match subject {
         StatsSubject::Queue(name) => {
             session.only_extension().is_none() && session.identity.can_see_queue(name)

@@ -66,6 +66,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::Drain { .. }
             | Command::ServeSip { .. }
             | Command::ReportAuthFailures { .. }
+            | Command::OfferCalls { .. }
             | Command::LiftBan { .. }
             | Command::Time(_)
             | Command::Emergency(_)

@@ -335,7 +335,9 @@ impl Run {
     fn stats(&self, of: &StatsSubject) -> QueueStats {
         let all = (ClusterTime(0), ClusterTime(u64::MAX));
         let rows = self.0.queues.stats_of(&self.0.common, &self.0.calls, ACME, all);
-        rows.iter().filter(|(_, subject, _)| subject == of).fold(QueueStats::default(), |sum, row| sum.plus(row.2))
+        rows.iter()
+            .filter(|(_, subject, _)| subject == of)
+            .fold(QueueStats::default(), |sum, row| sum.plus(row.2))
     }
 
     fn agent_stats(&self, number: &str) -> QueueStats {
@@ -397,7 +399,8 @@ fn the_place_in_line_counts_the_callbacks_ahead() {
         run.at(2_000, caller(id));
     }
     let mut program = queue_program(0);
-    program.path[0].kind = StepKind::Named(StepState::QueueStep(QueueStepState::awaiting_callback("support")));
+    program.path[0].kind =
+        StepKind::Named(StepState::QueueStep(QueueStepState::awaiting_callback("support")));
     let leaves = checkpoint(12, CallChange { program: Some(program), ..CallChange::default() });
     assert_eq!(run.at(3_000, leaves), ["12 callback"]);
     let place = |position| run.0.queues.place_in_line(&run.0.common, ACME, "support", position);
@@ -433,7 +436,10 @@ fn an_agent_who_declines_a_ring_all_offer_is_not_offered_the_next_caller_at_once
     let mut run = ringing();
     assert_eq!(run.at(3_000, answer(Cause::Declined)), ["11 missed by 101", "11 answered by 102"]);
     assert_eq!(run.at(13_000, Command::Tick), ["12 offered to 101"]);
-    assert_eq!(ringing().at(3_000, answer(Cause::AnsweredElsewhere)), ["11 answered by 102", "12 offered to 101"]);
+    assert_eq!(
+        ringing().at(3_000, answer(Cause::AnsweredElsewhere)),
+        ["11 answered by 102", "12 offered to 101"]
+    );
     let hangs_up = with_attempt(end_call(11, CallChange::default()), failed(2_000, 2_500, Cause::Busy));
     assert_eq!(ringing().at(3_000, hangs_up), ["11 missed by 101", "11 abandoned", "12 offered to 102"]);
 }
