@@ -3,6 +3,7 @@
 mod file;
 mod location;
 mod role;
+mod shares;
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -56,6 +57,7 @@ pub(crate) struct Config {
     pub(crate) provisioning_url: Option<String>,
     /// The node reads the file at its start. Other commands do not need to be able to.
     pub(crate) metrics_token_file: Option<PathBuf>,
+    pub(crate) shares: shares::NodeShares,
 }
 
 /// A certificate of this node with its key, in PEM files.
@@ -125,7 +127,7 @@ impl Config {
     }
 
     fn complete(file: File, folder: &Path, path: PathBuf) -> anyhow::Result<Config> {
-        let File { node, cluster, sip, rtp, api, tls, service } = file;
+        let File { node, cluster, sip, rtp, api, shares, tls, service } = file;
         let (has_sip, sip) = (sip.is_some(), sip.unwrap_or_default());
         let wrong = |key: &str, why: &str| Err(refused(format!("{}: {key}: {why}", path.display()), ""));
         if sip.udp.is_empty() && sip.tcp.is_empty() && sip.tls.is_empty() {
@@ -147,6 +149,10 @@ impl Config {
         let service = match service.map(|service| service.complete(folder, &sip)).transpose() {
             Ok(service) => service,
             Err((key, why)) => return wrong(key, why),
+        };
+        let shares = match shares.complete() {
+            Ok(shares) => shares,
+            Err((key, why)) => return wrong(&key, why),
         };
         let service_address = service.as_ref().and_then(|service| service.addresses.first());
         let sip_advertise = match (sip.advertise, service_address.copied().or(first)) {
@@ -203,6 +209,7 @@ impl Config {
             api_host,
             provisioning_url: api.provisioning_url.map(|url| url.0),
             metrics_token_file: api.metrics_token_file.map(|file| folder.join(file)),
+            shares,
             path,
         })
     }

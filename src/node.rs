@@ -104,7 +104,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     start_services(&services, config, &egress, prometheus.clone());
     let certificates = certificate::reloadable(config, &cluster, &services)?;
     let switch = switch::Switch::new(&egress, services, service.clone(), shares, certificates.clone());
-    let limits = Limits { connections_max: shares.api, ..Limits::default() };
+    let limits = Limits { connections_max: shares.api, pools: config.shares.pools, ..Limits::default() };
     let mailer = Arc::new(mailer::RelayMailer(egress.clone()));
     let api = Api::new(egress.clone(), switch.for_api(), mailer, prometheus, limits);
     let api = api.with_suppliers(Arc::new(suppliers::SupplierApis(egress.http().clone())));

@@ -17,7 +17,7 @@ use crate::login::LoginThrottle;
 use crate::mailer::Mailer;
 use crate::password_link::LinkLimits;
 use crate::problem::Problem;
-use crate::shares::Pools;
+use crate::shares::{PoolSizes, Pools};
 use crate::suppliers::{NoSuppliers, Suppliers};
 use crate::switch::Switch;
 
@@ -42,6 +42,8 @@ pub struct Limits {
     pub operator_body_bytes_max: usize,
     /// Maximum concurrent backups. Each keeps a view of the state, and needs 64 MiB to derive its key.
     pub backups_max: usize,
+    /// The tenants' shares of memory and threads.
+    pub pools: PoolSizes,
 }
 
 impl Default for Limits {
@@ -56,6 +58,7 @@ impl Default for Limits {
             heartbeat: Duration::from_secs(10),
             operator_body_bytes_max: 512 * 1024 * 1024,
             backups_max: 2,
+            pools: PoolSizes::default(),
         }
     }
 }
@@ -94,6 +97,7 @@ impl Api {
         limits: Limits,
     ) -> Api {
         let cluster = egress.cluster().clone();
+        crate::workers::set_sizes(limits.pools.workers);
         Api {
             egress,
             liveness: Arc::default(),
@@ -104,7 +108,7 @@ impl Api {
             streams: ClientPool::new(limits.streams_max),
             chat_streams: ClientPool::new(limits.streams_max),
             backups: Arc::new(Semaphore::new(limits.backups_max)),
-            pools: Arc::default(),
+            pools: Arc::new(Pools::new(&limits.pools)),
             stopping: Arc::new(watch::Sender::new(false)),
             cluster,
             switch,

@@ -65,6 +65,7 @@ pub use problem::{ErrorCode, Problem};
 pub use routes::nodes::backup::BACKUP_FAILED;
 pub use routes::phones::phone_failover::{PhoneFailoverView, SitePhonesView};
 pub use server::serve;
+pub use shares::{PoolSizes, Sizes};
 pub use side_port::serve_side_port;
 pub use suppliers::{NoSuppliers, SupplierFuture, Suppliers};
 pub use switch::{

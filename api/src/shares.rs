@@ -20,12 +20,14 @@ pub(crate) enum Client {
 }
 
 /// The sizes of a pool, in its own unit.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Sizes {
-    pub(crate) each_tenant: u32,
-    pub(crate) all_tenants: u32,
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Sizes {
+    /// The share of one tenant.
+    pub each_tenant: u32,
+    /// The most that all tenants hold together.
+    pub all_tenants: u32,
     /// The operators' reserve, in addition to `all_tenants`.
-    pub(crate) operators: u32,
+    pub operators: u32,
 }
 
 /// A pool of permits. A tenant queues for its own share first, so its backlog never stands in another tenant's way.
@@ -133,37 +135,57 @@ fn semaphore(size: u32) -> Arc<Semaphore> {
     Arc::new(Semaphore::new(usize::try_from(size).unwrap_or(Semaphore::MAX_PERMITS)))
 }
 
-/// The pools of one node.
-#[derive(Debug)]
-pub(crate) struct Pools {
-    /// The memory that request bodies take while they are read and processed, in KiB.
-    pub(crate) body_memory: Shares,
-    /// Threads that handle a request with a large JSON body.
-    pub(crate) large_json: Shares,
-    /// Threads that read a page of a list.
-    pub(crate) list_pages: Shares,
-    /// Threads that search, sort or export a list.
-    pub(crate) list_searches: Shares,
-    /// Requests to speech services.
-    pub(crate) speech: Shares,
-    /// Searches of the whole archive for a person's data.
-    pub(crate) personal_data: Shares,
+/// Declares each pool with its default [`Sizes`]. The pool of `workers` is in [`crate::workers`], as it belongs to the
+/// process.
+macro_rules! pools {
+    ($($(#[$doc:meta])* $name:ident: $sizes:expr,)*) => {
+        /// The sizes of a node's pools.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub struct PoolSizes {
+            $($(#[$doc])* pub $name: Sizes,)*
+            /// Threads that read files and convert uploads.
+            pub workers: Sizes,
+        }
+
+        impl Default for PoolSizes {
+            fn default() -> PoolSizes {
+                PoolSizes { $($name: $sizes,)* workers: sizes(2, 8, 4) }
+            }
+        }
+
+        /// The pools of one node.
+        #[derive(Debug)]
+        pub(crate) struct Pools {
+            $(pub(crate) $name: Shares,)*
+        }
+
+        impl Pools {
+            pub(crate) fn new(sizes: &PoolSizes) -> Pools {
+                Pools { $($name: Shares::new(stringify!($name), sizes.$name),)* }
+            }
+        }
+    };
 }
 
-impl Default for Pools {
-    fn default() -> Pools {
-        let pool = |name, each_tenant, all_tenants, operators| {
-            Shares::new(name, Sizes { each_tenant, all_tenants, operators })
-        };
-        Pools {
-            body_memory: pool("body_memory", 96 << 10, 512 << 10, 256 << 10),
-            large_json: pool("large_json", 1, 4, 4),
-            list_pages: pool("list_pages", 4, 16, 8),
-            list_searches: pool("list_searches", 1, 4, 2),
-            speech: pool("speech", 4, 16, 4),
-            personal_data: pool("personal_data", 1, 2, 1),
-        }
-    }
+pools! {
+    /// The memory that request bodies take while they are read and processed, in KiB.
+    body_memory: sizes(96 << 10, 512 << 10, 256 << 10),
+    /// Threads that handle a request with a large JSON body.
+    large_json: sizes(1, 4, 4),
+    /// Threads that read a page of a list.
+    list_pages: sizes(4, 16, 8),
+    /// Threads that search, sort or export a list.
+    list_searches: sizes(1, 4, 2),
+    /// Requests to speech services.
+    speech: sizes(4, 16, 4),
+    /// Requests to number suppliers.
+    suppliers: sizes(16, 48, 16),
+    /// Searches of the whole archive for a person's data.
+    personal_data: sizes(1, 2, 1),
+}
+
+fn sizes(each_tenant: u32, all_tenants: u32, operators: u32) -> Sizes {
+    Sizes { each_tenant, all_tenants, operators }
 }
 
 #[cfg(test)]

@@ -4,14 +4,14 @@ pub(crate) mod yielding;
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
-use std::sync::{Arc, LazyLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::{Duration, Instant};
 
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::oneshot;
 
 use crate::problem::Problem;
-use crate::shares::{Client, Permit, Shares, Sizes};
+use crate::shares::{Client, Permit, PoolSizes, Shares, Sizes};
 
 /// The nice value of [`Priority::Low`].
 const LOW_NICE: i32 = 10;
@@ -36,8 +36,15 @@ tokio::task_local! {
 }
 
 /// The threads that read files and convert uploads.
-static WORKERS: LazyLock<Shares> =
-    LazyLock::new(|| Shares::new("workers", Sizes { each_tenant: 2, all_tenants: 8, operators: 4 }));
+static WORKERS: LazyLock<Shares> = LazyLock::new(|| {
+    Shares::new("workers", WORKER_SIZES.get().copied().unwrap_or_else(|| PoolSizes::default().workers))
+});
+static WORKER_SIZES: OnceLock<Sizes> = OnceLock::new();
+
+/// Sizes the pool of [`blocking`]. The first call in a process decides.
+pub(crate) fn set_sizes(sizes: Sizes) {
+    WORKER_SIZES.get_or_init(|| sizes);
+}
 
 /// The threads of [`Priority::Low`]. They are a pool of their own, because an unprivileged thread cannot get its
 /// priority back. Only the runtime's blocking pool is used.

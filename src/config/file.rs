@@ -2,6 +2,7 @@
 //! comment ends with its type and default.
 
 use std::net::{IpAddr, SocketAddr};
+use std::num::NonZeroU16;
 use std::path::PathBuf;
 
 use serde::Deserialize;
@@ -19,6 +20,8 @@ pub(super) struct File {
     pub(super) rtp: RtpTable,
     #[serde(default)]
     pub(super) api: ApiTable,
+    #[serde(default)]
+    pub(super) shares: SharesTable,
     pub(super) tls: Option<TlsTable>,
     pub(super) service: Option<ServiceTable>,
 }
@@ -112,6 +115,33 @@ pub(super) struct ApiTable {
     pub(super) metrics_token_file: Option<PathBuf>,
 }
 
+/// This table divides the node's own capacity among [tenants](../operations/sizing.md#shares-of-a-node). A *pool* has
+/// three sizes from 1 to 65535, in the order of the defaults above: `{ each_tenant = 4, all_tenants = 16, operators =
+/// 8 }`. The operators' part is in addition to `all_tenants`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(super) struct SharesTable {
+    /// The part of the node's calls and RTP ports that no single tenant can use up; `0` turns the reserve off.
+    /// Type: integer, 0 to 50. Default: `10`.
+    pub(super) call_reserve_percent: Option<u8>,
+    /// The memory for the bodies of API requests, in MiB. Type: pool. Default: 96, 512, 256.
+    pub(super) body_memory: Option<Pool>,
+    /// Threads that handle a request with a large JSON body. Type: pool. Default: 1, 4, 4.
+    pub(super) large_json: Option<Pool>,
+    /// Threads that read a page of a list. Type: pool. Default: 4, 16, 8.
+    pub(super) list_pages: Option<Pool>,
+    /// Threads that search, sort or export a list. Type: pool. Default: 1, 4, 2.
+    pub(super) list_searches: Option<Pool>,
+    /// Threads that read files and convert uploads. Type: pool. Default: 2, 8, 4.
+    pub(super) workers: Option<Pool>,
+    /// The API's requests to speech services. Type: pool. Default: 4, 16, 4.
+    pub(super) speech: Option<Pool>,
+    /// The API's requests to number suppliers. Type: pool. Default: 16, 48, 16.
+    pub(super) suppliers: Option<Pool>,
+    /// Searches of the archive for a person's data. Type: pool. Default: 1, 2, 1.
+    pub(super) personal_data: Option<Pool>,
+}
+
 /// This table is optional. With it, the API speaks HTTPS and SIP TLS listeners present this certificate. See
 /// [TLS](../guide/install.md#tls).
 #[derive(Debug, Deserialize)]
@@ -144,6 +174,15 @@ pub(super) struct ServiceTable {
     pub(super) interface: Option<String>,
     /// A program that moves an address, run with `take ADDRESS` or `leave ADDRESS`. Type: path. Default: none.
     pub(super) command: Option<PathBuf>,
+}
+
+/// The sizes of one of the API's pools.
+#[derive(Debug, Clone, Copy, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Pool {
+    pub(super) each_tenant: NonZeroU16,
+    pub(super) all_tenants: NonZeroU16,
+    pub(super) operators: NonZeroU16,
 }
 
 /// An inclusive range of UDP ports.

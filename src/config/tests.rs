@@ -42,6 +42,28 @@ fn a_dscp_is_a_class_name_or_a_number() {
 }
 
 #[test]
+fn the_shares_of_a_node_can_be_set_within_limits() {
+    let with = |keys: &str| parse(&format!("{WHOLE}[shares]\n{keys}\n")).map(|config| config.shares);
+    let set = with("body_memory = { each_tenant = 8, all_tenants = 64, operators = 32 }").unwrap();
+    let body_memory = tandem_api::Sizes { each_tenant: 8 << 10, all_tenants: 64 << 10, operators: 32 << 10 };
+    assert_eq!(set.pools, tandem_api::PoolSizes { body_memory, ..Default::default() });
+    assert_eq!(
+        (set.call_reserve_percent, with("call_reserve_percent = 0").unwrap().call_reserve_percent),
+        (10, 0)
+    );
+    for (keys, expected) in [
+        ("call_reserve_percent = 51", "shares.call_reserve_percent: must be from 0 to 50"),
+        (
+            "speech = { each_tenant = 5, all_tenants = 4, operators = 1 }",
+            "shares.speech.each_tenant: must be at most",
+        ),
+        ("speech = { each_tenant = 1, all_tenants = 4, operators = 0 }", "nonzero"),
+    ] {
+        assert!(with(keys).unwrap_err().contains(expected), "{keys}");
+    }
+}
+
+#[test]
 fn the_lease_can_be_lengthened_within_limits() {
     let with =
         |lease_ms| parse(&WHOLE.replace("[cluster]\n", &format!("[cluster]\nlease_ms = {lease_ms}\n")));

@@ -49,12 +49,12 @@ fn yield_if_due(now: Instant) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shares::Pools;
+    use crate::shares::{PoolSizes, Pools};
     use crate::workers::{Priority, run};
 
     #[tokio::test]
     async fn only_work_of_low_priority_yields_and_not_for_ever() {
-        let pool = Pools::default().list_searches;
+        let pool = Pools::new(&PoolSizes::default()).list_searches;
         let yields = || SCHEDULE.get().map(|at| [at.next - SLICE, at.end, at.next].map(yield_if_due));
         assert_eq!(run(&pool, Priority::Normal, yields).await.unwrap(), None);
         assert_eq!(run(&pool, Priority::Low, yields).await.unwrap(), Some([false, false, true]));

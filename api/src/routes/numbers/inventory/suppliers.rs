@@ -1,6 +1,5 @@
 //! Asks the number suppliers while a user waits.
 
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -12,16 +11,11 @@ use tokio::time::timeout;
 
 use crate::api::Api;
 use crate::problem::Problem;
-use crate::shares::{Shares, Sizes};
 use crate::suppliers::SupplierFuture;
 use crate::workers;
 
 /// The longest wait for a free slot, and then for a supplier's answer.
 const WAIT: Duration = Duration::from_secs(6);
-
-/// Limits this node's concurrent requests to suppliers.
-static REQUESTS: LazyLock<Shares> =
-    LazyLock::new(|| Shares::new("suppliers", Sizes { each_tenant: 16, all_tenants: 48, operators: 16 }));
 
 /// The suppliers' answers to a search.
 #[derive(Debug, Default)]
@@ -32,8 +26,8 @@ pub(super) struct Answers {
     pub(super) errors: Vec<String>,
 }
 
-async fn ask<T>(supplier: &NumberSupplier, request: SupplierFuture<'_, T>) -> Result<T, String> {
-    let answer = match timeout(WAIT, REQUESTS.take(workers::client(), 1)).await {
+async fn ask<T>(api: &Api, supplier: &NumberSupplier, request: SupplierFuture<'_, T>) -> Result<T, String> {
+    let answer = match timeout(WAIT, api.pools.suppliers.take(workers::client(), 1)).await {
         Ok(_permit) => {
             timeout(WAIT, request).await.unwrap_or(Err(format!("no answer within {} s", WAIT.as_secs())))
         }
@@ -52,7 +46,7 @@ pub(super) async fn search(api: &Api, state: &State, searches: &[NumberSearch]) 
         for search in searches {
             if supplier.has_api() && supplier.serves(&search.prefix) {
                 asked.push((supplier, search));
-                requests.push(ask(supplier, api.suppliers.search(supplier, search)));
+                requests.push(ask(api, supplier, api.suppliers.search(supplier, search)));
             }
         }
     }
@@ -97,7 +91,7 @@ pub(crate) async fn requirements_of(
     let supplier = offer.and_then(|offer| state.find::<NumberSupplier>(TenantId::PROVIDER, &offer.supplier));
     let taken = || Problem::conflict(format!("{number} is not available; choose another number"));
     let supplier = supplier.ok_or_else(taken)?;
-    ask(supplier, api.suppliers.requirements(supplier, number)).await.map_err(|_| unreachable(number))
+    ask(api, supplier, api.suppliers.requirements(supplier, number)).await.map_err(|_| unreachable(number))
 }
 
 fn unreachable(number: &str) -> Problem {
