@@ -419,6 +419,12 @@ const RTP: &[Metric] = &[
         "New calls for which no media session could be opened, usually because no RTP port pair was free.",
     ),
     counter(
+        "tandem_node_share_refusals_total",
+        "Calls and further RTP ports that a tenant was refused, because it holds much of a nearly full node. `pool` is \
+         `calls` or `rtp_ports`.",
+    )
+    .by(&["pool"]),
+    counter(
         "tandem_rtp_packets_total",
         "Packets on the media ports, including RTCP. `dir` is `in` or `out`.",
     )

@@ -5,6 +5,7 @@ pub(crate) mod drain;
 pub(crate) mod hangup;
 pub(crate) mod media_events;
 pub(crate) mod media_faults;
+pub(crate) mod node_share;
 pub(crate) mod ports;
 pub(crate) mod scheduled;
 pub(crate) mod takeover;
@@ -64,6 +65,7 @@ pub(crate) struct Calls {
     pub(crate) verifier: tandem_integrations::stir::Verifier,
     pub(crate) settings: call::Settings,
     pub(crate) registry: Arc<Registry<CallId, CallPorts>>,
+    pub(crate) share: node_share::NodeShare,
     pub(crate) unnotified: UnnotifiedCalls,
     pub(crate) pushes: crate::registrations::push::Pushes,
 }

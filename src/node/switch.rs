@@ -53,6 +53,7 @@ fn switch_config(
         media_workers: std::thread::available_parallelism().map_or(1, usize::from),
         no_media: Duration::from_secs(u64::from(config.no_media_s)),
         calls_max: shares.calls,
+        call_reserve_percent: config.shares.call_reserve_percent,
         connections_max: shares.phones,
         settings: Default::default(),
         bounds: tandem_actors::RegistrarLimits { expires_max_s: config.expires_max_s, ..Default::default() },

@@ -16,7 +16,7 @@ use tandem_switching::{Call, Now, features, routing};
 use tandem_transport::rtp::{PlanRejected, Session, SessionCounters};
 
 use crate::calls::hangup::hang_up_on_owner;
-use crate::calls::{Calls, webhooks};
+use crate::calls::{Calls, node_share, webhooks};
 use crate::media::{fax, open_end, prompts};
 use crate::supervision::machine_actor::Ports;
 use crate::supervision::registry::Member;
@@ -126,11 +126,16 @@ impl CallPorts {
             }
             Effect::Propose { kind, command } => self.propose(slot, kind, command),
             Effect::OpenEnds(count) => {
-                let ends = (0..count).map_while(|_| open_end(&self.media)).collect();
+                let ends = (0..count)
+                    .take_while(|_| node_share::admits_port(&self.calls, slot, &[]))
+                    .map_while(|_| open_end(&self.media))
+                    .collect();
                 slot.answer(call::Input::EndsOpened(ends));
             }
             Effect::OpenPort(end) => {
-                slot.answer(call::Input::PortOpened { end, address: self.media.add_port(end).ok() });
+                let is_admitted = node_share::admits_port(&self.calls, slot, &[]);
+                let address = is_admitted.then(|| self.media.add_port(end).ok()).flatten();
+                slot.answer(call::Input::PortOpened { end, address });
             }
             Effect::ResolveTargets(target_request) if target_request.replaces_leg.is_some() => {
                 self.resolve_after_catch_up(slot, *target_request)
@@ -342,7 +347,8 @@ impl CallPorts {
 fn resolve_targets(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, target_request: &ResolveRequest) {
     let (call, tenant) = slot.with(|call| (call.id(), call.tenant()));
     let mut free = target_request.ends.iter().copied();
-    let open = || free.next().or_else(|| open_end(media));
+    let add = || node_share::admits_port(calls, slot, &target_request.to).then(|| open_end(media)).flatten();
+    let open = || free.next().or_else(add);
     let resolved = calls.env.decide(|ctx| routing::resolve_targets(ctx, tenant, target_request, open));
     let dialogs = || resolved.iter().flat_map(|resolved| &resolved.phones).map(|phone| phone.leg.into());
     calls.sockets.trace.link_legs(call, dialogs().collect());

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use tandem_state::TenantId;
 use tandem_switching::features::scheduled_call;
 
-use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
+use crate::calls::{Calls, node_share};
 use crate::media::ends;
 
 /// Originates one scheduled call. If it cannot start here, another node tries later.
@@ -18,6 +18,9 @@ pub(crate) fn call(calls: &Arc<Calls>, tenant: TenantId, id: &str) {
         tracing::warn!(%tenant, id, "a scheduled call has no valid destination");
         return;
     };
+    if !node_share::admits(calls, &new) {
+        return;
+    }
     let Ok(media) = calls.media.engine.open(new.ends()) else { return };
     let (call, _) = calls.tasks.admission.with_machine(|reception| reception.begin(&ctx, new, &ends(&media)));
     let Some(call) = call else { return drop(media.close()) };

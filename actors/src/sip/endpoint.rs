@@ -17,8 +17,8 @@ use tandem_switching::registrar::{nat_keepalive, registration};
 use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::requests::{self, JoinRequest, NewCall};
 
-use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
+use crate::calls::{Calls, node_share};
 use crate::media::{ends, open_end};
 use crate::metric::Counters;
 use crate::node::random;
@@ -263,8 +263,9 @@ impl EndpointState {
             to = %new.route.to.number, targets = new.route.targets.len(), "new call"
         );
         self.dispatch.client.sockets.mark_authenticated(&new.request.flow);
-        let session = self.dispatch.calls.media.engine.open(new.ends()).ok();
-        if session.is_none() {
+        let is_admitted = node_share::admits(&self.dispatch.calls, &new);
+        let session = is_admitted.then(|| self.dispatch.calls.media.engine.open(new.ends()).ok()).flatten();
+        if is_admitted && session.is_none() {
             metrics::counter!("tandem_rtp_ports_exhausted_total").increment(1);
             tracing::warn!(alert = "calls_lost", "a call is refused for lack of RTP ports; widen rtp.ports");
         }
@@ -293,7 +294,10 @@ impl EndpointState {
         let (dispatch, call) = (Arc::clone(&self.dispatch), joins.call);
         tracing::info!(%call, by = %joins.user.party.number, "another phone is picking up the call");
         let member = dispatch.calls.registry.get(&call);
-        let media = member.as_ref().and_then(|member| open_end(&member.ports.media));
+        let media = member
+            .as_ref()
+            .filter(|member| node_share::admits_port(&dispatch.calls, &member.slot, &[]))
+            .and_then(|member| open_end(&member.ports.media));
         let view = dispatch.client.node.cluster.view();
         let ctx = dispatch.client.env.context(&view);
         let (joiner, outputs) =

@@ -114,6 +114,11 @@ impl<K: Clone + Eq + Hash, P: Ports> Registry<K, P> {
         self.read().values().find(|member| predicate(member)).cloned()
     }
 
+    /// Whether a member satisfies the predicate. It stops at the first that does.
+    pub(crate) fn any(&self, predicate: impl FnMut(&Member<P>) -> bool) -> bool {
+        self.read().values().any(predicate)
+    }
+
     pub(crate) fn insert(&self, id: K, member: Member<P>) {
         self.write().insert(id, member);
     }

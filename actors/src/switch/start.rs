@@ -87,6 +87,8 @@ pub struct Config {
     pub no_media: Duration,
     /// The maximum number of concurrent calls on this node.
     pub calls_max: usize,
+    /// The part of the calls and RTP ports that no single tenant can use up.
+    pub call_reserve_percent: u8,
     /// The maximum number of SIP connections.
     pub connections_max: usize,
     /// The timers and other settings of calls.
@@ -247,7 +249,9 @@ fn assemble(
         subscriptions: subscriptions.clone(),
         propagation: Default::default(),
     });
+    let pairs = media.engine.counters().ports_free;
     let calls = Arc::new(Calls {
+        share: crate::calls::node_share::NodeShare::new(config.calls_max, pairs, config.call_reserve_percent),
         egress: egress.clone(),
         node: node.clone(),
         env,

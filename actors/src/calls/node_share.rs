@@ -1,0 +1,142 @@
+//! Keeps one tenant from taking all of a node's calls or RTP ports (decision 0096).
+//!
+//! The last part of each pool is a reserve. There, a tenant gets more only while it holds no more than stays free.
+//! Emergency calls, their callbacks and takeovers are exempt, and so is a cluster with one tenant.
+
+use tandem_state::{State, TenantId};
+use tandem_switching::Call;
+use tandem_switching::requests::NewCall;
+
+use crate::calls::Calls;
+use crate::calls::ports::CallPorts;
+use crate::supervision::machine_actor::Ports;
+use crate::supervision::registry::Children;
+use crate::supervision::slot::Slot;
+
+/// The sizes of a node's pools, and of their reserves.
+pub(crate) struct NodeShare {
+    calls_max: usize,
+    reserved_calls: usize,
+    reserved_pairs: usize,
+}
+
+impl NodeShare {
+    pub(crate) fn new(calls_max: usize, pairs: usize, reserve_percent: u8) -> NodeShare {
+        let reserve = |size: usize| size * usize::from(reserve_percent) / 100;
+        NodeShare { calls_max, reserved_calls: reserve(calls_max), reserved_pairs: reserve(pairs) }
+    }
+}
+
+/// A request for a part of a pool.
+#[derive(Debug, Clone, Copy)]
+struct Demand {
+    wanted: usize,
+    free: usize,
+    reserve: usize,
+}
+
+impl Demand {
+    /// `holds_more` says whether the tenant holds more than an amount. It is asked only within the reserve.
+    fn is_over_share(self, holds_more: impl FnOnce(usize) -> bool) -> bool {
+        // An empty pool refuses by itself, and reports that.
+        let Some(left) = self.free.checked_sub(self.wanted) else { return false };
+        left < self.reserve && left.checked_sub(self.wanted).is_none_or(holds_more)
+    }
+}
+
+/// Whether a new call may start on this node.
+pub(crate) fn admits(calls: &Calls, new: &NewCall) -> bool {
+    let (view, share, tenant) = (calls.node.cluster.view(), &calls.share, new.user.tenant);
+    if !has_other_tenants(&view) {
+        return true;
+    }
+    let free = share.calls_max.saturating_sub(calls.registry.len());
+    let one_call = Demand { wanted: 1, free, reserve: share.reserved_calls };
+    let pool = if one_call.is_over_share(|most| holds_more(calls, tenant, most, |_| 1)) {
+        "calls"
+    } else if is_over_port_share(calls, tenant, new.ends(), share.reserved_pairs) {
+        "rtp_ports"
+    } else {
+        return true;
+    };
+    let is_admitted = is_exempt(&view, tenant, &new.route.to.number);
+    if !is_admitted {
+        report(tenant, pool);
+    }
+    is_admitted
+}
+
+/// Whether a call in progress may open another port pair, for the `dialled` numbers or for a stream. Only half of the
+/// reserve applies, so that the calls of a tenant at its share can still reach an agent, or be transferred.
+pub(crate) fn admits_port(calls: &Calls, slot: &Slot<Call>, dialled: &[String]) -> bool {
+    let (view, tenant) = (calls.node.cluster.view(), slot.with(Call::tenant));
+    if !has_other_tenants(&view) || !is_over_port_share(calls, tenant, 1, calls.share.reserved_pairs / 2) {
+        return true;
+    }
+    let (_, callee) = slot.with(Call::parties);
+    let is_admitted = dialled.iter().chain([&callee.number]).any(|number| is_exempt(&view, tenant, number));
+    if !is_admitted {
+        report(tenant, "rtp_ports");
+    }
+    is_admitted
+}
+
+fn has_other_tenants(view: &State) -> bool {
+    view.config().tenants.len() > 1
+}
+
+fn is_exempt(view: &State, tenant: TenantId, number: &str) -> bool {
+    view.is_emergency(tenant, number) || !view.emergency.calls().called_back_at(tenant, number).is_empty()
+}
+
+fn is_over_port_share(calls: &Calls, tenant: TenantId, wanted: usize, reserve: usize) -> bool {
+    let pairs = Demand { wanted, free: calls.media.engine.counters().ports_free, reserve };
+    pairs.is_over_share(|most| holds_more(calls, tenant, most, |ports| ports.media.ends_len()))
+}
+
+/// Stops at the first call that exceeds `most`, so the tenant that fills the node costs the shortest scan.
+fn holds_more(calls: &Calls, tenant: TenantId, most: usize, amount: fn(&CallPorts) -> usize) -> bool {
+    let mut held = 0;
+    calls.registry.any(|member| {
+        if member.ports.tenant() == tenant {
+            held += amount(&member.ports);
+        }
+        held > most
+    })
+}
+
+fn report(tenant: TenantId, pool: &'static str) {
+    metrics::counter!("tandem_node_share_refusals_total", "pool" => pool).increment(1);
+    tracing::warn!(alert = "calls_lost", %tenant, pool, "a tenant is at its share of a nearly full node");
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each tenant in turn takes `wanted` until it is refused. Returns what each of them holds.
+    fn fill<const TENANTS: usize>(size: usize, reserve: usize, wanted: usize) -> [usize; TENANTS] {
+        let mut free = size;
+        [0; TENANTS].map(|mut held| {
+            while free >= wanted && !(Demand { wanted, free, reserve }).is_over_share(|most| held > most) {
+                (held, free) = (held + wanted, free - wanted);
+            }
+            held
+        })
+    }
+
+    #[test]
+    fn a_tenant_stops_at_the_reserve_and_each_later_one_leaves_half_of_the_rest() {
+        assert_eq!(fill::<4>(4_000, 400, 1), [3_600, 200, 100, 50]);
+    }
+
+    #[test]
+    fn any_number_of_tenants_leaves_the_ports_of_an_emergency_call() {
+        assert_eq!(fill::<50>(5_000, 500, 2).iter().sum::<usize>(), 4_998);
+    }
+
+    #[test]
+    fn without_a_reserve_one_tenant_gets_everything() {
+        assert_eq!(fill::<2>(4_000, NodeShare::new(4_000, 5_000, 0).reserved_calls, 1), [4_000, 0]);
+    }
+}
