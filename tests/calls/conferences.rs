@@ -275,3 +275,32 @@ fn a_drain_moves_each_conference_together_with_its_first_participant() {
         assert!(own.iter().all(|call| call["node"] == own[0]["node"]), "{own:?}");
     }
 }
+
+#[test]
+fn a_name_that_another_node_has_recorded_is_announced_on_the_mixing_node() {
+    let demo = Demo::start();
+    let [a, b] = [(); 2].map(|()| demo.account());
+    let body = json!({"tenants": [{"name": "acme", "rooms": [{"name": "board", "names": true}],
+        "numbers": [{"number": "800", "to": {"room": "board"}}]}]});
+    let (status, response) = demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    assert_eq!(status, 200, "{response}");
+    let phone = |account: &Account, node: u8, tone: f64| {
+        let at = (demo.host(), 5060 + 10 * u16::from(node)).into();
+        let phone = Baresip::start_at(at, "udp", account, demo.sip(node).into(), tone);
+        demo.await_registrations(1, account, 1);
+        phone.command("dial", &format!("sip:800@{}", account.domain));
+        phone
+    };
+    let ann = phone(&a, 1, 500.0);
+    await_present(&demo, 3, &[&a.number]);
+    let _bob = phone(&b, 2, 900.0);
+    await_present(&demo, 3, &[&a.number, &b.number]);
+    // Bob is muted at once, so Ann can hear that tone only in the recorded name.
+    let call = conference(&demo, 2)["present"][1]["call"].as_str().expect("an id").to_owned();
+    let path = format!("/v1/tenants/acme/rooms/board/present/{call}");
+    assert_eq!(demo.request(2, "PUT", &path, r#"{"muted": true}"#).expect("an answer").0, 200);
+    assert_eq!(mixing_node(&demo, 3, 2), "n1");
+    eventually(Duration::from_secs(15), "Ann hears the name", || {
+        (ann.received_audio()?.seconds_with_tone(900.0) >= 2).then_some(())
+    });
+}
