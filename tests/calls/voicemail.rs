@@ -112,3 +112,26 @@ fn a_voicemail_in_progress_survives_a_node_failure() {
         assert!(part.energy_share(TONE) > 0.8, "{}", part.energy_share(TONE));
     }
 }
+
+#[test]
+fn a_message_that_exceeds_the_share_is_delivered_once_there_is_room() {
+    let demo = Demo::start();
+    let (desk, a) = (demo.account(), demo.account());
+    ivr::apply_menu(&demo, &desk.number);
+    let set_share = |messages: u32| {
+        let body = serde_json::json!({"shares": {"voicemail": messages}}).to_string();
+        let (status, text) = demo.request(1, "PATCH", "/v1/tenants/acme", &body).expect("the node answers");
+        assert_eq!(status, 200, "{text}");
+    };
+    let caller = start_message(&demo, &a, 1);
+    sleep(Duration::from_secs(3));
+    set_share(0);
+    caller.hang_up();
+    eventually(Duration::from_secs(20), "the message waits", || {
+        demo.logs().contains("no room for a recording").then_some(())
+    });
+    assert!(demo.items(1, "/v1/tenants/acme/messages").is_empty());
+    set_share(10);
+    let recording = audio(&demo, 2, &message(&demo, 1));
+    assert!(recording.energy_share(TONE) > 0.8, "{}", recording.energy_share(TONE));
+}
