@@ -61,6 +61,9 @@ impl PeerHandler for Peers {
             Some(CallPeerMessage::FlowLost { flow }) => self.client.endpoints.send(Input::FlowLost { flow }),
             Some(CallPeerMessage::RecordingPiece(piece)) => self.recordings.write(&piece),
             Some(CallPeerMessage::RecordingCommitted(name)) => self.recordings.delete(&name),
+            Some(CallPeerMessage::RecordedName { recording, audio, wideband }) => {
+                self.recordings.copy_name(recording, audio, wideband);
+            }
             None => tracing::warn!(%from, "cannot decode a message from another node"),
         }
     }

@@ -8,6 +8,7 @@ pub mod recording;
 mod request;
 pub mod scheduled_call;
 pub(crate) mod settings;
+pub mod spool;
 pub mod streams;
 pub(crate) mod voicemail;
 

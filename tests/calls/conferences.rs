@@ -282,7 +282,8 @@ fn a_name_that_another_node_has_recorded_is_announced_on_the_mixing_node() {
     let [a, b] = [(); 2].map(|()| demo.account());
     let body = json!({"tenants": [{"name": "acme", "rooms": [{"name": "board", "names": true}],
         "numbers": [{"number": "800", "to": {"room": "board"}}]}]});
-    let (status, response) = demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
+    let (status, response) =
+        demo.request(1, "POST", "/v1/config", &body.to_string()).expect("the node answers");
     assert_eq!(status, 200, "{response}");
     let phone = |account: &Account, node: u8, tone: f64| {
         let at = (demo.host(), 5060 + 10 * u16::from(node)).into();

@@ -15,8 +15,10 @@ use tandem_state::config::StoredAudio;
 use tandem_state::{CallEpoch, NodeId, Refusal, Role, TenantId};
 use tandem_switching::call::CALLER_NAME_SOURCE;
 use tandem_switching::features::recording;
+use tandem_switching::features::spool::{self, Overflow};
 use tokio::sync::{Semaphore, oneshot};
 
+use super::names::CallerNames;
 use crate::node::LocalNode;
 use crate::peers::messages::{CallPeerMessage, Piece, decode, encode};
 
@@ -26,8 +28,7 @@ pub(crate) struct Recordings {
     jobs: SyncSender<DiskJob>,
     /// The recordings in progress on this node, by their IDs in media plans.
     open: Mutex<HashMap<u128, ActiveRecording>>,
-    /// Callers' recorded names, kept in memory while their calls are on this node.
-    names: Mutex<HashMap<u128, Vec<Track>>>,
+    names: Mutex<CallerNames>,
     /// The files in the spool directory.
     files: Mutex<BTreeMap<String, SpoolFile>>,
 }
@@ -49,6 +50,8 @@ struct SpoolFile {
     is_over: bool,
     /// The number of checks that found pieces missing.
     checks: u32,
+    /// A check has found no room for it.
+    has_overflowed: bool,
 }
 
 /// An operation for the disk thread, which runs them in order.
@@ -69,6 +72,9 @@ const IDLE_TIME: Duration = Duration::from_secs(6);
 /// A recording with missing pieces is committed as it is after this many checks.
 const CHECKS_MAX: u32 = 10;
 
+/// The state machine version from which all nodes take copies of recorded names.
+const NAME_COPIES_SINCE: u16 = 5;
+
 /// Limits the recordings that are assembled at once, because each is in memory until it is stored. The others wait on
 /// disk.
 static ASSEMBLIES: Semaphore = Semaphore::const_new(2);
@@ -78,7 +84,8 @@ impl Recordings {
         fs::create_dir_all(&directory)?;
         let mut files = BTreeMap::new();
         for entry in fs::read_dir(&directory)? {
-            let on_disk = SpoolFile { touched: Instant::now(), is_over: false, checks: 0 };
+            let on_disk =
+                SpoolFile { touched: Instant::now(), is_over: false, checks: 0, has_overflowed: false };
             files.insert(entry?.file_name().to_string_lossy().into_owned(), on_disk);
         }
         let (jobs, job_queue) = sync_channel(JOBS_MAX);
@@ -102,11 +109,25 @@ impl Recordings {
 
     /// Starts recording a caller's name under this ID.
     pub(crate) fn begin_name(&self, recording: u128) {
-        lock(&self.names).insert(recording, Vec::new());
+        lock(&self.names).begin(recording);
     }
 
     pub(crate) fn forget_name(&self, recording: u128) {
-        lock(&self.names).remove(&recording);
+        lock(&self.names).forget(recording);
+    }
+
+    /// Keeps a name that another node has recorded.
+    pub(crate) fn copy_name(&self, recording: u128, narrow: Vec<u8>, wide: Vec<u8>) {
+        lock(&self.names).put_copy(recording, Track { narrow, wide }, Instant::now());
+    }
+
+    fn send_name(&self, recording: u128, name: Track) {
+        if self.node.cluster.view().apply_version >= NAME_COPIES_SINCE {
+            let message =
+                encode(&CallPeerMessage::RecordedName { recording, audio: name.narrow, wideband: name.wide });
+            replica_nodes(&self.node)
+                .for_each(|node| drop(self.node.cluster.send_to_peer(node, message.clone())));
+        }
     }
 
     /// Fills in the caller's recorded name wherever the plan plays it.
@@ -115,15 +136,15 @@ impl Recordings {
         if names.peek().is_none() {
             return;
         }
-        let recorded = lock(&self.names).get(&recording).map(|parts| Track::join(parts));
-        let audio = recorded.unwrap_or_default().to_audio();
+        let audio = lock(&self.names).get(recording).to_audio();
         names.for_each(|name| name.samples = Some(audio.clone()));
     }
 
     /// Handles a piece from the media session.
     pub(crate) fn on_piece(self: &Arc<Self>, recording: u128, audio: Track, is_last: bool) {
-        if let Some(name) = lock(&self.names).get_mut(&recording) {
-            return name.push(audio);
+        let name = lock(&self.names).append(recording, &audio);
+        if let Some(name) = name {
+            return self.send_name(recording, name);
         }
         let mut all = lock(&self.open);
         let Some(open) = all.get_mut(&recording) else { return };
@@ -185,7 +206,7 @@ impl Recordings {
                 "dropped a second of a recording: the disk is too slow"
             );
         }
-        let fresh = SpoolFile { touched: Instant::now(), is_over: false, checks: 0 };
+        let fresh = SpoolFile { touched: Instant::now(), is_over: false, checks: 0, has_overflowed: false };
         lock(&self.files).entry(name).or_insert(fresh).touched = Instant::now();
     }
 
@@ -242,6 +263,9 @@ impl Recordings {
         if view.privacy.is_erased_audio(&view.calls, tenant, &taken) {
             return self.delete(name);
         }
+        if let Some(overflow) = spool::overflow(&view, tenant, &taken) {
+            return self.on_overflow(name, tenant, &taken, overflow);
+        }
         if recording::is_outdated(&view, &taken) {
             lock(&self.files).remove(name);
             return tracing::error!(
@@ -269,6 +293,27 @@ impl Recordings {
             let message = encode(&CallPeerMessage::RecordingCommitted(name.to_owned()));
             replica_nodes(&self.node)
                 .for_each(|node| drop(self.node.cluster.send_to_peer(node, message.clone())));
+        }
+    }
+
+    fn on_overflow(&self, name: &str, tenant: TenantId, taken: &StoredAudio, overflow: Overflow) {
+        if overflow == Overflow::Discard {
+            self.delete(name);
+            return tracing::error!(
+                alert = "audio_lost",
+                recording = name,
+                "discarding a recording over the limit"
+            );
+        }
+        let is_new = lock(&self.files)
+            .get_mut(name)
+            .is_some_and(|file| !std::mem::replace(&mut file.has_overflowed, true));
+        if is_new {
+            tracing::warn!(recording = name, "no room for a recording; it waits on disk");
+            if matches!(taken, StoredAudio::Message(_)) {
+                // This gives the tenant `limit.hit`.
+                crate::mailbox::admits(&self.node.cluster, tenant);
+            }
         }
     }
 
@@ -303,6 +348,10 @@ async fn propose_recording(local: &LocalNode, tenant: TenantId, taken: StoredAud
                 Err(refusal @ (Refusal::NoTenant(_) | Refusal::NoSuch(_))) => {
                     tracing::warn!(id, %refusal, "discarding a recording whose owner was deleted");
                 }
+                // Other audio has taken the last room since the check, and the idempotency key keeps this refusal.
+                Err(refusal) if spool::is_for_lack_of_room(&refusal) => {
+                    tracing::error!(alert = "audio_lost", id, %refusal, "discarding a recording over the limit");
+                }
                 Err(refusal) => {
                     tracing::error!(alert = "audio_lost", id, %refusal, "a recording was refused; will retry");
                     return false;
@@ -332,6 +381,7 @@ fn name_of(piece: &Piece) -> String {
 pub(crate) async fn serve(recordings: Arc<Recordings>) {
     loop {
         tokio::time::sleep(SCAN_INTERVAL).await;
+        lock(&recordings.names).expire(Instant::now());
         if !recordings.node.lease.holds() {
             continue;
         }

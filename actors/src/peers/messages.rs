@@ -50,6 +50,19 @@ pub(crate) enum CallPeerMessage {
     /// Notifies all full nodes that the named recording is committed, so that they delete their copies.
     #[n(5)]
     RecordingCommitted(#[n(1)] String),
+    /// Copies a caller's recorded name, as far as it is recorded, to all full nodes.
+    #[n(11, since = 5)]
+    RecordedName {
+        /// The ID of the recording in media plans.
+        #[n(1)]
+        recording: u128,
+        /// Mu-law, 8 kHz.
+        #[n(2)]
+        audio: Vec<u8>,
+        /// The same audio at 16 kHz, if the caller has a wideband codec.
+        #[n(3)]
+        wideband: Vec<u8>,
+    },
 }
 
 /// One second of a recording.
