@@ -58,6 +58,17 @@ codes! {
     NotConnected: "The call is not connected.",
     EmptyConference: "The conference has no participants.",
     NotAnAgent: "The extension is not an agent of any queue.",
+    TooLong: "A text or a file is longer than its limit.",
+    BadFormat: "The value does not have the required form.",
+    BadCertificate: "The value is not an acceptable certificate or key.",
+    Duplicate: "The value occurs twice, or something else has it already.",
+    Mismatch: "The value does not agree with a related resource or record.",
+    InUse: "Other resources, orders or calls still use the resource.",
+    Immutable: "The value cannot be changed at present.",
+    WrongState: "The request does not fit the current state of what it concerns.",
+    Unavailable: "The product, number or service is not available.",
+    NotAllowed: "The account or the user is not allowed to do this.",
+    InsufficientCredit: "The account's credit or a spend limit does not cover the cost.",
 }
 
 /// Makes a [`Reason`] from a [`ReasonCode`] and a format string.
@@ -196,7 +207,8 @@ mod tests {
             bad_currency bad_country bad_time_zone bad_header bad_transport bad_password_hash \
             weak_password ambiguous_pin required not_applicable reserved unknown_reference unknown_step \
             unknown_outcome unknown_variable loop nested currency_mismatch account_unsettled \
-            emergency_number not_connected empty_conference not_an_agent";
+            emergency_number not_connected empty_conference not_an_agent too_long bad_format bad_certificate \
+            duplicate mismatch in_use immutable wrong_state unavailable not_allowed insufficient_credit";
         let names: Vec<_> =
             ReasonCode::ALL.iter().map(|(code, _)| serde_json::to_value(code).unwrap()).collect();
         assert_eq!(names, released.split(' ').collect::<Vec<&str>>());
