@@ -162,6 +162,7 @@ pub struct Srtp {
     sent: Sources,
     received: Sources,
     rtcp_sent: u32,
+    rtcp_received: Sources,
 }
 
 #[derive(Debug)]
@@ -211,7 +212,8 @@ impl Srtp {
     /// Creates a context with no packets sent or received.
     pub fn new(keys: Keys) -> Srtp {
         let (ours, theirs) = (Ciphers::of(&keys.ours, keys.suite), Ciphers::of(&keys.theirs, keys.suite));
-        Srtp { keys, ours, theirs, sent: Sources::default(), received: Sources::default(), rtcp_sent: 0 }
+        let (sent, received, rtcp_received) = Default::default();
+        Srtp { keys, ours, theirs, sent, received, rtcp_sent: 0, rtcp_received }
     }
 
     /// Whether this context uses these keys.
@@ -274,7 +276,7 @@ impl Srtp {
         Some(encrypted.len())
     }
 
-    /// Authenticates and decrypts an SRTCP packet in place, and returns its new length.
+    /// Like [`Srtp::unprotect`], for RTCP, which has its own replay list (section 3.4).
     pub fn unprotect_rtcp(&mut self, packet: &mut [u8]) -> Option<usize> {
         let packet = self.without_mki(packet, self.rtcp_tag_len())?;
         let len = packet.len().checked_sub(self.rtcp_tag_len() + INDEX_LEN)?;
@@ -286,7 +288,7 @@ impl Srtp {
         let clear_len = if index & ENCRYPTED == 0 { len } else { RTCP_CLEAR_LEN };
         let position = PacketPosition { ssrc, index: (index & !ENCRYPTED).into(), clear_len };
         self.theirs.rtcp.decrypt(position, body, &index_field, tag)?;
-        Some(len)
+        self.rtcp_received.record(ssrc, position.index).then_some(len)
     }
 
     /// Removes the MKI, which is not authenticated. It stands before the tag, or last with AES-GCM (RFC 7714 section

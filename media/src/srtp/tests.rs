@@ -133,3 +133,20 @@ fn a_replayed_packet_is_rejected_and_a_late_one_is_accepted() {
     let received = [10, 12, 10, 11, 11, 500, 12, 499].map(is_accepted);
     assert_eq!(received, [true, true, false, true, false, true, false, true]);
 }
+
+#[test]
+fn a_replayed_report_is_rejected_and_a_late_one_is_accepted() {
+    for suite in [Suite::AesCm80, Suite::Gcm128] {
+        let (mut one, mut other) = ends(suite);
+        let reports = [(); 3].map(|()| {
+            let mut out = [0; 64];
+            let len = one.protect_rtcp(&[0x80, 201, 0, 1, 1, 2, 3, 4], &mut out).unwrap();
+            out[..len].to_vec()
+        });
+        let mut forged = reports[1].clone();
+        forged[10] ^= 1;
+        assert_eq!(other.unprotect_rtcp(&mut forged), None);
+        let received = [0, 2, 0, 1, 1, 2].map(|nth| other.unprotect_rtcp(&mut reports[nth].clone()).is_some());
+        assert_eq!(received, [true, true, false, true, false, false]);
+    }
+}
