@@ -70,10 +70,10 @@ pub fn quality_at(end: &EndCounters, codec: Impairment) -> Option<Quality> {
     Some(Quality { mos_x100: measured.mos_x100.min(mos_x100(silent_ppm, BUFFER_MS, codec)), ..measured })
 }
 
-/// A party whose RTCP goes on and counts no packets is muted.
+/// A party whose RTCP goes on and counts no packets is muted. So may be one that has never sent RTCP.
 fn has_stopped(evidence: &Evidence) -> bool {
     let is_gone =
-        evidence.silent_ms >= STOPPED_MS && evidence.rtcp_silent_ms.is_none_or(|ms| ms >= STOPPED_MS);
+        evidence.silent_ms >= STOPPED_MS && evidence.rtcp_silent_ms.is_some_and(|ms| ms >= STOPPED_MS);
     is_gone || evidence.missing_packets >= MISSING_PACKETS
 }
 
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn audio_that_stops_lowers_the_mos_unless_rtcp_shows_that_the_party_is_muted() {
+    fn audio_that_stops_lowers_the_mos_unless_the_party_may_be_muted() {
         let mos = |silent_ms, rtcp_silent_ms, missing_packets| {
             let evidence = Evidence {
                 expected_ms: 23_000,
@@ -169,10 +169,10 @@ mod tests {
             let end = EndCounters { received, evidence, ..EndCounters::default() };
             quality_at(&end, Impairment::G711).unwrap().mos_x100
         };
-        for stopped in [mos(20_000, None, 0), mos(20_000, Some(20_000), 0), mos(10_000, Some(1_000), 400)] {
+        for stopped in [mos(20_000, Some(20_000), 0), mos(10_000, Some(1_000), 400)] {
             assert!(stopped < 200, "{stopped}");
         }
-        assert_eq!([mos(20_000, Some(1_000), 0), mos(3_000, None, 0)], [439; 2]);
+        assert_eq!([mos(20_000, Some(1_000), 0), mos(20_000, None, 0), mos(3_000, None, 0)], [439; 3]);
     }
 
     #[test]
