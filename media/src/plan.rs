@@ -174,7 +174,8 @@ pub enum ProcessorPlan {
     },
     /// Records both sides of a call in stereo.
     CallRecorder {
-        /// The ends for the left and the right channel. [`EndId::CONFERENCE`] is the mix that a participant hears.
+        /// The ends for the left and the right channel. [`EndId::CONFERENCE`] is the mix that the participant at the
+        /// other channel's end hears.
         of: [EndId; 2],
         /// The recording's ID.
         recording: u128,

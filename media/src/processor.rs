@@ -116,8 +116,8 @@ pub(crate) trait Processor: Debug + Send {
         None
     }
 
-    /// Whether this processor needs the conference mix that its session's participant hears.
-    fn needs_conference_mix(&self) -> bool {
+    /// Whether this processor needs the conference mix that the participant at this end hears.
+    fn needs_conference_mix(&self, _end: EndId) -> bool {
         false
     }
 

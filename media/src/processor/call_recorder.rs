@@ -62,8 +62,8 @@ impl Processor for CallRecorder {
         }
     }
 
-    fn needs_conference_mix(&self) -> bool {
-        self.of.contains(&EndId::CONFERENCE)
+    fn needs_conference_mix(&self, end: EndId) -> bool {
+        self.of.contains(&EndId::CONFERENCE) && self.of.contains(&end)
     }
 
     /// Produces no frames; the 20 ms tick only drives the recording.

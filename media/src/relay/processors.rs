@@ -101,7 +101,7 @@ impl Relay {
             let Some(mixer) = mixers.get_mut(&participant.conference) else { continue };
             let own_mix = participant.individual_mix(mixer);
             let (id, band) = (participant.end, participant.band());
-            self.record_conference_mix(own_mix.as_ref(), mixer, band);
+            self.record_conference_mix(id, own_mix.as_ref(), mixer, band);
             self.show_frame(id, || own_mix.unwrap_or_else(|| mixer.full_mix(band, false)));
             let end = usize::try_from(id.0).ok().and_then(|at| self.ends.get_mut(at));
             let Some(end) = end else { continue };
@@ -124,14 +124,15 @@ impl Relay {
     }
 
     /// Passes the mix that a participant hears to the call recorders that need it.
-    fn record_conference_mix(&mut self, own_mix: Option<&Pcm>, mixer: &ConferenceMixer, band: Band) {
-        if !self.processors.iter().any(|processor| processor.needs_conference_mix()) {
+    fn record_conference_mix(&mut self, end: EndId, own_mix: Option<&Pcm>, mixer: &ConferenceMixer, band: Band) {
+        if !self.processors.iter().any(|processor| processor.needs_conference_mix(end)) {
             return;
         }
         let mix = own_mix.copied().unwrap_or_else(|| mixer.full_mix(band, false));
         in_band(Band::Narrow, &mix, &mut self.mix_resampler, |samples| {
             let packet = DecodedPacket::narrowband(EndId::CONFERENCE, 0, samples);
-            self.processors.iter_mut().for_each(|processor| processor.on_packet(packet, &mut self.events));
+            let recorders = self.processors.iter_mut().filter(|processor| processor.needs_conference_mix(end));
+            recorders.for_each(|processor| processor.on_packet(packet, &mut self.events));
         });
     }
 

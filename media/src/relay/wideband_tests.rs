@@ -209,3 +209,17 @@ fn a_wideband_conference_is_recorded_at_the_right_pitch() {
         assert!(level(&samples, band, hertz) > 0.9, "{hertz}");
     }
 }
+
+#[test]
+fn a_recording_of_a_barge_has_one_party_and_all_that_it_hears() {
+    for (of, mixed) in [([A, EndId::CONFERENCE], 1), ([EndId::CONFERENCE, A], 0)] {
+        let recorder = ProcessorPlan::CallRecorder { of, recording: 1 };
+        let mut parties = [700.0, 1_100.0, 1_500.0].map(|hertz| Party::new("PCMA", hertz));
+        let Audio { band, samples } = run(&mut parties, [participants(3), vec![recorder]].concat()).to_audio();
+        let has_voices = |channel: usize| {
+            let samples: Vec<i16> = samples.iter().skip(channel).step_by(2).copied().collect();
+            [700.0, 1_100.0, 1_500.0].map(|hertz| level(&samples, band, hertz) > 0.6)
+        };
+        assert_eq!((has_voices(1 - mixed), has_voices(mixed)), ([true, false, false], [false, true, true]));
+    }
+}
