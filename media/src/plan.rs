@@ -77,6 +77,8 @@ pub struct EndPlan {
     pub payloads: Vec<PayloadType>,
     /// DTMF events (RFC 4733) with this payload type are reported as well as relayed. This needs no processor.
     pub dtmf_payload_type: Option<u8>,
+    /// In-band DTMF is reported, and its tones are not passed on. This needs `payloads`, but no processor.
+    pub extracts_tones: bool,
     /// SRTP keys, if the media is encrypted.
     pub srtp: Option<crate::srtp::Keys>,
     /// Local ICE credentials, if the remote party uses ICE. Media then goes to the nominated address, not to `remote`.
@@ -334,6 +336,7 @@ impl EndPlan {
             may_receive: true,
             payloads: Vec::new(),
             dtmf_payload_type: None,
+            extracts_tones: false,
             srtp: None,
             ice: None,
             uses_second_certificate: false,

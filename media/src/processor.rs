@@ -13,6 +13,7 @@ mod stream;
 mod transcoder;
 
 pub(crate) use dtmf::{event_code, event_digit};
+pub(crate) use inband_dtmf::ToneDetector;
 
 use std::collections::VecDeque;
 use std::fmt::Debug;

@@ -19,6 +19,7 @@ mod reception;
 mod report;
 #[cfg(test)]
 mod tests;
+mod tones;
 mod transit;
 mod watch;
 #[cfg(test)]
@@ -201,14 +202,17 @@ impl Relay {
         };
         end_state.watch.note_packet(now_us, header, clock_rate, packet);
         (end_state.last_received_us, end_state.last_rtp_us) = (Some(now_us), Some(now_us));
-        let digit = end_state.new_dtmf_digit(header, packet);
+        let tones = end_state.filter_tones(header, packet);
+        let digit = end_state.new_dtmf_digit(header, packet).or(tones.digit);
         self.last_received_us = Some(now_us);
         self.events.extend(digit.map(|key| processor::Event::Digit(end, key)));
-        if !self.processors.is_empty() {
+        if !self.processors.is_empty() && !tones.is_tone {
             self.feed_processors(end, header, packet);
         }
         let source = Source { end, ssrc: header.ssrc };
-        Some(FanOut { header, source, now_us, clock_rate, restarted, next_sink: 0 })
+        // A tone goes to no sink, and leaves no gap in their sequence numbers.
+        let (next_sink, restarted) = (if tones.is_tone { ENDS_MAX } else { 0 }, restarted || tones.follows_tone);
+        Some(FanOut { header, source, now_us, clock_rate, restarted, next_sink })
     }
 
     /// Rewrites the packet in place for its next sink. Send it, then call again with the same buffer.

@@ -20,7 +20,7 @@ const SHARE_MIN: f32 = 0.8;
 
 /// Detects DTMF tones, one sample at a time.
 #[derive(Debug, Default)]
-pub(super) struct ToneDetector {
+pub(crate) struct ToneDetector {
     filters: [[Filter; 4]; 2],
     energy: f32,
     count: u32,
@@ -52,7 +52,7 @@ impl Filter {
 
 impl ToneDetector {
     /// Processes one sample. Returns a digit if the sample completes the block that confirms it.
-    pub(super) fn push(&mut self, sample: i16) -> Option<char> {
+    pub(crate) fn push(&mut self, sample: i16) -> Option<char> {
         let sample = f32::from(sample);
         self.energy += sample * sample;
         for (filters, group) in self.filters.iter_mut().zip(COEFFICIENTS) {
@@ -72,6 +72,11 @@ impl ToneDetector {
         let new = now.filter(|_| is_stable && self.reported != now);
         self.reported = new.or(self.reported);
         new
+    }
+
+    /// Whether a digit may be sounding: the last block had one, or a reported one has not ended.
+    pub(crate) fn hears_tone(&self) -> bool {
+        self.before.is_some() || self.reported.is_some()
     }
 
     fn classify_block(&self) -> Option<char> {

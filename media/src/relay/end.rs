@@ -8,6 +8,7 @@ use super::packetizer::Packetizer;
 use super::payloads::{PayloadMap, Payloads};
 use super::reception::Outgoing;
 use super::report::RtcpState;
+use super::tones::{Filtered, ToneFilter};
 use super::watch::{self, Reading, Watch};
 use super::{EndCounters, FanOut};
 use crate::codec::{Decoder, Encoder};
@@ -51,6 +52,8 @@ pub(super) struct End {
     /// The payload type of DTMF events to report, and the timestamp of the last event.
     dtmf_payload_type: Option<u8>,
     last_dtmf_timestamp: Option<u32>,
+    /// Set if the party's in-band DTMF is converted.
+    tones: Option<Box<ToneFilter>>,
     /// Set if this end uses SRTP.
     pub(super) srtp: Option<Box<Srtp>>,
     /// Set if this end uses ICE.
@@ -97,6 +100,7 @@ impl End {
             packetizer: None,
             dtmf_payload_type: None,
             last_dtmf_timestamp: None,
+            tones: None,
             srtp: None,
             ice: None,
             uses_second_certificate: false,
@@ -127,6 +131,7 @@ impl End {
         self.latch.trust(&plan.trusted_networks);
         self.latch.expect_host(plan.former_host);
         self.dtmf = DtmfSender::planned(self.dtmf.take(), plan.outgoing_dtmf.as_ref());
+        self.tones = plan.extracts_tones.then(|| self.tones.take().unwrap_or_default());
         self.set_ptime(plan.ptime_ms);
         if self.latch.latched().is_none() {
             self.incoming.redirect();
@@ -236,6 +241,13 @@ impl End {
         let key = if is_new { processor::event_digit(packet::payload(packet)) } else { None };
         self.last_dtmf_timestamp = key.map_or(self.last_dtmf_timestamp, |_| Some(header.timestamp));
         key
+    }
+
+    /// Looks for in-band DTMF in a packet, if the plan asks for that.
+    pub(super) fn filter_tones(&mut self, header: Header, packet: &[u8]) -> Filtered {
+        let Some(tones) = &mut self.tones else { return Filtered::default() };
+        let Some(coding) = self.payloads.coding(header.payload_type) else { return Filtered::default() };
+        tones.push(coding, header, packet::payload(packet))
     }
 
     /// The address to send to, if the party may receive.

@@ -136,6 +136,32 @@ fn a_party_without_events_gets_tones_that_a_detector_recognises() {
 }
 
 #[test]
+fn an_inband_digit_is_reported_once_and_too_little_of_its_tone_is_relayed_to_be_a_digit() {
+    let mut sender = session(2);
+    sender.apply(0, &with_digits(1, "5", pcma()));
+    let tone: Vec<u8> = generated(&mut sender, 0..400).into_iter().flat_map(|(_, payload)| payload).collect();
+    for lead in (800..1_000).step_by(25) {
+        let (mut relay, mut plan) = (session(2), plan());
+        plan.ends.iter_mut().for_each(|end| end.payloads = vec![pcma()]);
+        plan.ends[0].extracts_tones = true;
+        let (audio, mut passed) = ([vec![0xd5; lead], tone.clone(), vec![0xd5; 1_600]].concat(), Vec::new());
+        for (sequence, payload) in (1_u16..).zip(audio.chunks(160)) {
+            let (now_us, mut packet) = (u64::from(sequence) * 20_000, bytes(header(sequence), payload));
+            // Each digit brings a new plan.
+            relay.apply(now_us, &plan);
+            let mut fan_out = relay.handle_rtp(now_us, A, alice(), &packet).expect("the packet is accepted");
+            if relay.forward(&mut fan_out, &mut packet).is_some() {
+                passed.push((packet::read(&packet).expect("a packet"), payload.to_vec()));
+            }
+        }
+        assert_eq!(std::iter::from_fn(|| relay.poll_event()).collect::<Vec<_>>(), [Event::Digit(A, '5')]);
+        assert_eq!(detected(&passed), [], "after {lead} samples");
+        assert!(passed.len() > 10 && !relay.needs_clock());
+        assert!(passed.iter().zip(1000_u16..).all(|((header, _), sequence)| header.sequence == sequence));
+    }
+}
+
+#[test]
 fn a_receive_only_payload_type_is_accepted_but_never_sent() {
     let (mut relay, mut plan) = (session(2), plan());
     let renumbered =
