@@ -8,7 +8,10 @@
 //! 3. An unknown host is accepted only if no address is latched yet, no known host has sent anything for
 //!    [`UNKNOWN_HOST_US`], and it then passes probation: [`PROBATION_PACKETS`] packets in sequence within
 //!    [`PROBATION_US`]. Some NATs use different public addresses for media and signalling. A host that passed at
-//!    the call's previous owner is accepted without the wait and the probation, but is still unknown.
+//!    the call's previous owner is accepted without the wait and the probation, but is still unknown. So is a host
+//!    whose packets pass SRTP authentication, or have the SSRC that a known host's RTCP names as its own. Once such
+//!    RTCP has arrived, an unknown host with another SSRC is refused, and loses its latch. There is no probation while
+//!    the party may not send.
 //! 4. After latching, packets from other addresses are strays, with three exceptions. The exact SDP address always
 //!    wins. A packet that continues the stream (same SSRC, next sequence number) is accepted after a short silence,
 //!    because the NAT may have changed the port. Any other valid packet from a known host is accepted after a long
@@ -21,7 +24,7 @@
 //! replace a party that has gone silent.
 //!
 //! Not prevented: an attacker who passes probation on the port of a party that has never sent anything. That attacker
-//! receives the call's audio until a known host sends RTP.
+//! receives the call's audio until a known host sends RTP or RTCP.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -54,6 +57,12 @@ pub struct Latch {
     learned: Option<Learned>,
     /// The unknown host that is on probation while no address is latched.
     probation: Option<Probation>,
+    /// The party's SSRC according to RTCP from a known host.
+    reported_ssrc: Option<u32>,
+    /// The last unknown source that was refused while no address was latched, and since when it has sent.
+    waiting: Option<(SocketAddr, u64)>,
+    /// The unknown host that was latched after such a wait, and the length of the wait.
+    waited: Option<(IpAddr, u64)>,
 }
 
 /// The properties of a remote party that are known from signalling.
@@ -67,12 +76,18 @@ pub struct SignalledPeer {
     pub symmetric: bool,
     /// The party uses ICE.
     pub uses_ice: bool,
+    /// The party uses SRTP, so only it can make a valid packet.
+    pub uses_srtp: bool,
+    /// The party's direction is `recvonly` or `inactive`.
+    pub is_silent: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Learned {
     address: SocketAddr,
     last_us: u64,
+    /// The SSRC of the last packet. `None` with ICE until there is one.
+    ssrc: Option<u32>,
 }
 
 /// The progress of an unknown host's stream through probation.
@@ -94,6 +109,7 @@ impl Latch {
             && self.signalled.symmetric == signalled.symmetric;
         if !is_same || self.signalled.uses_ice != signalled.uses_ice {
             (self.since_us, self.learned, self.probation) = (now_us, None, None);
+            (self.reported_ssrc, self.waiting, self.waited) = (None, None, None);
         }
         self.signalled = signalled;
     }
@@ -118,15 +134,32 @@ impl Latch {
         continues: impl FnOnce() -> bool,
     ) -> bool {
         let accepted = self.is_acceptable(now_us, from, header, continues);
+        if self.learned.is_none() {
+            self.note_wait(now_us, from, accepted);
+        }
         if accepted {
-            self.learned = Some(Learned { address: from, last_us: now_us });
+            self.learned = Some(Learned { address: from, last_us: now_us, ssrc: Some(header.ssrc) });
         }
         accepted
     }
 
+    fn note_wait(&mut self, now_us: u64, from: SocketAddr, is_accepted: bool) {
+        let since_us = self.waiting.filter(|(address, _)| *address == from).map_or(now_us, |(_, since_us)| since_us);
+        match is_accepted {
+            true => self.waited = Some((from.ip(), now_us.saturating_sub(since_us))),
+            false => self.waiting = (!self.signalled.is_silent).then_some((from, since_us)),
+        }
+    }
+
+    /// How long the latched host's packets were refused, because signalling does not name it.
+    pub fn waited_us(&self) -> u64 {
+        let latched = self.latched().map(|address| address.ip()).filter(|host| !self.is_known(*host));
+        self.waited.filter(|(host, _)| Some(*host) == latched).map_or(0, |(_, waited_us)| waited_us)
+    }
+
     /// Latches onto the address of an authenticated ICE check.
     pub fn nominate(&mut self, now_us: u64, address: SocketAddr) {
-        self.learned = Some(Learned { address, last_us: now_us });
+        self.learned = Some(Learned { address, last_us: now_us, ssrc: None });
     }
 
     /// The address to send to.
@@ -161,6 +194,27 @@ impl Latch {
         self.since_us = now_us;
     }
 
+    /// Records the SSRC that an RTCP report from a known host names as its own. An unknown host that sends another one
+    /// is not the party.
+    pub fn note_reporter(&mut self, ssrc: u32) {
+        self.reported_ssrc = Some(ssrc);
+        let is_authenticated = self.signalled.uses_ice || self.signalled.uses_srtp;
+        let is_other = |learned: Learned| learned.ssrc != Some(ssrc) && !self.is_known(learned.address.ip());
+        if !is_authenticated && self.learned.is_some_and(is_other) {
+            (self.learned, self.probation) = (None, None);
+        }
+    }
+
+    /// Whether the first address to be latched may be that of an unknown host.
+    fn admits_unknown_host(&mut self, now_us: u64, from: SocketAddr, header: Header) -> bool {
+        match self.reported_ssrc {
+            _ if self.signalled.uses_srtp => true,
+            Some(ssrc) => ssrc == header.ssrc,
+            None if self.former_host == Some(from.ip()) => true,
+            None => !self.signalled.is_silent && self.passes_probation(now_us, from, header),
+        }
+    }
+
     fn is_acceptable(
         &mut self,
         now_us: u64,
@@ -176,9 +230,7 @@ impl Latch {
         }
         let is_known = self.is_known(from.ip());
         let Some(learned) = self.learned else {
-            return is_known
-                || self.former_host == Some(from.ip())
-                || self.passes_probation(now_us, from, header);
+            return is_known || self.admits_unknown_host(now_us, from, header);
         };
         let quiet_us = now_us.saturating_sub(learned.last_us);
         learned.address == from
@@ -240,7 +292,7 @@ mod tests {
             sdp_address: Some(address(sdp_address)),
             sip_source: Some(address("192.0.2.7:5060").ip()),
             symmetric,
-            uses_ice: false,
+            ..SignalledPeer::default()
         }
     }
 
@@ -317,6 +369,42 @@ mod tests {
         assert!(latch.accept(late_us + 300_000, address("192.0.2.7:61000"), packet(2, 1), || false));
         assert!(!latch.accept(late_us + 300_001, address("192.0.2.66:5"), packet(1, 13), || false));
         assert_eq!(latch.target(), Some(address("192.0.2.7:61000")));
+    }
+
+    #[test]
+    fn the_wait_of_an_unknown_host_is_measured_while_it_is_latched() {
+        let (mut latch, sequences) = (symmetric("10.0.0.1:4000"), (0..200).collect::<Vec<u16>>());
+        assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(161));
+        assert_eq!(latch.waited_us(), 3_220_000);
+        assert!(latch.accept(4_000_000, address("192.0.2.7:9"), packet(2, 1), || false));
+        assert_eq!(latch.waited_us(), 0);
+    }
+
+    #[test]
+    fn the_ssrc_in_a_known_hosts_rtcp_decides_on_an_unknown_host() {
+        let (mut latch, sequences) = (symmetric("10.0.0.1:4000"), (0..200).collect::<Vec<u16>>());
+        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 20_000, &sequences), Some(11));
+        latch.note_reporter(2);
+        assert_eq!(latch.target(), Some(address("10.0.0.1:4000")), "a muted party gets its audio back");
+        assert_eq!(accepted(&mut latch, 10 * UNKNOWN_HOST_US, 20_000, &sequences), None);
+
+        let mut latch = symmetric("10.0.0.1:4000");
+        latch.note_reporter(1);
+        assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(0));
+        latch.note_reporter(1);
+        assert_eq!(latch.target(), Some(address("192.0.2.66:5")));
+    }
+
+    #[test]
+    fn srtp_needs_no_probation_and_a_party_that_may_not_send_has_none() {
+        let (peer, sequences) = (signalled("10.0.0.1:4000", true), (0..500).collect::<Vec<u16>>());
+        let peers = [SignalledPeer { uses_srtp: true, ..peer }, SignalledPeer { is_silent: true, ..peer }];
+        let first = peers.map(|peer| {
+            let mut latch = Latch::default();
+            latch.set_signalled(0, peer);
+            accepted(&mut latch, 0, 20_000, &sequences)
+        });
+        assert_eq!(first, [Some(0), None]);
     }
 
     #[test]

@@ -126,8 +126,9 @@ impl End {
         let Some(plan) = plan else { return };
         let EndPlan { carries, remote: sdp_address, sip_source, symmetric, .. } = *plan;
         self.carries = carries;
-        let uses_ice = plan.ice.is_some();
-        self.latch.set_signalled(now_us, SignalledPeer { sdp_address, sip_source, symmetric, uses_ice });
+        let (uses_ice, uses_srtp, is_silent) = (plan.ice.is_some(), plan.srtp.is_some(), !may_send);
+        let peer = SignalledPeer { sdp_address, sip_source, symmetric, uses_ice, uses_srtp, is_silent };
+        self.latch.set_signalled(now_us, peer);
         self.latch.trust(&plan.trusted_networks);
         self.latch.expect_host(plan.former_host);
         self.dtmf = DtmfSender::planned(self.dtmf.take(), plan.outgoing_dtmf.as_ref());
@@ -296,7 +297,7 @@ impl End {
             strays: self.dropped.strays,
             unmapped: self.dropped.unmapped,
             held: self.dropped.held,
-            evidence: self.watch.evidence(self.latch.latched()),
+            evidence: self.watch.evidence(&self.latch),
             voip_metrics: self.reports.voip_metrics,
             has_sender_report: self.reports.claimed_packets.is_some(),
             reports_sending: self.reports.reports_sending,

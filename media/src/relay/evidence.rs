@@ -52,6 +52,8 @@ pub struct Evidence {
     pub unconfirmed: Unconfirmed,
     /// The source address of the party's RTP.
     pub latched: Option<SocketAddr>,
+    /// How long that source was refused, because signalling does not name it.
+    pub refused_ms: u64,
 }
 
 /// The seconds that had a certain defect, and the packets concerned.

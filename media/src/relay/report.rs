@@ -57,7 +57,7 @@ impl Relay {
         }
         state.reports.latched = Some(from);
         if state.latch.is_known(from.ip()) {
-            state.latch.note_known_host(now_us);
+            state.note_known_host(now_us, &compound);
         }
         state.watch_reports(now_us, &compound, upstream_us);
         let mut request = None;
@@ -155,6 +155,18 @@ impl End {
     fn accepts_rtcp_from(&self, from: SocketAddr) -> bool {
         let known = [self.latch.latched(), self.reports.sdp_address];
         self.latch.is_known(from.ip()) || known.into_iter().flatten().any(|address| address.ip() == from.ip())
+    }
+
+    /// T.38 has no SSRC to compare.
+    fn note_known_host(&mut self, now_us: u64, compound: &rtcp::Compound<'_>) {
+        self.latch.note_known_host(now_us);
+        let reporter = compound.clone().find_map(|packet| match packet {
+            Packet::SenderReport { ssrc, .. } | Packet::ReceiverReport { ssrc, .. } => Some(ssrc),
+            _ => None,
+        });
+        if let Some(ssrc) = reporter.filter(|_| self.carries != MediaKind::Datagrams) {
+            self.latch.note_reporter(ssrc);
+        }
     }
 
     fn rtcp_target(&self) -> Option<SocketAddr> {

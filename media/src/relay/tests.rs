@@ -91,6 +91,19 @@ fn media_is_sent_to_the_source_address_of_a_caller_behind_nat() {
 }
 
 #[test]
+fn a_muted_partys_rtcp_takes_its_audio_back_from_another_host() {
+    let (mut relay, other, mut out) = (session(2), address("203.0.113.5:1"), [0; 256]);
+    for sequence in 0..200 {
+        relayed(&mut relay, u64::from(sequence) * 20, A, other, header(sequence));
+    }
+    assert_eq!(relay.counters(4_000_000, A).expect("an end").evidence.refused_ms, 3_220);
+    assert_eq!(relayed(&mut relay, 4_000, B, bob(), header(1))[0].0.to, other);
+    relay.handle_rtcp(4_010_000, 0, A, alice(), &[0x80, 201, 0, 1, 0, 0, 0, 5], &mut out);
+    assert_eq!(relayed(&mut relay, 4_020, B, bob(), header(2))[0].0.to, alice());
+    assert_eq!(relayed(&mut relay, 9_000, A, other, header(200)), []);
+}
+
+#[test]
 fn stray_invalid_and_duplicate_packets_are_counted_and_dropped() {
     let mut relay = session(2);
     relayed(&mut relay, 0, A, alice(), header(1));

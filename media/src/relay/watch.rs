@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use super::evidence::{Evidence, Expected};
 use super::reception::{Outgoing, Reception};
 use super::transit::{Second, Transit};
+use crate::latch::Latch;
 use crate::packet::{self, Header};
 use crate::plan::{EndPlan, MediaKind};
 use crate::rtcp::ReportBlock;
@@ -274,7 +275,7 @@ impl Watch {
         }
     }
 
-    pub(super) fn evidence(&self, latched: Option<SocketAddr>) -> Evidence {
+    pub(super) fn evidence(&self, latch: &Latch) -> Evidence {
         let is_silent = self.arrivals == self.arrivals_sampled;
         Evidence {
             party: self.expected.party,
@@ -283,7 +284,8 @@ impl Watch {
             missing_packets: if is_silent { self.evidence.missing_packets } else { 0 },
             outbound: self.reception.path,
             unconfirmed: self.reception.unconfirmed,
-            latched,
+            latched: latch.latched(),
+            refused_ms: latch.waited_us() / 1000,
             ..self.evidence
         }
     }
