@@ -8,8 +8,8 @@ use utoipa::ToSchema;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FaultView {
     /// Fault code. `no_rtp`, `rtp_not_received`, `private_sdp_address`, `sip_alg`, `nat_rebinding`, `loss_from_party`,
-    /// `loss_to_party`, `jitter_from_party`, `jitter_to_party`, `clock_drift`, `codec_mismatch` or `srtp_mismatch`.
-    /// Example: `"loss_from_party"`.
+    /// `loss_to_party`, `jitter_from_party`, `jitter_to_party`, `clock_drift`, `codec_mismatch`, `srtp_mismatch` or
+    /// `unsignalled_rtp_source`. Example: `"loss_from_party"`.
     pub code: String,
     /// Leg. The party on whose leg the fault is: `caller` or `callee`. Example: `"caller"`.
     pub leg: String,
@@ -84,6 +84,11 @@ fn describe(fault: &MediaFault, party: &str, [first, second]: [String; 2]) -> St
             "the NAT binding of {party} changed {}: its RTP moved from one source address{first} to another{second}.",
             if *amount == 1 { "during the call".to_owned() } else { format!("{amount} times") }
         ),
+        FaultFinding::UnsignalledSource => format!(
+            "the RTP of {party} came from a host{first} that neither its SDP nor its SIP names, so the first {:.1} s of \
+             its audio and DTMF were lost.",
+            f64::from(*amount) / 1_000.0
+        ),
         FaultFinding::LossFrom => format!(
             "{} of the packets from {party} were lost on their way to the server ({amount} of {total}).",
             percent()
@@ -146,6 +151,10 @@ fn advice(fault: &MediaFault) -> &'static str {
         LossFrom | LossTo | JitterFrom | JitterTo | ClockFast | ClockSlow if fault.is_carrier => {
             "The fault is on the path to the carrier, or beyond it. Compare other calls on this trunk, and report the \
              call to the carrier if they have it too."
+        }
+        UnsignalledSource if fault.is_carrier => "Add the carrier's media gateways to the trunk's `from` networks.",
+        UnsignalledSource => {
+            "Make the site's router use one public address for SIP and RTP, or enable SRTP for the extension."
         }
         // Only RTCP that counts sent packets rules out mute.
         NoRtp if fault.amount == 0 => {

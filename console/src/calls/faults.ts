@@ -13,6 +13,7 @@ const LABELS: Record<string, string> = {
   clock_drift: "Clock drift",
   codec_mismatch: "Codec mismatch",
   srtp_mismatch: "SRTP mismatch",
+  unsignalled_rtp_source: "RTP from another host",
 };
 
 /** The faults with which a party hears nothing. The others degrade the audio. */

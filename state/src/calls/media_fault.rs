@@ -16,7 +16,7 @@ const FAULTS_MAX: usize = 8;
 const TEXT_MAX: usize = 120;
 
 /// The names under which faults are filtered and counted.
-pub const FAULT_CODES: [&str; 12] = [
+pub const FAULT_CODES: [&str; 13] = [
     "no_rtp",
     "rtp_not_received",
     "private_sdp_address",
@@ -29,6 +29,7 @@ pub const FAULT_CODES: [&str; 12] = [
     "clock_drift",
     "codec_mismatch",
     "srtp_mismatch",
+    "unsignalled_rtp_source",
 ];
 
 /// One fault in the media of one party.
@@ -122,6 +123,9 @@ pub enum FaultFinding {
     /// The party offered SRTP only with `text`, which Tandem does not support.
     #[n(21)]
     SrtpUnsupported,
+    /// The RTP came from the address, which signalling does not name, and was refused for `amount` ms.
+    #[n(22, since = 5)]
+    UnsignalledSource,
 }
 
 impl FaultFinding {
@@ -133,6 +137,7 @@ impl FaultFinding {
             Self::PrivateAddress => "private_sdp_address",
             Self::SipAlg => "sip_alg",
             Self::NatRebinding => "nat_rebinding",
+            Self::UnsignalledSource => "unsignalled_rtp_source",
             Self::LossFrom => "loss_from_party",
             Self::LossTo => "loss_to_party",
             Self::JitterFrom => "jitter_from_party",

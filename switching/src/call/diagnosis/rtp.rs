@@ -9,6 +9,8 @@ use super::nat::Addressing;
 
 /// A party must be silent this long. A host that signalling does not name is accepted only after 3 s.
 const NO_RTP_MS: u64 = 3_800;
+/// A shorter wait for such a host is hardly noticed.
+const REFUSED_MS: u64 = 1_000;
 /// RTP and RTCP must both have stopped for this long: three report intervals.
 const STOPPED_MS: u64 = 15_000;
 /// Sender reports must count this many packets that did not arrive.
@@ -63,7 +65,7 @@ pub(super) fn judge(evidence: &Evidence, leg: &Circumstances) -> Vec<MediaFault>
     let loss_to = loss(&evidence.outbound, 1, evidence, FaultFinding::LossTo).filter(|_| jitter_to.is_none());
     let loss_from = loss(&evidence.inbound, 3, evidence, FaultFinding::LossFrom);
     let jitter_from = jitter(&evidence.inbound, 3, FaultFinding::JitterFrom);
-    [rebinding, outage, loss_from, loss_to, jitter_from, jitter_to, drift(evidence)]
+    [unsignalled_source(evidence), rebinding, outage, loss_from, loss_to, jitter_from, jitter_to, drift(evidence)]
         .into_iter()
         .flatten()
         .collect()
@@ -134,6 +136,11 @@ fn not_received(evidence: &Evidence, leg: &Circumstances) -> Option<MediaFault> 
         fault.with_addresses(evidence.latched)
     };
     (reports.packets >= needed).then(|| alg(evidence, leg, reports.packets).unwrap_or_else(plain))
+}
+
+fn unsignalled_source(evidence: &Evidence) -> Option<MediaFault> {
+    let fault = MediaFault::new(FaultFinding::UnsignalledSource, evidence.refused_ms, 0);
+    (evidence.refused_ms >= REFUSED_MS).then(|| fault.with_addresses(evidence.latched))
 }
 
 fn rebinding(evidence: &Evidence) -> Option<MediaFault> {

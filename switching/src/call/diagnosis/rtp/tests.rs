@@ -192,3 +192,14 @@ fn an_end_that_is_given_to_another_party_starts_without_evidence() {
     let lossy = sends(|packet| packet.is_lost = packet.at_us < seconds(8) && packet.number % 5 == 0);
     assert_eq!(findings(Scene { change: (9, |plan| plan.ends[0].expected.party = 9), ..lossy }), []);
 }
+
+#[test]
+fn the_wait_of_a_host_that_signalling_does_not_name_is_a_fault() {
+    let latched = Some(address("198.51.100.7:4000"));
+    let faults = |refused_ms| {
+        let evidence = Evidence { has_sent_rtp: true, latched, refused_ms, ..Evidence::default() };
+        judge(&evidence, &Circumstances::default())
+    };
+    assert_eq!(faults(3_220), [MediaFault::new(UnsignalledSource, 3_220, 0).with_addresses(latched)]);
+    assert_eq!(faults(220), []);
+}
