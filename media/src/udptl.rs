@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 
 /// The number of earlier packets that each datagram repeats, space permitting.
 const REDUNDANCY: usize = 3;
-/// A datagram up to this far behind is late or a duplicate. One further behind restarts the sequence.
+/// A datagram up to this far from the expected one can belong to the same sequence.
 const LATE_MAX: u16 = 128;
 /// The two choices of `error-recovery`.
 const SECONDARIES: u8 = 0x00;
@@ -24,9 +24,16 @@ pub struct Sender {
 }
 
 /// Extracts IFP packets from datagrams, in order and without duplicates.
+///
+/// Some gateways restart their sequence numbers, as after a re-INVITE. The packets then get numbers that continue the
+/// former ones, because the T.38 terminal would discard them as late.
 #[derive(Debug, Default)]
 pub struct Receiver {
     expected: Option<u16>,
+    /// Added to the sender's sequence numbers.
+    offset: u16,
+    /// The latest packets with the sender's numbers, newest first.
+    seen: VecDeque<(u16, Vec<u8>)>,
 }
 
 impl Sender {
@@ -58,14 +65,30 @@ impl Receiver {
         let Some(sequence) = read(datagram, |number, packet| packets.push((number, packet))) else {
             return Vec::new();
         };
-        if self.expected.is_some_and(|expected| (1..=LATE_MAX).contains(&expected.wrapping_sub(sequence))) {
+        let expected = self.expected.unwrap_or(0);
+        let missed = sequence.wrapping_sub(expected);
+        let is_behind = self.expected.is_some() && (1..=LATE_MAX).contains(&missed.wrapping_neg());
+        if is_behind && !packets.first().is_some_and(|(_, primary)| self.contradicts(sequence, primary)) {
             return Vec::new();
         }
-        let missed = sequence.wrapping_sub(self.expected.unwrap_or(0));
-        self.expected = Some(sequence.wrapping_add(1));
+        let has_restarted = self.expected.is_some() && missed > LATE_MAX;
         packets.truncate(usize::from(missed) + 1);
+        if has_restarted {
+            // Any redundancy from before number 0 belongs to the former sequence.
+            packets.truncate(usize::from(sequence) + 1);
+            let first = packets.last().map_or(sequence, |(number, _)| *number);
+            self.offset = self.offset.wrapping_add(expected).wrapping_sub(first);
+        }
+        self.expected = Some(sequence.wrapping_add(1));
         packets.reverse();
-        packets
+        packets.iter().for_each(|(number, packet)| self.seen.push_front((*number, packet.to_vec())));
+        self.seen.truncate(LATE_MAX.into());
+        packets.into_iter().map(|(number, packet)| (number.wrapping_add(self.offset), packet)).collect()
+    }
+
+    /// Whether another packet has arrived under this number, so that this one is neither late nor a duplicate.
+    fn contradicts(&self, sequence: u16, packet: &[u8]) -> bool {
+        self.seen.iter().find(|(number, _)| *number == sequence).is_some_and(|(_, seen)| seen != packet)
     }
 }
 
@@ -141,6 +164,24 @@ mod tests {
         }
     }
 
+    #[test]
+    fn a_restart_of_the_sequence_loses_no_packet_and_continues_the_numbers() {
+        for before in [5, 100, 1_000, 40_000] {
+            // Both sequences begin with the indicator `no-signal`.
+            let packets = |count: u16, fill: u8| (0..count).map(move |n| vec![if n == 0 { 0 } else { fill }]);
+            let (mut receiver, mut received) = (Receiver::default(), Vec::new());
+            for (count, fill) in [(before, 1), (20, 2)] {
+                let mut sender = Sender::default();
+                for datagram in packets(count, fill).map(|packet| sender.wrap(&packet, 100)) {
+                    received.extend(receiver.take(&datagram).into_iter().map(|(n, packet)| (n, packet.to_vec())));
+                    assert!(receiver.take(&datagram).is_empty(), "a duplicate");
+                }
+            }
+            let sent: Vec<(u16, Vec<u8>)> = (0..).zip(packets(before, 1).chain(packets(20, 2))).collect();
+            assert!(received == sent, "a restart after {before} packets");
+        }
+    }
+
     proptest! {
         #[test]
         fn redundancy_recovers_three_lost_datagrams_without_duplicates(
@@ -148,7 +189,7 @@ mod tests {
             first in 65_500..=u16::MAX,
         ) {
             let mut sender = Sender { sequence: first, ..Sender::default() };
-            let mut receiver = Receiver { expected: Some(first) };
+            let mut receiver = Receiver { expected: Some(first), ..Receiver::default() };
             for burst in bursts {
                 let sent: Vec<_> = burst.iter().map(|packet| sender.wrap(packet, 1_400)).collect();
                 let received = receiver.take(sent.last().unwrap());
