@@ -4,6 +4,7 @@
 //! The sender of a received fax gets the confirmation of its last page (MCF in ITU-T T.30) only after the PDF is
 //! replicated and its message is committed.
 
+mod folder;
 mod frames;
 mod pipes;
 
@@ -29,9 +30,9 @@ use tokio::process::{Child, Command};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
+use self::folder::Folder;
 use self::frames::Frames;
 use self::pipes::Pipes;
-use crate::node::random;
 use crate::supervision::slot::Slot;
 
 /// The fax program, found next to this executable or in `PATH`.
@@ -73,6 +74,14 @@ pub(crate) struct FaxCall {
     pub(crate) call: CallId,
     pub(crate) from: Party,
     pub(crate) to: Party,
+}
+
+impl Faxes {
+    /// Also removes the files of the faxes that a killed process has left.
+    pub(crate) fn new(cluster: Cluster) -> Faxes {
+        tokio::task::spawn_blocking(|| folder::remove_abandoned(&std::env::temp_dir()));
+        Faxes { cluster, wires: Wires::default() }
+    }
 }
 
 impl Wires {
@@ -139,10 +148,9 @@ async fn run(
 ) -> io::Result<()> {
     let signals = Arc::clone(&wire);
     let program = tokio::spawn(async move {
-        // The name is random, not the call ID: a previous owner on this machine may have left a folder behind.
-        let folder = std::env::temp_dir().join(format!("tandem-fax-{:x}", random()));
-        let outcome = run_process(&faxes, &fax_call, &fax, &wire, &folder).await;
-        let _ = tokio::fs::remove_dir_all(&folder).await;
+        let folder = tokio::task::spawn_blocking(|| Folder::create(&std::env::temp_dir())).await??;
+        let outcome = run_process(&faxes, &fax_call, &fax, &wire, folder.path()).await;
+        let _ = tokio::fs::remove_dir_all(folder.path()).await;
         outcome
     });
     let agreed = async {
@@ -165,7 +173,6 @@ async fn run_process(
     wire: &Frames,
     folder: &Path,
 ) -> io::Result<()> {
-    tokio::fs::DirBuilder::new().mode(0o700).create(folder).await?;
     let is_sending = !fax.sends.is_empty();
     if is_sending {
         render(faxes, fax_call.tenant, &fax.sends, folder).await?;
