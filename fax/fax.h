@@ -8,6 +8,8 @@ struct fax {
     bool sends;
     int pages_to_send;
     const char *tiff;
+    /* The pages to send once more, for a receiver without fine resolution. */
+    const char *standard_tiff;
     /* What this machine calls itself. */
     const char *number;
     bool is_agreed, is_over, is_ok;
@@ -23,6 +25,7 @@ bool confine(void);
 /* terminal.c: talks to the other machine by standard input and output, until the fax or the call is over. */
 void converse(struct fax *fax);
 
-/* pages.c: makes a TIFF of FOLDER/page-*.pbm, and a PDF of a TIFF. Both give the count of pages; 0: they failed. */
-int gather(const char *folder, const char *to);
+/* pages.c: makes TIFFs in fine and standard resolution of FOLDER/page-*.pbm, and a PDF of a TIFF. Both give the count
+ * of pages; 0: they failed. */
+int gather(const char *folder, const char *fine, const char *standard);
 int write_pdf(const char *from, const char *to);

@@ -138,49 +138,62 @@ static bool covers_black(const struct picture *picture, unsigned dot, unsigned l
     return false;
 }
 
-/* As wide as a fax is, in its own proportions. A narrow strip is enlarged three times at most. */
-static bool add_page(TIFF *to, const char *path)
+static void begin_page(TIFF *to, unsigned lines, double down)
 {
-    static struct picture picture;
-    bool is_whole = read_picture(&picture, path);
-    if (is_whole) {
-        double wide = fmax((double)picture.width / WIDTH, 1.0 / 3), high = wide * ACROSS / DOWN;
-        unsigned lines = picture.height / high;
-        TIFFSetField(to, TIFFTAG_IMAGEWIDTH, WIDTH);
-        TIFFSetField(to, TIFFTAG_IMAGELENGTH, lines);
-        TIFFSetField(to, TIFFTAG_BITSPERSAMPLE, 1);
-        TIFFSetField(to, TIFFTAG_SAMPLESPERPIXEL, 1);
-        TIFFSetField(to, TIFFTAG_COMPRESSION, COMPRESSION_CCITTFAX4);
-        TIFFSetField(to, TIFFTAG_PHOTOMETRIC, PHOTOMETRIC_MINISWHITE);
-        TIFFSetField(to, TIFFTAG_ROWSPERSTRIP, lines);
-        TIFFSetField(to, TIFFTAG_RESOLUTIONUNIT, RESUNIT_INCH);
-        TIFFSetField(to, TIFFTAG_XRESOLUTION, ACROSS);
-        TIFFSetField(to, TIFFTAG_YRESOLUTION, DOWN);
-        for (unsigned at = 0; at < lines && is_whole; at++) {
-            unsigned char line[WIDTH / 8] = { 0 };
-            for (unsigned dot = 0; dot < WIDTH; dot++)
-                line[dot / 8] |= covers_black(&picture, dot, at, wide, high) << (7 - dot % 8);
-            is_whole = TIFFWriteScanline(to, line, at, 0) == 1;
-        }
-        is_whole = is_whole && TIFFWriteDirectory(to) == 1;
-    }
-    return is_whole;
+    TIFFSetField(to, TIFFTAG_IMAGEWIDTH, WIDTH);
+    TIFFSetField(to, TIFFTAG_IMAGELENGTH, lines);
+    TIFFSetField(to, TIFFTAG_BITSPERSAMPLE, 1);
+    TIFFSetField(to, TIFFTAG_SAMPLESPERPIXEL, 1);
+    TIFFSetField(to, TIFFTAG_COMPRESSION, COMPRESSION_CCITTFAX4);
+    TIFFSetField(to, TIFFTAG_PHOTOMETRIC, PHOTOMETRIC_MINISWHITE);
+    TIFFSetField(to, TIFFTAG_ROWSPERSTRIP, lines);
+    TIFFSetField(to, TIFFTAG_RESOLUTIONUNIT, RESUNIT_INCH);
+    TIFFSetField(to, TIFFTAG_XRESOLUTION, ACROSS);
+    TIFFSetField(to, TIFFTAG_YRESOLUTION, down);
 }
 
-int gather(const char *folder, const char *to)
+/* As wide as a fax is, in its own proportions. A narrow strip is enlarged three times at most. A line of standard
+ * resolution has the black dots of two fine ones. */
+static bool add_page(TIFF *fine, TIFF *standard, const char *path)
+{
+    static struct picture picture;
+    if (!read_picture(&picture, path))
+        return false;
+    double wide = fmax((double)picture.width / WIDTH, 1.0 / 3), high = wide * ACROSS / DOWN;
+    unsigned lines = picture.height / high;
+    begin_page(fine, lines, DOWN);
+    begin_page(standard, (lines + 1) / 2, DOWN / 2);
+    unsigned char pair[WIDTH / 8] = { 0 };
+    for (unsigned at = 0; at < lines; at++) {
+        unsigned char line[WIDTH / 8] = { 0 };
+        for (unsigned dot = 0; dot < WIDTH; dot++)
+            line[dot / 8] |= covers_black(&picture, dot, at, wide, high) << (7 - dot % 8);
+        for (size_t octet = 0; octet < sizeof line; octet++)
+            pair[octet] = at % 2 == 0 ? line[octet] : pair[octet] | line[octet];
+        bool ends_pair = at % 2 == 1 || at + 1 == lines;
+        if (TIFFWriteScanline(fine, line, at, 0) != 1 || (ends_pair && TIFFWriteScanline(standard, pair, at / 2, 0) != 1))
+            return false;
+    }
+    return TIFFWriteDirectory(fine) == 1 && TIFFWriteDirectory(standard) == 1;
+}
+
+int gather(const char *folder, const char *fine, const char *standard)
 {
     struct dirent **found;
     int count = scandir(folder, &found, is_page, alphasort), pages = 0;
-    TIFF *tiff = count > 0 && count <= PAGES_MAX ? TIFFOpen(to, "w") : NULL;
+    TIFF *fine_pages = count > 0 && count <= PAGES_MAX ? TIFFOpen(fine, "w") : NULL;
+    TIFF *standard_pages = fine_pages ? TIFFOpen(standard, "w") : NULL;
     for (int i = 0; i < count; i++) {
         char path[PATH_LENGTH];
         snprintf(path, sizeof path, "%s/%s", folder, found[i]->d_name);
-        pages += tiff && add_page(tiff, path);
+        pages += standard_pages && add_page(fine_pages, standard_pages, path);
         free(found[i]);
     }
     if (count >= 0)
         free(found);
-    if (tiff)
-        TIFFClose(tiff);
+    if (fine_pages)
+        TIFFClose(fine_pages);
+    if (standard_pages)
+        TIFFClose(standard_pages);
     return pages == count ? pages : 0;
 }

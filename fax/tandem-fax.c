@@ -38,8 +38,9 @@ int main(int argc, char **argv)
         return report(false, 0, "the process can't be confined to its folder");
     TIFFSetWarningHandler(NULL);
     TIFFSetErrorHandler(NULL);
-    struct fax fax = { .sends = sends, .tiff = "fax.tiff", .number = argc > 3 ? argv[3] : "", .remark = "the call ended" };
-    if (sends && (fax.pages_to_send = gather(".", fax.tiff)) == 0)
+    struct fax fax = { .sends = sends, .tiff = "fax.tiff", .standard_tiff = "standard.tiff",
+                       .number = argc > 3 ? argv[3] : "", .remark = "the call ended" };
+    if (sends && (fax.pages_to_send = gather(".", fax.tiff, fax.standard_tiff)) == 0)
         return report(false, 0, "the document has no page, or more than 200");
     converse(&fax);
     if (fax.is_ok && fax.pages < fax.pages_to_send)

@@ -92,10 +92,18 @@ static void see_page_end(struct fax *fax, bool is_incoming, const uint8_t *frame
         fax->is_last_page = command == T30_EOP || command == T30_PRI_EOP;
 }
 
+/* Whether a frame is a DIS without bit 15, which offers fine resolution (T.30 table 2). */
+static bool lacks_fine_resolution(const uint8_t *frame, int length)
+{
+    return length > 4 && frame[2] == T30_DIS && !(frame[4] & 0x40);
+}
+
+/* spandsp calls this before it acts on an incoming frame, and opens the file to send only after the DIS. */
 static void see_frame(t30_state_t *t30, void *of, int direction, const uint8_t *frame, int length)
 {
-    (void)t30;
     struct fax *fax = of;
+    if (fax->sends && direction && lacks_fine_resolution(frame, length))
+        t30_set_tx_file(t30, fax->standard_tiff, -1, -1);
     if (!fax->sends && length > 2)
         see_page_end(fax, direction, frame, length);
     fax->is_agreed |= length > 2 && (frame[2] & 0xfe) == T30_DCS;

@@ -6,9 +6,10 @@ use crate::support::mails::{MailServer, header};
 use crate::support::phone::Phone;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
+use std::io::{Read, Write};
 use std::net::{SocketAddr, UdpSocket};
 use std::path::Path;
-use std::process::Command;
+use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use tandem_phones::message::Message;
@@ -262,4 +263,84 @@ fn a_g711_only_step_rejects_t38_and_keeps_the_call() {
     machine.hang_up(&mut out);
     demo.await_no_calls(&a);
     assert!(demo.items(1, "/v1/tenants/acme/messages").is_empty());
+}
+
+/// A `tandem-fax` process on a T.38 line that the test clocks. `fax/terminal.c` describes its messages.
+struct Terminal {
+    process: Child,
+    received: u16,
+}
+
+impl Terminal {
+    fn start(role: &str, folder: &Path) -> Terminal {
+        let mut command = Command::new(Path::new(env!("CARGO_BIN_EXE_tandem")).with_file_name("tandem-fax"));
+        command.arg(role).arg(folder).stdin(Stdio::piped()).stdout(Stdio::piped());
+        Terminal { process: command.spawn().expect("tandem-fax is built"), received: 0 }
+    }
+
+    fn write(&mut self, kind: u8, number: u16, body: &[u8]) -> Option<()> {
+        let len = u16::try_from(body.len()).ok()?.to_be_bytes();
+        self.process.stdin.as_mut()?.write_all(&[&[kind][..], &number.to_be_bytes(), &len, body].concat()).ok()
+    }
+
+    /// Lets 20 ms pass in which these IFP packets arrive, and returns the packets sent. `None` once the fax is over.
+    fn tick(&mut self, packets: &[Vec<u8>]) -> Option<Vec<Vec<u8>>> {
+        for packet in packets {
+            self.write(b'P', self.received, packet)?;
+            self.received += 1;
+        }
+        self.write(b'T', 14_400, &[])?;
+        let (output, mut head, mut sent) = (self.process.stdout.as_mut()?, [0; 5], Vec::new());
+        loop {
+            output.read_exact(&mut head).ok()?;
+            let mut body = vec![0; u16::from_be_bytes([head[3], head[4]]).into()];
+            output.read_exact(&mut body).ok()?;
+            if head[0] != b'P' {
+                return Some(sent);
+            }
+            sent.push(body);
+        }
+    }
+
+    fn has_succeeded(mut self) -> bool {
+        self.process.wait().expect("an exit status").success()
+    }
+}
+
+/// Clears the bit for fine resolution in a DIS. `octets` collects the HDLC data of the V.21 packets.
+fn withdraw_fine_resolution(packet: &mut [u8], octets: &mut Vec<u8>) {
+    let [0xc0, 1, 0x80, _, _, data @ ..] = packet else { return };
+    for octet in data {
+        if matches!(octets[..], [.., 0xff, 0xc8, 0x01, _]) {
+            *octet &= !0x02;
+        }
+        octets.push(*octet);
+    }
+}
+
+#[test]
+fn a_receiver_without_fine_resolution_gets_standard_resolution() {
+    for (has_fine, lines) in [(true, 1_921), (false, 961)] {
+        let name = format!("fax-resolution-{}-{has_fine}", std::process::id());
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+        let (from, to) = (folder.join("from"), folder.join("to"));
+        [&from, &to].iter().for_each(|folder| std::fs::create_dir_all(folder).expect("a folder"));
+        let page = [&b"P4 1728 2000\n"[..], &vec![0xff; 216 * 1_000], &vec![0; 216 * 1_000]].concat();
+        std::fs::write(from.join("page-1.pbm"), page).expect("a file");
+        let (mut sender, mut receiver) = (Terminal::start("send", &from), Terminal::start("receive", &to));
+        let (mut replies, mut octets) = (Vec::new(), Vec::new());
+        for _ in 0..10_000 {
+            let Some(packets) = sender.tick(&replies) else { break };
+            replies = receiver.tick(&packets).unwrap_or_default();
+            if !has_fine {
+                replies.iter_mut().for_each(|packet| withdraw_fine_resolution(packet, &mut octets));
+            }
+        }
+        assert_eq!([sender, receiver].map(Terminal::has_succeeded), [true; 2], "fine: {has_fine}");
+        let pdf = to.join("fax.pdf");
+        let text = String::from_utf8_lossy(&std::fs::read(&pdf).expect("a PDF")).into_owned();
+        assert!(text.contains(&format!("/Height {lines}/")), "fine: {has_fine}");
+        assert!(matches!(quarters(&pdf, 1), [0.9.., 0.9.., ..0.1, ..0.1]), "the upper half is black");
+        std::fs::remove_dir_all(&folder).expect("the folder is removed");
+    }
 }
