@@ -9,6 +9,7 @@
 
 pub mod dialog;
 mod malformed;
+mod merged;
 pub(crate) mod nat;
 mod owner;
 pub mod quirks;
@@ -168,6 +169,7 @@ pub struct Endpoint {
     table: Table<FlowPeer>,
     /// Pending INVITEs that a CANCEL may match, with the dialogs that they create.
     invites: BTreeMap<ServerKey, DialogId>,
+    first_invites: merged::FirstInvites,
     malformed_limiter: malformed::ResponseLimiter,
     /// The lease epoch that the dialogs' transactions belong to.
     epoch: Option<NodeEpoch>,
@@ -208,6 +210,7 @@ impl Endpoint {
         Endpoint {
             table: Table::new(limits, Timers::default(), seed),
             invites: BTreeMap::new(),
+            first_invites: merged::FirstInvites::default(),
             malformed_limiter: malformed::ResponseLimiter::default(),
             epoch: None,
             fenced_byes: Vec::new(),

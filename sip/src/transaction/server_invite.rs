@@ -83,6 +83,11 @@ impl ServerInvite {
         self.state == State::Proceeding
     }
 
+    /// True unless the INVITE has been rejected.
+    pub fn is_proceeding_or_accepted(&self) -> bool {
+        matches!(self.state, State::Proceeding | State::Accepted)
+    }
+
     /// Until the final response: the last provisional response, or else the INVITE. Either has the headers that
     /// a response copies.
     pub fn unanswered(&self) -> Option<&Message> {

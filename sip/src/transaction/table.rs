@@ -269,6 +269,12 @@ impl<P: Peer> Table<P> {
         self.slots.find(&key.0).is_some()
     }
 
+    /// Whether this INVITE has no final response yet, or has got a 2xx within the last 64 x T1.
+    pub fn is_live_invite(&self, key: &ServerKey) -> bool {
+        let machine = self.slots.find(&key.0).and_then(|at| self.slots.get(at)).map(|slot| &slot.machine);
+        matches!(machine, Some(Machine::ServerInvite(invite)) if invite.is_proceeding_or_accepted())
+    }
+
     /// For an INVITE without a final response, a message from which to build one.
     pub fn unanswered_invite(&self, key: &ServerKey) -> Option<&Message> {
         match &self.slots.get(self.slots.find(&key.0)?)?.machine {

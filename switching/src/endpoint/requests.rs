@@ -1,5 +1,5 @@
 //! Dispatches requests that created a server transaction, and sends the responses that the endpoint generates itself:
-//! 481, 501, and 503 while the node is fenced.
+//! 481, 482, 501, and 503 while the node is fenced.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -64,6 +64,10 @@ impl Endpoint {
             *message.method() == Method::Subscribe && DialogId::of_incoming(&message).is_none();
         if message.to().tag().is_some() && !is_subscription {
             return self.on_in_dialog_request(ctx, key, message, flow);
+        }
+        let is_live = |first: &ServerKey| self.table.is_live_invite(first);
+        if *message.method() == Method::Invite && self.first_invites.is_merged(&key, &message, is_live) {
+            return self.answer(ctx, &key, &message, &Answer::of(482));
         }
         self.emit(Output::New(Request { key, message, flow }));
     }

@@ -238,3 +238,21 @@ fn an_outgoing_bye_waits_for_its_lease_and_is_dropped_when_that_ends() {
         assert_eq!(later(&mut harness), [expected]);
     }
 }
+
+#[test]
+fn a_second_copy_of_an_invite_gets_482_unless_the_first_was_rejected_or_had_another_number() {
+    let first = request("INVITE", 1, "");
+    let copy = |number: &str| {
+        let text = String::from_utf8_lossy(first.bytes()).replace("z9hG4bKc1", "z9hG4bKfork");
+        let message = Message::parse(text.replacen("102", number, 1).into()).unwrap();
+        Input::Received { flow: flow(0), message }
+    };
+    let (merged, new) = ("SIP/2.0 482 Loop Detected", "new INVITE");
+    for (status, number, expected) in [(180, "102", merged), (200, "102", merged), (503, "102", new), (180, "103", new)] {
+        let mut harness = Harness::new(1);
+        assert_eq!(harness.receive("INVITE", 1, ""), [new]);
+        let message = Answer::of(status).response(&first, &LEG.to_string(), "Tandem").unwrap();
+        harness.handle(Input::Respond { key: ServerKey::of(&first), message, under: None });
+        assert_eq!(harness.handle(copy(number)), [expected], "{status} {number}");
+    }
+}
