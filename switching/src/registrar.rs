@@ -4,6 +4,7 @@ pub mod nat_keepalive;
 mod outbound;
 pub(crate) mod push;
 pub mod registration;
+mod same_contact;
 mod second_site;
 
 use std::borrow::Borrow;
@@ -24,6 +25,7 @@ use crate::machine::Now;
 use crate::requests::authentication::{User, credentials, device_of};
 pub use outbound::accepted_headers;
 use registration::BindingId;
+use same_contact::Sender;
 use second_site::Registration;
 pub(crate) use second_site::put_own_first;
 
@@ -229,6 +231,8 @@ fn changes(
             seen.push(key.clone());
         }
         let (call_id, is_removal) = (request.call_id(), requested_s == 0);
+        let sender = Sender { contact: contact.uri, call_id, source: source.flow.remote.ip(), device: login.device };
+        let key = sender.key(key, bound);
         let key = Registration { key, call_id, flow: source.flow, is_removal }.resolve(state, bound);
         let existing = bound.iter().find(|binding| binding.spec.key == key).copied();
         if existing.is_some_and(|binding| out_of_order(binding, request)) {

@@ -56,6 +56,11 @@ pub struct Subscription {
     #[n(12, since = 3)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub event_id: String,
+    /// Source address. The IP address from which the phone subscribed. It tells phones with the same `Contact` apart.
+    /// Example: `"198.51.100.7"`.
+    #[n(13, since = 5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub source: String,
 }
 
 /// A SIP event package: `dialog` for call state (BLF, RFC 4235), `messages` for voicemail (MWI, RFC 3842), or
@@ -90,7 +95,7 @@ impl Resource for Subscription {
 
     fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)?;
-        let texts = [&self.contact, &self.call_id, &self.remote, &self.local, &self.code, &self.event_id];
+        let texts = [&self.contact, &self.call_id, &self.remote, &self.local, &self.code, &self.event_id, &self.source];
         let fits = |text: &&String| text.len() <= URI_MAX && !text.contains(['\r', '\n']);
         if texts.iter().all(fits) {
             Ok(())

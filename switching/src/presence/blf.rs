@@ -339,12 +339,16 @@ pub(crate) fn contact(state: &State, subscription: &Subscription, flow: &Flow) -
     }
 }
 
-/// The subscriber's binding: the one whose Contact has the same host and port, or else the extension's latest.
+/// The subscriber's binding: the one whose Contact has the same host and port, or else the extension's latest. Among
+/// several, the subscription's source address decides.
 fn binding_of<'a>(state: &'a State, tenant: TenantId, subscription: &Subscription) -> Option<&'a Binding> {
     let host_port = |uri: &str| Uri::parse(uri).ok().map(|uri| (uri.host.to_ascii_lowercase(), uri.port));
     let there = host_port(&subscription.contact);
     let bound = || state.registrations.bindings_of(tenant, &subscription.by);
-    let same = bound().find(|binding| there.is_some() && host_port(&binding.spec.contact) == there);
+    let source = subscription.source.parse::<std::net::IpAddr>().ok();
+    let same = bound()
+        .filter(|binding| there.is_some() && host_port(&binding.spec.contact) == there)
+        .min_by_key(|binding| Some(binding.spec.flow.remote.ip()) != source);
     let found = same.or_else(|| bound().max_by_key(|binding| binding.revision))?;
     // The phone may have a flow at another site.
     let is_up = |binding: &&Binding| state.nodes.is_flow_up(&binding.spec.flow);
@@ -470,5 +474,19 @@ mod tests {
             notify_body(&busy, &free)
         );
         assert_eq!(busy.follow(&free), BTreeSet::new());
+    }
+
+    #[test]
+    fn of_two_phones_with_one_contact_the_subscriber_is_notified() {
+        let mut state = state_with_subscription("102");
+        let flow = Flow { remote: "198.51.100.2:5060".parse().unwrap(), ..fixture::flow(0) };
+        let key = tandem_state::BindingKey::Contact("sip:101@192.0.2.1 #2".into());
+        let binding = NewBinding { key, flow, ..fixture::binding() };
+        apply(&mut state, 1_000, Command::Bind { node_epoch: tandem_state::NodeEpoch(1), binding, replaces: None });
+        for source in ["192.0.2.1", "198.51.100.2"] {
+            let subscription = Subscription { source: source.into(), ..subscription("102") };
+            let found = binding_of(&state, TenantId(1), &subscription).unwrap();
+            assert_eq!(found.spec.flow.remote.ip().to_string(), source);
+        }
     }
 }

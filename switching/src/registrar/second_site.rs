@@ -19,6 +19,14 @@ fn second(key: &BindingKey) -> Option<BindingKey> {
     }
 }
 
+/// The text of a contact key without the mark of a second registration.
+pub(super) fn first_key(key: &BindingKey) -> Option<&str> {
+    match key {
+        BindingKey::Contact(uri) => Some(uri.strip_suffix(SUFFIX).unwrap_or(uri)),
+        BindingKey::Instance(..) => None,
+    }
+}
+
 /// A REGISTER's contact, as far as it selects a binding.
 pub(super) struct Registration<'a> {
     pub(super) key: BindingKey,

@@ -371,3 +371,32 @@ fn the_need_for_a_commit_is_known_before_authentication() {
     assert!(asks(&state, 3_000, "101", 2, &[B]), "another contact");
     assert!(asks(&state, 3_000, "101", 2, &[A, "Expires: 0"]), "an unregistration");
 }
+
+/// Registers a private Contact from 198.51.100.`nat`, and returns that last octet for each binding.
+fn registers_behind(state: &mut State, nat: u8, (call_id, cseq): (&str, u32), expires: &str) -> Vec<u8> {
+    let request = register("101", "acme.example", cseq, &["Contact: <sip:101@192.168.1.20>", expires]);
+    let text = String::from_utf8_lossy(request.bytes()).replace("Call-ID: r1", &format!("Call-ID: {call_id}"));
+    let (user, flow) = (user(1, "101"), Flow { remote: ([198, 51, 100, nat], 5060).into(), ..flow(0) });
+    let source = Source { user: &user, flow: &flow, node_epoch: NodeEpoch(1) };
+    let request = Message::parse(text.into()).unwrap();
+    let Plan::Changes(changes) = plan(state, now(2_000), &RegistrarLimits::default(), &source, &request) else {
+        panic!("refused")
+    };
+    for change in changes {
+        apply_change(state, 2_000, change);
+    }
+    let nat_of = |binding: &Binding| binding.spec.flow.remote.ip().to_string()[11..].parse::<u8>().unwrap();
+    state.registrations.bindings_of(TenantId(1), "101").map(nat_of).collect()
+}
+
+#[test]
+fn phones_with_one_private_contact_behind_different_nats_keep_their_bindings() {
+    let (mut state, hour) = (state(), "Expires: 3600");
+    assert_eq!(registers_behind(&mut state, 1, ("home", 1), hour), [1]);
+    assert_eq!(registers_behind(&mut state, 2, ("office", 1), hour), [1, 2]);
+    assert_eq!(registers_behind(&mut state, 2, ("rebooted", 1), hour), [1, 2]);
+    assert_eq!(registers_behind(&mut state, 3, ("home", 2), hour), [3, 2], "a new public address");
+    assert_eq!(registers_behind(&mut state, 4, ("hotel", 1), "Expires: 0"), [3, 2]);
+    assert_eq!(registers_behind(&mut state, 3, ("home", 3), "Expires: 0"), [2]);
+    assert_eq!(registers_behind(&mut state, 2, ("rebooted", 2), hour), [2]);
+}

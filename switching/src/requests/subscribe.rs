@@ -25,6 +25,8 @@ const EXPIRES_MIN: u32 = 60;
 const EXPIRES_MAX: u32 = 86_400;
 /// The state machine version from which a subscription holds its event ID.
 const EVENT_ID_SINCE: u16 = 3;
+/// The same for its source address.
+const SOURCE_SINCE: u16 = 5;
 
 /// The supported event packages.
 const PACKAGES: [(&str, EventPackage); 3] = [
@@ -43,10 +45,13 @@ struct PlannedSubscription {
 impl RequestHandler {
     pub(super) fn on_subscribe(&mut self, known: &NodeContext<'_>, request: Request) {
         let Some((user, request)) = self.admit(known, request) else { return };
-        let planned = match plan(known, &user, &request.message) {
+        let mut planned = match plan(known, &user, &request.message) {
             Ok(planned) => planned,
             Err(answer) => return self.answer(request, answer),
         };
+        if known.view.apply_version >= SOURCE_SINCE {
+            planned.subscription.source = request.flow.remote.ip().to_string();
+        }
         match self.ask_pacer(|intake| intake.acquire(known.now.steady_ms, known.local.random())) {
             Ok(()) => {
                 self.emit(HandlerOutput::QueueTask(Box::new(SubscribeTask::new(&user, request, planned))))
@@ -114,6 +119,7 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         event_id: event_id(request)
             .filter(|_| known.view.apply_version >= EVENT_ID_SINCE)
             .unwrap_or_default(),
+        source: String::new(),
     };
     Ok(PlannedSubscription { subscription, expires_s })
 }
