@@ -52,6 +52,8 @@ impl Subject for Push {
 pub const PUSH_BINDING_MS: u64 = 30 * 24 * 3_600_000;
 /// A further push binding of an extension replaces the one that registered least recently.
 pub const PUSH_BINDINGS_PER_EXTENSION_MAX: usize = 10;
+/// The state machine version from which push bindings count against `limits.registrations`.
+const SLEEPERS_COUNT_SINCE: u16 = 5;
 /// The longest `pn-prid`, in bytes.
 pub const PUSH_TOKEN_MAX: usize = 1_536;
 
@@ -107,6 +109,10 @@ impl From<PushAction> for Command {
 }
 
 impl PushBinding {
+    fn is_replaced_by(&self, spec: &NewBinding, address: &PushAddress) -> bool {
+        self.address == *address && !self.last.spec.key.is_same_phone(&spec.key)
+    }
+
     fn row(&self) -> BindingRow {
         let spec = &self.last.spec;
         (spec.tenant, spec.number.clone(), spec.key.clone())
@@ -125,7 +131,7 @@ impl Push {
     }
 
     /// Since when calls can reach an extension: by a binding, a push binding or Teams. `None` if they cannot.
-    pub(crate) fn reachable_since(
+    pub fn reachable_since(
         &self,
         common: &Common,
         registrations: &Registrations,
@@ -140,6 +146,31 @@ impl Push {
                 && common.teams_trunks(tenant).next().is_some()
         };
         since.or_else(|| is_teams_user().then(ClusterTime::default))
+    }
+
+    /// Checks the tenant's `limits.registrations` for a phone that has no binding. From version 5, a sleeping phone
+    /// keeps its place.
+    pub(crate) fn check_registration_limit(
+        &self,
+        common: &Common,
+        registrations: &Registrations,
+        step: &mut ApplyStep<'_>,
+        spec: &NewBinding,
+    ) -> Result<(), Refusal> {
+        let Some(limit) = common.tenant(spec.tenant).and_then(|tenant| tenant.limits.registrations) else {
+            return Ok(());
+        };
+        let mut used = registrations.count_of(spec.tenant) as usize;
+        if common.apply_version >= SLEEPERS_COUNT_SINCE {
+            if self.push_bindings_of(common, spec.tenant, &spec.number).any(|one| one.last.spec.key == spec.key) {
+                return Ok(());
+            }
+            let is_asleep = |one: &&PushBinding| {
+                one.last.spec.expires > common.time && !registrations.bindings().contains_key(&one.row())
+            };
+            used += self.stored_push_bindings(spec.tenant, None).filter(is_asleep).count();
+        }
+        if used >= limit as usize { Err(step.limit_hit(spec.tenant, "registrations", limit)) } else { Ok(()) }
     }
 
     fn stored_push_bindings(
@@ -186,8 +217,13 @@ impl Push {
         address: &PushAddress,
     ) -> Result<(), Refusal> {
         check_push_binding(common, spec, address)?;
-        self.drop_former_contacts(nodes, registrations, step, spec, address);
         let row = (spec.tenant, spec.number.clone(), spec.key.clone());
+        let has_place = registrations.bindings().contains_key(&row)
+            || self.push_bindings_of(common, spec.tenant, &spec.number).any(|one| one.is_replaced_by(spec, address));
+        if common.apply_version >= SLEEPERS_COUNT_SINCE && !has_place {
+            self.check_registration_limit(common, registrations, step, spec)?;
+        }
+        self.drop_former_contacts(nodes, registrations, step, spec, address);
         let since = self.bindings.remove(&row).map_or(step.now, |former| former.last.since);
         self.make_room_for_push_binding(spec);
         let user_agent = truncate(&spec.user_agent, USER_AGENT_MAX).to_owned();
@@ -206,8 +242,7 @@ impl Push {
         spec: &NewBinding,
         address: &PushAddress,
     ) {
-        let is_former =
-            |one: &PushBinding| one.address == *address && !one.last.spec.key.is_same_phone(&spec.key);
+        let is_former = |one: &PushBinding| one.is_replaced_by(spec, address);
         for row in self.remove_push_bindings(spec.tenant, Some(&spec.number), is_former) {
             registrations.drop_binding(nodes, step, &row, UnbindReason::Unregistered);
         }

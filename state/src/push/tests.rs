@@ -132,3 +132,21 @@ fn each_kind_of_service_names_its_missing_field() {
         assert_eq!(service.check().map_err(|unfit| unfit.field), Err(missing), "{fields}");
     }
 }
+
+#[test]
+fn from_version_5_a_sleeping_phone_keeps_its_place_in_the_limit_of_registrations() {
+    for version in [4, 5] {
+        let mut cluster = Cluster::new();
+        cluster.state.apply_version = version;
+        cluster.run(configure(vec![limited("acme", None, Some(1))])).unwrap();
+        // It wakes up with the same Contact, and then with a new one.
+        for contact in ["sip:a", "sip:a", "sip:b"] {
+            cluster.register(contact, "one");
+            let row = (ACME, "101".into(), BindingKey::Contact(contact.into()));
+            cluster.state.registrations.take_binding(&cluster.state.nodes, &row).unwrap();
+        }
+        let Command::Bind { binding, .. } = bind("102", 1) else { panic!("not a Bind") };
+        let commands = [PushAction::Register(Box::new(binding), address("two")).into(), bind("102", 1)];
+        assert_eq!(commands.map(|command| cluster.run(command).is_ok()), [version == 4; 2]);
+    }
+}

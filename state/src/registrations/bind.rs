@@ -32,7 +32,8 @@ impl State {
         let former = self.registrations.bindings.get_shared(&row);
         check_binding_order(former.as_deref(), requested, replaces)?;
         if former.is_none() {
-            self.registrations.check_binding_limits(&self.common, step, requested)?;
+            self.push.check_registration_limit(&self.common, &self.registrations, step, requested)?;
+            self.registrations.check_extension_limit(requested)?;
         }
         let spec = NewBinding {
             user_agent: truncate(&requested.user_agent, USER_AGENT_MAX).to_owned(),
@@ -86,19 +87,7 @@ impl Registrations {
         }
     }
 
-    fn check_binding_limits(
-        &self,
-        common: &Common,
-        step: &mut ApplyStep<'_>,
-        requested: &NewBinding,
-    ) -> Result<(), Refusal> {
-        let used = self.count_of(requested.tenant);
-        let limit = common.tenant(requested.tenant).and_then(|tenant| tenant.limits.registrations);
-        if let Some(limit) = limit
-            && used >= limit
-        {
-            return Err(step.limit_hit(requested.tenant, "registrations", limit));
-        }
+    fn check_extension_limit(&self, requested: &NewBinding) -> Result<(), Refusal> {
         if self.bindings_of(requested.tenant, &requested.number).count() >= BINDINGS_PER_EXTENSION_MAX {
             let limit = u32::try_from(BINDINGS_PER_EXTENSION_MAX).unwrap_or(u32::MAX);
             return Err(Refusal::LimitReached { name: "bindings of one extension".to_owned(), limit });
