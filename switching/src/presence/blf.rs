@@ -60,6 +60,7 @@ impl BusyExtensions {
         });
         affected
             .chain(changed_feature_codes(&before, now))
+            .chain(changed_reachability(&before, now))
             .chain(changed_parking_slots(&before, now))
             .chain(orphaned_subscriptions(&before, now))
             .collect()
@@ -134,6 +135,35 @@ impl BusyExtensions {
     ) -> impl Iterator<Item = &'a LegRecord> {
         self.legs.get(extension_key).into_iter().flatten().filter_map(|leg| state.calls.legs().get(leg))
     }
+}
+
+/// Whether a call can reach the extension: at a registered phone, a sleeping one, or in Teams.
+fn is_reachable(state: &State, tenant: TenantId, number: &str) -> bool {
+    state.push.reachable_since(&state.common, &state.registrations, tenant, number).is_some()
+}
+
+/// The key of a changed row.
+fn key_of<'a, K, V>(item: DiffItem<'a, 'a, K, V>) -> &'a K {
+    match item {
+        DiffItem::Add(key, _) | DiffItem::Remove(key, _) | DiffItem::Update { new: (key, _), .. } => key,
+    }
+}
+
+/// The presence subscriptions to extensions that have gained or lost a push binding or Teams.
+fn changed_reachability(before: &State, now: &State) -> Vec<(TenantId, String)> {
+    let pushed = before.push.bindings().diff(now.push.bindings()).map(key_of).map(|row| (row.0, row.1.clone()));
+    let edited = before.config().extensions.diff(&now.config().extensions).map(key_of).cloned();
+    let mut extensions: BTreeSet<ExtensionKey> = pushed.chain(edited).collect();
+    if !before.config().trunks.ptr_eq(&now.config().trunks) {
+        let watched = now.config().watches.iter().filter(|(_, one)| one.package == EventPackage::Presence);
+        extensions.extend(watched.map(|((tenant, _), one)| (*tenant, one.of.clone())));
+    }
+    extensions.retain(|(tenant, number)| is_reachable(before, *tenant, number) != is_reachable(now, *tenant, number));
+    let affected = extensions.iter().flat_map(|extension_key| {
+        let subscriptions = subscriptions_to(now, extension_key).filter(|one| one.package == EventPackage::Presence);
+        subscriptions.map(|one| (extension_key.0, one.id.clone()))
+    });
+    affected.collect()
 }
 
 /// The subscriptions to feature codes whose BLF state has changed.
@@ -290,7 +320,7 @@ pub fn build_notify(
             )
         }
         EventPackage::Presence => {
-            let is_available = view.registrations.bindings_of(tenant, &subscription.of).next().is_some();
+            let is_available = is_reachable(view, tenant, &subscription.of);
             let is_connected = busy.legs(view, &extension_key).any(|leg| is_connected(view, leg));
             (
                 "presence",
@@ -487,6 +517,29 @@ mod tests {
             let subscription = Subscription { source: source.into(), ..subscription("102") };
             let found = binding_of(&state, TenantId(1), &subscription).unwrap();
             assert_eq!(found.spec.flow.remote.ip().to_string(), source);
+        }
+    }
+
+    #[test]
+    fn presence_shows_an_extension_with_a_sleeping_phone_as_available() {
+        use tandem_state::push::{PushAction, PushAddress};
+        let mut state = crate::registrar::push::tests::state();
+        let subscription = Subscription { package: EventPackage::Presence, ..subscription("102") };
+        let (node_epoch, binding) = (tandem_state::NodeEpoch(1), fixture::binding());
+        apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", subscription.clone())] });
+        apply(&mut state, 1_000, Command::Bind { node_epoch, binding, replaces: None });
+        let (mut busy, node) = (BusyExtensions::default(), fixture::Node::default());
+        busy.follow(&Arc::new(state.clone()));
+        let address = PushAddress { service: "web".into(), token: "t".into(), keys: String::new() };
+        let sleeper = Box::new(NewBinding { number: "102".into(), ..fixture::binding() });
+        let forget = PushAction::Forget(TenantId(1), "102".into(), address.clone());
+        for (action, status) in [(PushAction::Register(sleeper, address), "open"), (forget, "closed")] {
+            apply(&mut state, 1_000, action.into());
+            assert_eq!(busy.follow(&Arc::new(state.clone())), BTreeSet::from([(TenantId(1), "w1".to_owned())]));
+            let params =
+                NotifyParams { tenant: TenantId(1), subscription: &subscription, subscribe_flow: None, cseq: 5, version: 4 };
+            let notify = build_notify(&node.context(&state, 2_000), &busy, params, "Tandem").unwrap();
+            assert!(notify.message.body_text().unwrap().contains(&format!("<basic>{status}</basic>")));
         }
     }
 }
