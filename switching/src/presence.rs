@@ -5,3 +5,4 @@ pub mod check_sync;
 pub mod instant_message;
 pub(crate) mod message_body;
 pub mod mwi;
+pub mod numbering;

@@ -7,9 +7,10 @@ use std::time::Duration;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_state::config::Subscription;
-use tandem_state::{ClusterTime, Flow, State, TenantId};
+use tandem_state::{Flow, State, TenantId};
 use tandem_switching::endpoint::Input;
 use tandem_switching::presence::blf::{self, BusyExtensions, NotifyParams};
+use tandem_switching::presence::numbering::{Numbers, Trigger};
 
 use crate::sip::client::Client;
 
@@ -28,19 +29,13 @@ struct NotifierState {
 #[derive(Clone, Copy)]
 struct SentNotify {
     tenant: TenantId,
-    cseq: u32,
-    /// The document's version. `None` if another node may have notified the phone since.
-    version: Option<u32>,
-    /// The subscription's expiry at that time. A refresh at another node changes it.
-    until: ClusterTime,
+    numbers: Numbers,
 }
 
 /// The interval between scans for expired subscriptions.
 const SCAN_INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of subscriptions that one Raft log entry removes.
 const REMOVED_MAX: usize = 500;
-/// A subscription that is younger than this, in units of 10 ms, has not been refreshed yet.
-const NEW_SUBSCRIPTION_TICKS: u32 = 500;
 /// Lets the response to the SUBSCRIBE reach the phone before the first NOTIFY.
 const FIRST_NOTIFY_DELAY: Duration = Duration::from_millis(50);
 
@@ -59,7 +54,7 @@ pub(crate) fn on_state_changed(subscriptions: &Subscriptions, view: &Arc<State>)
     for (tenant, id) in subscriptions.with(|state| state.busy.follow(view)) {
         view.find::<Subscription>(tenant, &id)
             .into_iter()
-            .for_each(|subscription| notify(subscriptions, view, tenant, subscription, None));
+            .for_each(|subscription| notify(subscriptions, view, tenant, subscription, None, Trigger::Changed));
     }
 }
 
@@ -69,13 +64,14 @@ pub(crate) fn on_subscribed(
     tenant: TenantId,
     subscription: Subscription,
     flow: Flow,
+    trigger: Trigger,
 ) {
     let subscriptions = Arc::clone(subscriptions);
     tokio::spawn(async move {
         tokio::time::sleep(FIRST_NOTIFY_DELAY).await;
         let view = subscriptions.client.node.cluster.view();
         subscriptions.with(|state| state.busy.follow(&view));
-        notify(&subscriptions, &view, tenant, &subscription, Some(&flow));
+        notify(&subscriptions, &view, tenant, &subscription, Some(&flow), trigger);
     });
 }
 
@@ -85,36 +81,22 @@ fn notify(
     tenant: TenantId,
     subscription: &Subscription,
     subscribe_flow: Option<&Flow>,
+    trigger: Trigger,
 ) {
     let ctx = subscriptions.client.env.context(view);
-    if !ctx.lease.is_valid {
-        return;
-    }
+    let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else { return };
     let request = subscriptions.with(|state| {
-        // Another node may have sent earlier NOTIFYs, so the CSeq is derived from the time to keep it increasing.
-        let by_time =
-            u32::try_from(ctx.now.cluster.since_ms(subscription.since) / 10).unwrap_or(u32::MAX / 2);
-        let last = state.last.get_mut(&subscription.id);
-        let cseq = last.as_ref().map_or(1, |last| last.cseq + 1).max(by_time + 1);
-        // Versions count from 0 (RFC 4235 section 4.1). After a change of node, the CSeq is a safe higher one.
-        let is_refreshed_here = subscribe_flow.is_some();
-        let version = match last {
-            Some(last) => {
-                last.version.take().filter(|_| is_refreshed_here || last.until == subscription.until)
-            }
-            None => None,
-        };
-        let is_first = is_refreshed_here
-            && by_time < NEW_SUBSCRIPTION_TICKS
-            && !state.last.contains_key(&subscription.id);
-        let version = version.map_or(if is_first { 0 } else { cseq }, |version| version + 1);
+        let last = state.last.get_mut(&subscription.id).map(|sent| &mut sent.numbers);
+        let numbers = Numbers::next(last.as_deref().copied(), subscription, trigger, ctx.now.cluster, lease_epoch);
+        // Unless the NOTIFY is built below, another node sends it.
+        last.into_iter().for_each(Numbers::interrupt);
+        let (cseq, version) = (numbers.cseq, numbers.version);
         let params = NotifyParams { tenant, subscription, subscribe_flow, cseq, version };
         let request = blf::build_notify(&ctx, &state.busy, params, &subscriptions.client.product)?;
-        let sent = SentNotify { tenant, cseq, version: Some(version), until: subscription.until };
-        state.last.insert(subscription.id.clone(), sent);
+        state.last.insert(subscription.id.clone(), SentNotify { tenant, numbers });
         Some(request)
     });
-    if let Some((request, lease_epoch)) = request.zip(ctx.lease.epoch) {
+    if let Some(request) = request {
         subscriptions.client.endpoints.send(Input::Request {
             message: request.message,
             flow: request.flow,

@@ -117,8 +117,8 @@ async fn carry_out(tasks: &Arc<Tasks>, output: Output, has_bound: bool) -> Optio
         }
         Output::Bound(binding, granted_s) => tasks.registrations.on_bound(&binding, Some(granted_s)),
         Output::Refreshed(id, seconds) => tasks.registrations.on_refreshed(&id, seconds),
-        Output::Notify(tenant, subscription, flow) => {
-            subscriptions::on_subscribed(&tasks.subscriptions, tenant, *subscription, flow)
+        Output::Notify(tenant, subscription, flow, trigger) => {
+            subscriptions::on_subscribed(&tasks.subscriptions, tenant, *subscription, flow, trigger)
         }
     }
     None

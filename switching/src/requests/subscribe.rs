@@ -14,6 +14,7 @@ use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::features::settings;
 use crate::presence::blf;
+use crate::presence::numbering::Trigger;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 use crate::requests::task::{Input, Output, RequestTask};
@@ -40,6 +41,7 @@ const PACKAGES: [(&str, EventPackage); 3] = [
 struct PlannedSubscription {
     subscription: Subscription,
     expires_s: u32,
+    trigger: Trigger,
 }
 
 impl RequestHandler {
@@ -84,6 +86,7 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         });
         let subscription = known.cloned().ok_or_else(|| Answer::of(481).stateless())?;
         return Ok(PlannedSubscription {
+            trigger: Trigger::Refreshed(subscription.until),
             subscription: Subscription { contact, until, ..subscription },
             expires_s,
         });
@@ -121,7 +124,7 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
             .unwrap_or_default(),
         source: String::new(),
     };
-    Ok(PlannedSubscription { subscription, expires_s })
+    Ok(PlannedSubscription { subscription, expires_s, trigger: Trigger::Subscribed })
 }
 
 /// The `id` parameter of the `Event` header (RFC 6665 section 8.2.1).
@@ -146,7 +149,7 @@ impl SubscribeTask {
 
     fn propose(&mut self, known: &NodeContext<'_>) {
         let Some(tenant) = known.view.tenant(self.tenant) else { return self.answer(Answer::of(404)) };
-        let PlannedSubscription { subscription, expires_s } = &self.planned;
+        let PlannedSubscription { subscription, expires_s, .. } = &self.planned;
         let change = match expires_s {
             0 => ConfigChange::remove::<Subscription>(tenant.name.clone(), &subscription.id),
             _ => ConfigChange::put(tenant.name.clone(), subscription.clone()),
@@ -164,7 +167,7 @@ impl SubscribeTask {
 
 impl RequestTask for SubscribeTask {
     fn handle_input(&mut self, known: &NodeContext<'_>, input: Input) {
-        let PlannedSubscription { subscription, expires_s } = &self.planned;
+        let PlannedSubscription { subscription, expires_s, .. } = &self.planned;
         match input {
             Input::Start => self.propose(known),
             // An unsubscribe also succeeds if the subscription is already gone or never existed.
@@ -173,7 +176,7 @@ impl RequestTask for SubscribeTask {
                 let contact = blf::contact(known.view, subscription, &flow);
                 let answer = Answer::of(200).with(Header::Expires, expires_s.to_string());
                 let answer = answer.with(Header::Contact, contact).tagged(subscription.id.clone());
-                let notify = Output::Notify(self.tenant, Box::new(subscription.clone()), flow);
+                let notify = Output::Notify(self.tenant, Box::new(subscription.clone()), flow, self.planned.trigger);
                 self.answer(answer);
                 self.outputs.push_back(notify);
             }
@@ -212,7 +215,7 @@ mod tests {
 
     #[test]
     fn any_extension_of_the_tenant_can_be_subscribed_to() {
-        let PlannedSubscription { subscription, expires_s } =
+        let PlannedSubscription { subscription, expires_s, .. } =
             planned("sip:102@acme.example", "Event: dialog;id=4\r\nExpires: 600\r\n").unwrap();
         assert_eq!(
             (subscription.of.as_str(), subscription.by.as_str(), subscription.package, expires_s),

@@ -8,6 +8,7 @@ use std::fmt;
 use tandem_state::config::Subscription;
 use tandem_state::{Binding, Command, Flow, Outcome, PhoneStatus, TenantId};
 
+use crate::presence::numbering::Trigger;
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::registrar::registration::BindingId;
@@ -43,7 +44,7 @@ pub enum Output {
     /// A binding was refreshed for this many seconds.
     Refreshed(BindingId, u32),
     /// Send a NOTIFY for this subscription, on the flow of its SUBSCRIBE.
-    Notify(TenantId, Box<Subscription>, Flow),
+    Notify(TenantId, Box<Subscription>, Flow, Trigger),
 }
 
 /// A state machine that performs one task.
