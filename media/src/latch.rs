@@ -59,8 +59,11 @@ pub struct Latch {
     probation: Option<Probation>,
     /// The party's SSRC according to RTCP from a known host.
     reported_ssrc: Option<u32>,
-    /// The last unknown source that was refused while no address was latched, and since when it has sent.
-    waiting: Option<(SocketAddr, u64)>,
+    /// The last unknown source that was refused while no address was latched, with the times of its first and last
+    /// packet.
+    waiting: Option<(SocketAddr, u64, u64)>,
+    /// No audio is expected, as before the answer, so a wait costs none.
+    is_idle: bool,
     /// The unknown host that was latched after such a wait, and the length of the wait.
     waited: Option<(IpAddr, u64)>,
 }
@@ -143,11 +146,19 @@ impl Latch {
         accepted
     }
 
+    /// Sets whether the party's audio is expected. Only then does a wait count.
+    pub fn expect_audio(&mut self, is_expected: bool) {
+        self.is_idle = !is_expected;
+    }
+
     fn note_wait(&mut self, now_us: u64, from: SocketAddr, is_accepted: bool) {
-        let since_us = self.waiting.filter(|(address, _)| *address == from).map_or(now_us, |(_, since_us)| since_us);
-        match is_accepted {
-            true => self.waited = Some((from.ip(), now_us.saturating_sub(since_us))),
-            false => self.waiting = (!self.signalled.is_silent).then_some((from, since_us)),
+        let continued = (self.waiting.take())
+            .filter(|(address, _, last_us)| *address == from && now_us.saturating_sub(*last_us) < PROBATION_US);
+        let since_us = continued.map_or(now_us, |(_, since_us, _)| since_us);
+        if is_accepted {
+            self.waited = Some((from.ip(), now_us.saturating_sub(since_us)));
+        } else if !self.is_idle && !self.signalled.is_silent {
+            self.waiting = Some((from, since_us, now_us));
         }
     }
 
@@ -378,6 +389,10 @@ mod tests {
         assert_eq!(latch.waited_us(), 3_220_000);
         assert!(latch.accept(4_000_000, address("192.0.2.7:9"), packet(2, 1), || false));
         assert_eq!(latch.waited_us(), 0);
+
+        let mut ringing = symmetric("10.0.0.1:4000");
+        ringing.expect_audio(false);
+        assert_eq!((accepted(&mut ringing, 0, 20_000, &sequences), ringing.waited_us()), (Some(161), 0));
     }
 
     #[test]

@@ -156,6 +156,7 @@ impl Relay {
         for (id, end) in (0..).map(EndId).zip(&mut self.ends) {
             end.apply(now_us, plan.end(id));
             end.incoming.expect_audio(plan.detect_media_timeout);
+            end.latch.expect_audio(plan.detect_media_timeout);
             let reading = end.reading(now_us);
             end.watch.apply(plan.end(id), plan.detect_media_timeout, reading);
             plan.first_sequence.into_iter().for_each(|first| end.outgoing.begin_at(first));

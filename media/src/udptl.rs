@@ -88,7 +88,8 @@ impl Receiver {
 
     /// Whether another packet has arrived under this number, so that this one is neither late nor a duplicate.
     fn contradicts(&self, sequence: u16, packet: &[u8]) -> bool {
-        self.seen.iter().find(|(number, _)| *number == sequence).is_some_and(|(_, seen)| seen != packet)
+        let seen = self.seen.iter().find(|(number, _)| *number == sequence);
+        seen.is_some_and(|(_, seen)| !seen.is_empty() && seen != packet)
     }
 }
 

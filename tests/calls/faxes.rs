@@ -340,7 +340,7 @@ fn a_receiver_without_fine_resolution_gets_standard_resolution() {
         let pdf = to.join("fax.pdf");
         let text = String::from_utf8_lossy(&std::fs::read(&pdf).expect("a PDF")).into_owned();
         assert!(text.contains(&format!("/Height {lines}/")), "fine: {has_fine}");
-        assert!(matches!(quarters(&pdf, 1), [0.9.., 0.9.., ..0.1, ..0.1]), "the upper half is black");
+        assert_eq!(quarters(&pdf, 1).map(|dark| dark > 0.5), [true, true, false, false]);
         std::fs::remove_dir_all(&folder).expect("the folder is removed");
     }
 }

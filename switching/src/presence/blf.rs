@@ -161,7 +161,7 @@ fn changed_reachability(before: &State, now: &State) -> Vec<(TenantId, String)> 
     extensions.retain(|(tenant, number)| is_reachable(before, *tenant, number) != is_reachable(now, *tenant, number));
     let affected = extensions.iter().flat_map(|extension_key| {
         let subscriptions = subscriptions_to(now, extension_key).filter(|one| one.package == EventPackage::Presence);
-        subscriptions.map(|one| (extension_key.0, one.id.clone()))
+        subscriptions.map(move |one| (extension_key.0, one.id.clone()))
     });
     affected.collect()
 }
