@@ -152,8 +152,9 @@ impl Latch {
     }
 
     fn note_wait(&mut self, now_us: u64, from: SocketAddr, is_accepted: bool) {
-        let continued = (self.waiting.take())
-            .filter(|(address, _, last_us)| *address == from && now_us.saturating_sub(*last_us) < PROBATION_US);
+        let continued = (self.waiting.take()).filter(|(address, _, last_us)| {
+            *address == from && now_us.saturating_sub(*last_us) < PROBATION_US
+        });
         let since_us = continued.map_or(now_us, |(_, since_us, _)| since_us);
         if is_accepted {
             self.waited = Some((from.ip(), now_us.saturating_sub(since_us)));

@@ -212,7 +212,8 @@ impl Relay {
         }
         let source = Source { end, ssrc: header.ssrc };
         // A tone goes to no sink, and leaves no gap in their sequence numbers.
-        let (next_sink, restarted) = (if tones.is_tone { ENDS_MAX } else { 0 }, restarted || tones.follows_tone);
+        let (next_sink, restarted) =
+            (if tones.is_tone { ENDS_MAX } else { 0 }, restarted || tones.follows_tone);
         Some(FanOut { header, source, now_us, clock_rate, restarted, next_sink })
     }
 

@@ -174,7 +174,8 @@ mod tests {
             for (count, fill) in [(before, 1), (20, 2)] {
                 let mut sender = Sender::default();
                 for datagram in packets(count, fill).map(|packet| sender.wrap(&packet, 100)) {
-                    received.extend(receiver.take(&datagram).into_iter().map(|(n, packet)| (n, packet.to_vec())));
+                    received
+                        .extend(receiver.take(&datagram).into_iter().map(|(n, packet)| (n, packet.to_vec())));
                     assert!(receiver.take(&datagram).is_empty(), "a duplicate");
                 }
             }

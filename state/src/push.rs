@@ -162,7 +162,10 @@ impl Push {
         };
         let mut used = registrations.count_of(spec.tenant) as usize;
         if common.apply_version >= SLEEPERS_COUNT_SINCE {
-            if self.push_bindings_of(common, spec.tenant, &spec.number).any(|one| one.last.spec.key == spec.key) {
+            if self
+                .push_bindings_of(common, spec.tenant, &spec.number)
+                .any(|one| one.last.spec.key == spec.key)
+            {
                 return Ok(());
             }
             let is_asleep = |one: &&PushBinding| {
@@ -219,7 +222,9 @@ impl Push {
         check_push_binding(common, spec, address)?;
         let row = (spec.tenant, spec.number.clone(), spec.key.clone());
         let has_place = registrations.bindings().contains_key(&row)
-            || self.push_bindings_of(common, spec.tenant, &spec.number).any(|one| one.is_replaced_by(spec, address));
+            || self
+                .push_bindings_of(common, spec.tenant, &spec.number)
+                .any(|one| one.is_replaced_by(spec, address));
         if common.apply_version >= SLEEPERS_COUNT_SINCE && !has_place {
             self.check_registration_limit(common, registrations, step, spec)?;
         }

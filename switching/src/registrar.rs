@@ -231,7 +231,8 @@ fn changes(
             seen.push(key.clone());
         }
         let (call_id, is_removal) = (request.call_id(), requested_s == 0);
-        let sender = Sender { contact: contact.uri, call_id, source: source.flow.remote.ip(), device: login.device };
+        let sender =
+            Sender { contact: contact.uri, call_id, source: source.flow.remote.ip(), device: login.device };
         let key = sender.key(key, bound);
         let key = Registration { key, call_id, flow: source.flow, is_removal }.resolve(state, bound);
         let existing = bound.iter().find(|binding| binding.spec.key == key).copied();

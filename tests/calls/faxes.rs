@@ -280,7 +280,11 @@ impl Terminal {
 
     fn write(&mut self, kind: u8, number: u16, body: &[u8]) -> Option<()> {
         let len = u16::try_from(body.len()).ok()?.to_be_bytes();
-        self.process.stdin.as_mut()?.write_all(&[&[kind][..], &number.to_be_bytes(), &len, body].concat()).ok()
+        self.process
+            .stdin
+            .as_mut()?
+            .write_all(&[&[kind][..], &number.to_be_bytes(), &len, body].concat())
+            .ok()
     }
 
     /// Lets 20 ms pass in which these IFP packets arrive, and returns the packets sent. `None` once the fax is over.

@@ -52,9 +52,9 @@ impl Subscriptions {
 /// Notifies the subscribers of each extension whose state has changed in this view.
 pub(crate) fn on_state_changed(subscriptions: &Subscriptions, view: &Arc<State>) {
     for (tenant, id) in subscriptions.with(|state| state.busy.follow(view)) {
-        view.find::<Subscription>(tenant, &id)
-            .into_iter()
-            .for_each(|subscription| notify(subscriptions, view, tenant, subscription, None, Trigger::Changed));
+        view.find::<Subscription>(tenant, &id).into_iter().for_each(|subscription| {
+            notify(subscriptions, view, tenant, subscription, None, Trigger::Changed)
+        });
     }
 }
 
@@ -87,7 +87,8 @@ fn notify(
     let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else { return };
     let request = subscriptions.with(|state| {
         let last = state.last.get_mut(&subscription.id).map(|sent| &mut sent.numbers);
-        let numbers = Numbers::next(last.as_deref().copied(), subscription, trigger, ctx.now.cluster, lease_epoch);
+        let numbers =
+            Numbers::next(last.as_deref().copied(), subscription, trigger, ctx.now.cluster, lease_epoch);
         // Unless the NOTIFY is built below, another node sends it.
         last.into_iter().for_each(Numbers::interrupt);
         let (cseq, version) = (numbers.cseq, numbers.version);

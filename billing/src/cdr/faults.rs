@@ -152,7 +152,9 @@ fn advice(fault: &MediaFault) -> &'static str {
             "The fault is on the path to the carrier, or beyond it. Compare other calls on this trunk, and report the \
              call to the carrier if they have it too."
         }
-        UnsignalledSource if fault.is_carrier => "Add the carrier's media gateways to the trunk's `from` networks.",
+        UnsignalledSource if fault.is_carrier => {
+            "Add the carrier's media gateways to the trunk's `from` networks."
+        }
         UnsignalledSource => {
             "Make the site's router use one public address for SIP and RTP, or enable SRTP for the extension."
         }

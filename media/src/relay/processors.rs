@@ -124,14 +124,21 @@ impl Relay {
     }
 
     /// Passes the mix that a participant hears to the call recorders that need it.
-    fn record_conference_mix(&mut self, end: EndId, own_mix: Option<&Pcm>, mixer: &ConferenceMixer, band: Band) {
+    fn record_conference_mix(
+        &mut self,
+        end: EndId,
+        own_mix: Option<&Pcm>,
+        mixer: &ConferenceMixer,
+        band: Band,
+    ) {
         if !self.processors.iter().any(|processor| processor.needs_conference_mix(end)) {
             return;
         }
         let mix = own_mix.copied().unwrap_or_else(|| mixer.full_mix(band, false));
         in_band(Band::Narrow, &mix, &mut self.mix_resampler, |samples| {
             let packet = DecodedPacket::narrowband(EndId::CONFERENCE, 0, samples);
-            let recorders = self.processors.iter_mut().filter(|processor| processor.needs_conference_mix(end));
+            let recorders =
+                self.processors.iter_mut().filter(|processor| processor.needs_conference_mix(end));
             recorders.for_each(|processor| processor.on_packet(packet, &mut self.events));
         });
     }

@@ -35,7 +35,8 @@ impl ToneFilter {
         self.decoder.take_if(|(known, _)| *known != coding);
         let (_, decoder) = self.decoder.get_or_insert_with(|| (coding, Decoder::new(coding)));
         decoder.decode(payload, &mut self.audio);
-        let digit = self.audio.narrow.iter().fold(None, |found, sample| self.detector.push(*sample).or(found));
+        let digit =
+            self.audio.narrow.iter().fold(None, |found, sample| self.detector.push(*sample).or(found));
         let is_tone = self.detector.hears_tone();
         Filtered { digit, is_tone, follows_tone: std::mem::replace(&mut self.was_tone, is_tone) }
     }

@@ -215,7 +215,8 @@ fn a_recording_of_a_barge_has_one_party_and_all_that_it_hears() {
     for (of, mixed) in [([A, EndId::CONFERENCE], 1), ([EndId::CONFERENCE, A], 0)] {
         let recorder = ProcessorPlan::CallRecorder { of, recording: 1 };
         let mut parties = [700.0, 1_100.0, 1_500.0].map(|hertz| Party::new("PCMA", hertz));
-        let Audio { band, samples } = run(&mut parties, [participants(3), vec![recorder]].concat()).to_audio();
+        let Audio { band, samples } =
+            run(&mut parties, [participants(3), vec![recorder]].concat()).to_audio();
         let has_voices = |channel: usize| {
             let samples: Vec<i16> = samples.iter().skip(channel).step_by(2).copied().collect();
             [700.0, 1_100.0, 1_500.0].map(|hertz| level(&samples, band, hertz) > 0.6)

@@ -146,7 +146,8 @@ fn a_replayed_report_is_rejected_and_a_late_one_is_accepted() {
         let mut forged = reports[1].clone();
         forged[10] ^= 1;
         assert_eq!(other.unprotect_rtcp(&mut forged), None);
-        let received = [0, 2, 0, 1, 1, 2].map(|nth| other.unprotect_rtcp(&mut reports[nth].clone()).is_some());
+        let received =
+            [0, 2, 0, 1, 1, 2].map(|nth| other.unprotect_rtcp(&mut reports[nth].clone()).is_some());
         assert_eq!(received, [true, true, false, true, false, false]);
     }
 }

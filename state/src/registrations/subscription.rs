@@ -95,7 +95,15 @@ impl Resource for Subscription {
 
     fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)?;
-        let texts = [&self.contact, &self.call_id, &self.remote, &self.local, &self.code, &self.event_id, &self.source];
+        let texts = [
+            &self.contact,
+            &self.call_id,
+            &self.remote,
+            &self.local,
+            &self.code,
+            &self.event_id,
+            &self.source,
+        ];
         let fits = |text: &&String| text.len() <= URI_MAX && !text.contains(['\r', '\n']);
         if texts.iter().all(fits) {
             Ok(())

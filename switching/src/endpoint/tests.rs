@@ -248,7 +248,9 @@ fn a_second_copy_of_an_invite_gets_482_unless_the_first_was_rejected_or_had_anot
         Input::Received { flow: flow(0), message }
     };
     let (merged, new) = ("SIP/2.0 482 Loop Detected", "new INVITE");
-    for (status, number, expected) in [(180, "102", merged), (200, "102", merged), (503, "102", new), (180, "103", new)] {
+    for (status, number, expected) in
+        [(180, "102", merged), (200, "102", merged), (503, "102", new), (180, "103", new)]
+    {
         let mut harness = Harness::new(1);
         assert_eq!(harness.receive("INVITE", 1, ""), [new]);
         let message = Answer::of(status).response(&first, &LEG.to_string(), "Tandem").unwrap();

@@ -151,16 +151,20 @@ fn key_of<'a, K, V>(item: DiffItem<'a, 'a, K, V>) -> &'a K {
 
 /// The presence subscriptions to extensions that have gained or lost a push binding or Teams.
 fn changed_reachability(before: &State, now: &State) -> Vec<(TenantId, String)> {
-    let pushed = before.push.bindings().diff(now.push.bindings()).map(key_of).map(|row| (row.0, row.1.clone()));
+    let pushed =
+        before.push.bindings().diff(now.push.bindings()).map(key_of).map(|row| (row.0, row.1.clone()));
     let edited = before.config().extensions.diff(&now.config().extensions).map(key_of).cloned();
     let mut extensions: BTreeSet<ExtensionKey> = pushed.chain(edited).collect();
     if !before.config().trunks.ptr_eq(&now.config().trunks) {
         let watched = now.config().watches.iter().filter(|(_, one)| one.package == EventPackage::Presence);
         extensions.extend(watched.map(|((tenant, _), one)| (*tenant, one.of.clone())));
     }
-    extensions.retain(|(tenant, number)| is_reachable(before, *tenant, number) != is_reachable(now, *tenant, number));
+    extensions.retain(|(tenant, number)| {
+        is_reachable(before, *tenant, number) != is_reachable(now, *tenant, number)
+    });
     let affected = extensions.iter().flat_map(|extension_key| {
-        let subscriptions = subscriptions_to(now, extension_key).filter(|one| one.package == EventPackage::Presence);
+        let subscriptions =
+            subscriptions_to(now, extension_key).filter(|one| one.package == EventPackage::Presence);
         subscriptions.map(move |one| (extension_key.0, one.id.clone()))
     });
     affected.collect()
@@ -512,7 +516,11 @@ mod tests {
         let flow = Flow { remote: "198.51.100.2:5060".parse().unwrap(), ..fixture::flow(0) };
         let key = tandem_state::BindingKey::Contact("sip:101@192.0.2.1 #2".into());
         let binding = NewBinding { key, flow, ..fixture::binding() };
-        apply(&mut state, 1_000, Command::Bind { node_epoch: tandem_state::NodeEpoch(1), binding, replaces: None });
+        apply(
+            &mut state,
+            1_000,
+            Command::Bind { node_epoch: tandem_state::NodeEpoch(1), binding, replaces: None },
+        );
         for source in ["192.0.2.1", "198.51.100.2"] {
             let subscription = Subscription { source: source.into(), ..subscription("102") };
             let found = binding_of(&state, TenantId(1), &subscription).unwrap();
@@ -526,7 +534,11 @@ mod tests {
         let mut state = crate::registrar::push::tests::state();
         let subscription = Subscription { package: EventPackage::Presence, ..subscription("102") };
         let (node_epoch, binding) = (tandem_state::NodeEpoch(1), fixture::binding());
-        apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", subscription.clone())] });
+        apply(
+            &mut state,
+            1_000,
+            Command::Configure { changes: vec![ConfigChange::put("acme", subscription.clone())] },
+        );
         apply(&mut state, 1_000, Command::Bind { node_epoch, binding, replaces: None });
         let (mut busy, node) = (BusyExtensions::default(), fixture::Node::default());
         busy.follow(&Arc::new(state.clone()));
@@ -535,9 +547,17 @@ mod tests {
         let forget = PushAction::Forget(TenantId(1), "102".into(), address.clone());
         for (action, status) in [(PushAction::Register(sleeper, address), "open"), (forget, "closed")] {
             apply(&mut state, 1_000, action.into());
-            assert_eq!(busy.follow(&Arc::new(state.clone())), BTreeSet::from([(TenantId(1), "w1".to_owned())]));
-            let params =
-                NotifyParams { tenant: TenantId(1), subscription: &subscription, subscribe_flow: None, cseq: 5, version: 4 };
+            assert_eq!(
+                busy.follow(&Arc::new(state.clone())),
+                BTreeSet::from([(TenantId(1), "w1".to_owned())])
+            );
+            let params = NotifyParams {
+                tenant: TenantId(1),
+                subscription: &subscription,
+                subscribe_flow: None,
+                cseq: 5,
+                version: 4,
+            };
             let notify = build_notify(&node.context(&state, 2_000), &busy, params, "Tandem").unwrap();
             assert!(notify.message.body_text().unwrap().contains(&format!("<basic>{status}</basic>")));
         }

@@ -375,11 +375,13 @@ fn the_need_for_a_commit_is_known_before_authentication() {
 /// Registers a private Contact from 198.51.100.`nat`, and returns that last octet for each binding.
 fn registers_behind(state: &mut State, nat: u8, (call_id, cseq): (&str, u32), expires: &str) -> Vec<u8> {
     let request = register("101", "acme.example", cseq, &["Contact: <sip:101@192.168.1.20>", expires]);
-    let text = String::from_utf8_lossy(request.bytes()).replace("Call-ID: r1", &format!("Call-ID: {call_id}"));
+    let text =
+        String::from_utf8_lossy(request.bytes()).replace("Call-ID: r1", &format!("Call-ID: {call_id}"));
     let (user, flow) = (user(1, "101"), Flow { remote: ([198, 51, 100, nat], 5060).into(), ..flow(0) });
     let source = Source { user: &user, flow: &flow, node_epoch: NodeEpoch(1) };
     let request = Message::parse(text.into()).unwrap();
-    let Plan::Changes(changes) = plan(state, now(2_000), &RegistrarLimits::default(), &source, &request) else {
+    let Plan::Changes(changes) = plan(state, now(2_000), &RegistrarLimits::default(), &source, &request)
+    else {
         panic!("refused")
     };
     for change in changes {

@@ -176,7 +176,8 @@ impl RequestTask for SubscribeTask {
                 let contact = blf::contact(known.view, subscription, &flow);
                 let answer = Answer::of(200).with(Header::Expires, expires_s.to_string());
                 let answer = answer.with(Header::Contact, contact).tagged(subscription.id.clone());
-                let notify = Output::Notify(self.tenant, Box::new(subscription.clone()), flow, self.planned.trigger);
+                let notify =
+                    Output::Notify(self.tenant, Box::new(subscription.clone()), flow, self.planned.trigger);
                 self.answer(answer);
                 self.outputs.push_back(notify);
             }

@@ -8,9 +8,9 @@ use std::fmt;
 use tandem_state::config::Subscription;
 use tandem_state::{Binding, Command, Flow, Outcome, PhoneStatus, TenantId};
 
-use crate::presence::numbering::Trigger;
 use crate::context::NodeContext;
 use crate::endpoint::Request;
+use crate::presence::numbering::Trigger;
 use crate::registrar::registration::BindingId;
 use crate::requests::response::Answer;
 

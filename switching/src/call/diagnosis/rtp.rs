@@ -65,10 +65,19 @@ pub(super) fn judge(evidence: &Evidence, leg: &Circumstances) -> Vec<MediaFault>
     let loss_to = loss(&evidence.outbound, 1, evidence, FaultFinding::LossTo).filter(|_| jitter_to.is_none());
     let loss_from = loss(&evidence.inbound, 3, evidence, FaultFinding::LossFrom);
     let jitter_from = jitter(&evidence.inbound, 3, FaultFinding::JitterFrom);
-    [unsignalled_source(evidence), rebinding, outage, loss_from, loss_to, jitter_from, jitter_to, drift(evidence)]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        unsignalled_source(evidence),
+        rebinding,
+        outage,
+        loss_from,
+        loss_to,
+        jitter_from,
+        jitter_to,
+        drift(evidence),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 }
 
 fn mismatch(evidence: &Evidence, leg: &Circumstances) -> Option<MediaFault> {
