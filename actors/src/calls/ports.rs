@@ -312,9 +312,14 @@ impl CallPorts {
     /// Waits briefly for the worker's final counters. Without them the CDR has no quality statistics.
     fn close_media(&self, slot: &Arc<Slot<Call>>) {
         let (closing, slot) = (self.media.close(), Arc::clone(slot));
+        let version = self.calls.node.cluster.view().apply_version;
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
-            counters.iter().filter_map(super::media_faults::evidence).for_each(|input| slot.answer(input));
+            if let Some(input) =
+                counters.as_ref().and_then(|counters| super::media_faults::evidence(counters, version))
+            {
+                slot.answer(input);
+            }
             let quality = counters.map(|counters| quality_stats(&counters)).unwrap_or_default();
             slot.answer(call::Input::MediaStats(quality));
         });

@@ -163,7 +163,7 @@ fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::R
         prompts: Arc::new(PromptCache::new(node.cluster.clone())),
         speech: Default::default(),
         recordings: Arc::new(recordings),
-        faxes: Arc::new(Faxes { cluster: node.cluster.clone(), wires: Default::default() }),
+        faxes: Arc::new(Faxes::new(node.cluster.clone())),
     };
     Ok((media, events))
 }

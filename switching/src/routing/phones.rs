@@ -138,7 +138,13 @@ pub fn signalling_paths(
     };
     // A proxy's flow carries many phones, so it identifies none.
     let has_flow = |binding: &Binding| binding.spec.flow == *phone.flow && binding.spec.path.is_empty();
-    let known: Vec<&Binding> = bound().filter(|binding| has_contact(binding) || has_flow(binding)).collect();
+    let mut known: Vec<&Binding> =
+        bound().filter(|binding| has_contact(binding) || has_flow(binding)).collect();
+    // A phone behind another NAT may have the same private Contact.
+    let has_source = |binding: &&Binding| binding.spec.flow.remote.ip() == phone.flow.remote.ip();
+    if known.iter().any(has_source) {
+        known.retain(has_source);
+    }
     let is_same = |binding: &&Binding| known.iter().any(|known| known.is_same_phone(binding));
     let registered = bound().filter(is_same).map(|binding| binding.spec.flow.clone());
     let registered = registered.filter(is_up);
