@@ -171,7 +171,8 @@ static bool add_page(TIFF *fine, TIFF *standard, const char *path)
         for (size_t octet = 0; octet < sizeof line; octet++)
             pair[octet] = at % 2 == 0 ? line[octet] : pair[octet] | line[octet];
         bool ends_pair = at % 2 == 1 || at + 1 == lines;
-        if (TIFFWriteScanline(fine, line, at, 0) != 1 || (ends_pair && TIFFWriteScanline(standard, pair, at / 2, 0) != 1))
+        if (TIFFWriteScanline(fine, line, at, 0) != 1
+            || (ends_pair && TIFFWriteScanline(standard, pair, at / 2, 0) != 1))
             return false;
     }
     return TIFFWriteDirectory(fine) == 1 && TIFFWriteDirectory(standard) == 1;

@@ -177,7 +177,7 @@ pub enum ProcessorPlan {
     /// Records both sides of a call in stereo.
     CallRecorder {
         /// The ends for the left and the right channel. [`EndId::CONFERENCE`] is the mix that the participant at the
-        /// other channel's end hears.
+        /// other channel's end hears. While the left end hears [`ListenMode::All`], the right channel is that mix.
         of: [EndId; 2],
         /// The recording's ID.
         recording: u128,

@@ -85,8 +85,8 @@ fn describe(fault: &MediaFault, party: &str, [first, second]: [String; 2]) -> St
             if *amount == 1 { "during the call".to_owned() } else { format!("{amount} times") }
         ),
         FaultFinding::UnsignalledSource => format!(
-            "the RTP of {party} came from a host{first} that neither its SDP nor its SIP names, so the first {:.1} s of \
-             its audio and DTMF were lost.",
+            "the RTP of {party} came from a host{first} that neither its SDP nor its SIP names, so the first {:.1} s \
+             of its audio and DTMF were lost.",
             f64::from(*amount) / 1_000.0
         ),
         FaultFinding::LossFrom => format!(

@@ -10,7 +10,7 @@ use crate::band::{Band, Pcm, in_band};
 use crate::codec::{Coding, Decoder, ENCODED_MAX, Encoder};
 use crate::conference::{ConferenceMixer, ConferenceMixers};
 use crate::packet::{self, HEADER_LEN, Header};
-use crate::plan::{EndId, MediaKind, ProcessorPlan};
+use crate::plan::{EndId, ListenMode, MediaKind, ProcessorPlan};
 use crate::processor::{self, DecodedPacket, Event, FRAME, PayloadKind};
 use crate::stream::Source;
 
@@ -151,6 +151,8 @@ impl Relay {
     pub(super) fn apply_processors(&mut self, plans: &[ProcessorPlan]) {
         let mut former = std::mem::take(&mut self.processors);
         for plan in plans {
+            let with_mix = recorder_with_mix(plan, plans);
+            let plan = with_mix.as_ref().unwrap_or(plan);
             let known = former.iter_mut().position(|processor| processor.update(plan));
             self.processors.push(known.map_or_else(|| processor::new(plan), |at| former.remove(at)));
         }
@@ -180,6 +182,17 @@ impl Relay {
         self.processors.iter_mut().for_each(|processor| processor.on_packet(decoded, &mut self.events));
         self.decoded = audio;
     }
+}
+
+/// While the first party of a recording hears a mix, as in a barge, the second channel has that mix. It holds the
+/// second party and the supervisor, and no whisper.
+fn recorder_with_mix(plan: &ProcessorPlan, plans: &[ProcessorPlan]) -> Option<ProcessorPlan> {
+    let ProcessorPlan::CallRecorder { of: [first, _], recording } = *plan else { return None };
+    let hears_mix = |other: &ProcessorPlan| matches!(other, ProcessorPlan::Participant { end, hears: ListenMode::All, .. } if *end == first);
+    plans
+        .iter()
+        .any(hears_mix)
+        .then_some(ProcessorPlan::CallRecorder { of: [first, EndId::CONFERENCE], recording })
 }
 
 impl End {

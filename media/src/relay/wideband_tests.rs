@@ -212,7 +212,7 @@ fn a_wideband_conference_is_recorded_at_the_right_pitch() {
 
 #[test]
 fn a_recording_of_a_barge_has_one_party_and_all_that_it_hears() {
-    for (of, mixed) in [([A, EndId::CONFERENCE], 1), ([EndId::CONFERENCE, A], 0)] {
+    for (of, mixed) in [([A, B], 1), ([EndId::CONFERENCE, A], 0)] {
         let recorder = ProcessorPlan::CallRecorder { of, recording: 1 };
         let mut parties = [700.0, 1_100.0, 1_500.0].map(|hertz| Party::new("PCMA", hertz));
         let Audio { band, samples } =
