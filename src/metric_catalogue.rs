@@ -463,7 +463,7 @@ const COMMERCE: &[Metric] = &[
     gauge("tandem_payments_waiting", "Payments and refunds that wait for a payment gateway."),
     gauge(
         "tandem_tasks_failing",
-        "Tasks at suppliers, gateways, redirect services or mail relays whose last run failed.",
+        "Tasks at suppliers, gateways or redirect services, and e-mails about them, whose last run failed.",
     ),
     counter(
         "tandem_signups_total",
@@ -784,7 +784,7 @@ const ACTORS: &[Metric] = &[
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `crm-logging`, \
          `emergency-addresses`, `erasure-retention`, \
          `invoices`, `mail`, `notices`, `object-stores`, `transcripts`, `webhooks`, \
-         `number-suppliers`, `payments`, `port-outs`, `redirect-services` or `sms`; \
+         `number-suppliers`, `payments`, `port-outs`, `redeliveries`, `redirect-services` or `sms`; \
          `result` is `ok` or `error`.",
     )
     .by(&["service", "result"]),

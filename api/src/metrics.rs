@@ -6,7 +6,8 @@ use axum::extract::{MatchedPath, Request};
 use axum::middleware::Next;
 use axum::response::Response;
 use metrics::{counter, gauge, histogram};
-use tandem_state::commerce::{Standing, Work, WorkStatus};
+use tandem_state::commerce::{Standing, Work};
+use tandem_state::outbox::TaskStatus;
 use tandem_state::{Role, State};
 
 use crate::api::Api;
@@ -41,8 +42,8 @@ pub(crate) async fn refresh(api: &Api) {
 }
 
 fn refresh_commerce(view: &State) {
-    let tasks = |is_counted: fn(&Work, &WorkStatus) -> bool| {
-        saturating_u32(view.commerce.work().iter().filter(|(work, status)| is_counted(work, status)).count())
+    let tasks = |is_counted: fn(&Work, &TaskStatus) -> bool| {
+        saturating_u32(view.outbox.work().filter(|(work, status)| is_counted(work, status)).count())
     };
     gauge!("tandem_orders_waiting").set(tasks(|work, _| matches!(work, Work::Order(..))));
     gauge!("tandem_port_orders_waiting").set(tasks(|work, _| matches!(work, Work::Port(..))));

@@ -18,7 +18,8 @@ use tandem_integrations::{Egress, Method, RemoteError, Response};
 use tandem_state::Counterpart;
 use tandem_state::config::{CdrFeed, CdrFormat, Tenant};
 use tandem_state::cursors::{Advance, Reached};
-use tandem_state::{State, TenantId};
+use tandem_state::outbox::SkippedItem;
+use tandem_state::{Cdr, State, TenantId};
 use tandem_transport::redirect;
 
 use crate::cursors::{self, Cursor};
@@ -170,8 +171,9 @@ impl Cursor for Run<'_> {
         self.feeds.advance(self.key, last + 1).await
     }
 
-    fn describe(&self, (sequence, cdr): &(u64, CdrView)) -> String {
-        format!("CDR {} (sequence number {sequence}) for the feed {}", cdr.id, self.key.name)
+    async fn list_skipped(&mut self, (first, cdr): &(u64, CdrView), why: &str) -> Result<(), String> {
+        let item = SkippedItem::Cdrs { first: *first, count: 1 };
+        crate::skipped::list(&self.feeds.cluster, counterpart(self.key), item, cdr.id.clone(), why).await
     }
 
     /// The receiver bills by these CDRs, so only a refusal of the content itself counts against one.
@@ -239,6 +241,24 @@ impl Job<RemoteError> for Feeds {
     fn stand_by(&self) {
         self.databases().clear();
     }
+}
+
+/// Sends CDRs that the feed's cursor has passed. `first` is the sequence number of the first one.
+pub(crate) async fn redeliver(
+    egress: &Egress,
+    name: &str,
+    first: u64,
+    cdrs: &[Cdr],
+) -> Result<(), RemoteError> {
+    let view = egress.cluster().view();
+    let feed = view.find::<CdrFeed>(TenantId::PROVIDER, name).filter(|feed| !feed.writes_files());
+    let feed = feed.ok_or("the feed has no server")?;
+    let cdrs: Vec<CdrView> = cdrs.iter().map(|cdr| CdrView::for_operator(&view, cdr)).collect();
+    if feed.writes_database() {
+        let database = Database::open(egress, feed).await?;
+        return database.insert(&cdrs).await;
+    }
+    post(egress, &view, feed, (first, first + cdrs.len() as u64), cdrs).await
 }
 
 /// Posts the CDRs from `from` to before `next`.

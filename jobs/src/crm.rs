@@ -13,6 +13,7 @@ use tandem_state::bounds::DAY_MS;
 use tandem_state::config::{Crm, Kind};
 use tandem_state::crm::{CallStage, CrmAction};
 use tandem_state::cursors::{Advance, Reached};
+use tandem_state::outbox::SkippedItem;
 use tandem_state::{Call, CallId, Cdr, ClusterTime, Counterpart, State, TenantId};
 
 use crate::cursors::{self, Cursor};
@@ -20,7 +21,7 @@ use crate::runner::{self, Job};
 
 /// The most CDRs that one run reads. A call has far fewer.
 const BATCH_MAX: usize = 1_000;
-/// A call that the CRM has not taken after this time is dropped.
+/// A call that the CRM has not taken after this time is skipped.
 const KEPT_MS: u64 = 7 * DAY_MS;
 /// A voicemail is committed after its call has ended. A call that may have left one waits this long.
 const VOICEMAIL_WAIT_MS: u64 = 3_000;
@@ -193,15 +194,6 @@ impl Client<'_> {
     /// Returns whether the CRM has taken the call.
     async fn log(&self, call: &CallFacts) -> Result<bool, RemoteError> {
         let template = &self.session.connection.template;
-        let now = self.egress.cluster().view().clock.confirmed(self.egress.cluster().now());
-        if call.end.is_some_and(|end| now.since_ms(end) > KEPT_MS) {
-            count("expired");
-            tracing::warn!(
-                alert = "message_lost",
-                "a call is not logged to its CRM, which has failed for seven days"
-            );
-            return Ok(false);
-        }
         if !template.started.is_empty() || !template.answered.is_empty() {
             match self.announce(call).await {
                 // The CRM may take the ended call without its live events.
@@ -228,6 +220,22 @@ impl Client<'_> {
     }
 }
 
+/// Logs a call that the CRM's cursor has passed. Live events are sent only if the template has nothing else.
+pub(crate) async fn redeliver(egress: &Egress, of: &Counterpart, cdrs: &[Cdr]) -> Result<(), RemoteError> {
+    let view = egress.cluster().view();
+    let crm = view.find::<Crm>(of.tenant, &of.key).filter(|crm| crm.log_calls);
+    let connection = crm.and_then(|crm| Connection::of(&view, of.tenant, crm));
+    let session = Session::of(egress, connection.ok_or("call logging is off for this CRM")?);
+    let call = CallFacts::of_cdrs(&view, cdrs).ok_or("the call's records were erased")?;
+    if !session.connection.template.log.is_empty() {
+        return session.log(egress, &call).await.map(drop);
+    }
+    for stage in due_stages(None, &call) {
+        session.announce(egress, stage, &call).await?;
+    }
+    Ok(())
+}
+
 /// The ended calls that a CRM lacks. The positions are sequence numbers of the cluster's CDRs.
 struct Log<'a> {
     client: Client<'a>,
@@ -238,7 +246,8 @@ struct Log<'a> {
 
 struct EndedCall {
     facts: CallFacts,
-    /// The position after its CDRs.
+    /// The position of its first CDR, and the one after its last.
+    first: u64,
     next: u64,
     /// When it ended, if it may have left a voicemail.
     voicemail_at: Option<ClusterTime>,
@@ -261,12 +270,13 @@ impl Cursor for Log<'_> {
         }
         let (view, mut page) = (cluster.view(), Vec::new());
         for cdrs in calls {
+            let first = self.read_to;
             self.read_to += cdrs.len() as u64;
             let own = cdrs.first().filter(|cdr| cdr.tenant == self.client.name.0);
             let Some(facts) = own.and_then(|_| CallFacts::of_cdrs(&view, cdrs)) else { continue };
             let by_mailbox = cdrs.iter().filter(|cdr| cdr.answer.is_some() && facts.answer.is_none());
             let voicemail_at = by_mailbox.map(|cdr| cdr.end).max();
-            page.push(EndedCall { facts, next: self.read_to, voicemail_at });
+            page.push(EndedCall { facts, first, next: self.read_to, voicemail_at });
         }
         Ok((self.read_to > from).then_some(page))
     }
@@ -278,6 +288,12 @@ impl Cursor for Log<'_> {
 
     async fn send(&mut self, calls: &[EndedCall]) -> Result<bool, RemoteError> {
         let Some(call) = calls.first() else { return Ok(false) };
+        let cluster = self.client.egress.cluster();
+        let now = cluster.view().clock.confirmed(cluster.now());
+        if call.facts.end.is_some_and(|end| now.since_ms(end) > KEPT_MS) {
+            count("expired");
+            return Ok(self.list_skipped(call, "the CRM has failed for seven days").await.map(|()| false)?);
+        }
         self.client.log(&call.facts).await
     }
 
@@ -292,8 +308,13 @@ impl Cursor for Log<'_> {
         self.client.advance(*next, Some(facts.id)).await
     }
 
-    fn describe(&self, call: &EndedCall) -> String {
-        format!("call {} for the CRM {} of tenant {}", call.facts.id, self.client.name.1, self.client.name.0)
+    async fn list_skipped(&mut self, call: &EndedCall, why: &str) -> Result<(), String> {
+        let (Client { egress, name, .. }, EndedCall { facts, first, next, .. }) = (&self.client, call);
+        let (receiver, item) = (
+            Counterpart::of::<Crm>(name.0, &name.1),
+            SkippedItem::Cdrs { first: *first, count: next - first },
+        );
+        crate::skipped::list(egress.cluster(), receiver, item, facts.id.to_string(), why).await
     }
 
     fn gives_up(error: &RemoteError) -> bool {

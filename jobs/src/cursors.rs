@@ -42,8 +42,12 @@ pub(crate) trait Cursor: Send {
         error: Option<&RemoteError>,
     ) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Names an item for the operator who has to look after it.
-    fn describe(&self, item: &Self::Item) -> String;
+    /// Passes an item that is about to be skipped to [`crate::skipped::list`].
+    fn list_skipped(
+        &mut self,
+        item: &Self::Item,
+        why: &str,
+    ) -> impl Future<Output = Result<(), String>> + Send;
 
     /// Whether the item may have caused an error that follows this many failures.
     fn suspects_item(error: &RemoteError, failures: u32) -> bool {
@@ -151,15 +155,8 @@ async fn settle<C: Cursor>(
     Ok(())
 }
 
-/// The alert comes before the cursor moves, so that no failure of this node can hide the loss.
 async fn skip<C: Cursor>(cursor: &mut C, item: &C::Item, error: &RemoteError) -> Result<(), RemoteError> {
-    let what = cursor.describe(item);
-    tracing::warn!(
-        alert = "message_lost",
-        what,
-        why = error.text,
-        "an item that its receiver refuses is skipped"
-    );
+    cursor.list_skipped(item, &error.text).await?;
     crate::count_skipped(C::NAME);
     Ok(cursor.pass(slice::from_ref(item), Some(error)).await?)
 }

@@ -4,7 +4,7 @@
 //! A job lists its due tasks and runs one. The [`runner`] handles everything else: leadership, the interval,
 //! concurrency, back-off and metrics. The binary runs each [`Service`] under its supervisor, which restarts it after a
 //! panic. Start reading at [`runner::Job`]. Deliveries to other systems, except SMS, go through one of two drivers:
-//! `tasks` for independent items, and `cursors` for ordered ones.
+//! `outbox` for independent items, and `cursors` for ordered ones.
 //!
 //! This crate never knows SIP, calls or actors.
 
@@ -27,9 +27,9 @@ mod privacy;
 mod redirects;
 mod reviews;
 pub mod runner;
+mod skipped;
 mod sms;
 mod suppliers;
-mod tasks;
 mod transcripts;
 mod webhooks;
 
@@ -43,7 +43,7 @@ use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::{Command, Outcome, Principal, Role};
 
 pub use crate::mail::direct::TextMail;
-use crate::outbox::Outbox;
+use crate::outbox::{Commerce, Outbox};
 use crate::runner::Job;
 
 type JobFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
@@ -85,17 +85,17 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
     let (cluster, calendars) = (egress.cluster(), calendars::Calendars::new(egress));
     vec![
         Service::of(cluster, emergency::Reports::new(egress)),
-        Service::of(cluster, mail::Outbox::new(egress)),
-        Service::of(cluster, transcripts::Transcripts::new(egress)),
+        Service::of(cluster, Outbox::new(egress, mail::Mails::default())),
+        Service::of(cluster, Outbox::new(egress, transcripts::Transcripts::default())),
         Service::of(cluster, object_stores::Mover::new(egress)),
         Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, periods::Periods(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),
-        Service::of(cluster, Outbox::new(egress, suppliers::Numbers::default())),
-        Service::of(cluster, Outbox::new(egress, payments::Payments::default())),
-        Service::of(cluster, Outbox::new(egress, redirects::Redirects::default())),
-        Service::of(cluster, Outbox::new(egress, notices::Notices::default())),
+        Service::of(cluster, Outbox::new(egress, Commerce(suppliers::Numbers::default()))),
+        Service::of(cluster, Outbox::new(egress, Commerce(payments::Payments::default()))),
+        Service::of(cluster, Outbox::new(egress, Commerce(redirects::Redirects::default()))),
+        Service::of(cluster, Outbox::new(egress, Commerce(notices::Notices::default()))),
         Service::of(cluster, suppliers::PortOuts(egress.clone())),
         Service::of(cluster, suppliers::EmergencyAddresses(egress.clone())),
         Service::of(cluster, sms::Sms(egress.clone())),
@@ -117,12 +117,15 @@ pub fn cdr_exports(egress: &Egress, data: PathBuf) -> Vec<Service> {
     ]
 }
 
-/// The delivery of webhooks. `render` gives an event as the API shows it.
+/// The delivery of webhooks, and the retries of skipped items. `render` gives an event as the API shows it.
 pub fn webhooks(
     egress: &Egress,
     render: fn(&tandem_state::State, &tandem_state::Event) -> serde_json::Value,
-) -> Service {
-    Service::of(egress.cluster(), webhooks::Webhooks { egress: egress.clone(), render })
+) -> [Service; 2] {
+    [
+        Service::of(egress.cluster(), webhooks::Webhooks { egress: egress.clone(), render }),
+        Service::of(egress.cluster(), Outbox::new(egress, skipped::Redeliveries { render })),
+    ]
 }
 
 /// The collection of alerts, and their delivery to operators. `render` gives an alert as the API shows it.

@@ -13,14 +13,15 @@ use std::time::{Duration, Instant};
 
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, ErrorKind, RemoteError};
-use tandem_state::config::{ConfigChange, Invoice, Mail, MailRelay, VoicemailMessage};
-use tandem_state::{Command, FileHash, State, TenantId};
+use tandem_state::config::{Invoice, Mail, MailRelay, VoicemailMessage};
+use tandem_state::outbox::{Task, TaskResult};
+use tandem_state::{FileHash, State, TenantId};
 use tandem_transport::smtp::{Attachment, Email, MailError};
 
 use self::rejections::Rejections;
 use self::submission::submit;
-use crate::runner::{Failure, Job};
-use crate::tasks::{self, Tasks};
+use crate::outbox::{Handler, Key};
+use crate::runner::Failure;
 
 /// The timeout of a mail's first SMTP exchange. It doubles with each retry, so that a slow server eventually accepts
 /// the mail.
@@ -33,66 +34,43 @@ const NO_RELAY: &str = "no mail relay is configured: add one under `mail_relays`
 /// A mail's tenant and id.
 type MailKey = (TenantId, String);
 
-pub(crate) struct Outbox {
-    egress: Egress,
+#[derive(Default)]
+pub(crate) struct Mails {
     timed_out: TimedOutRelays,
     rejections: Rejections,
 }
 
-impl Outbox {
-    pub(crate) fn new(egress: &Egress) -> Outbox {
-        Outbox {
-            egress: egress.clone(),
-            timed_out: TimedOutRelays::default(),
-            rejections: Rejections::default(),
-        }
-    }
-}
-
-/// A mail that every relay rejects stays in the outbox, where `tandem doctor` shows it. [`Rejections`] keeps its retries
-/// away from the relays.
-impl Tasks for Outbox {
-    async fn perform(&self, key: &MailKey, failures: u32) -> Result<(), RemoteError> {
-        send(self, key, TIMEOUT.saturating_mul(1 << failures.min(8)).min(TIMEOUT_MAX)).await
-    }
-}
-
-impl Job<RemoteError> for Outbox {
-    type Key = MailKey;
+/// A mail that every relay rejects stays in the outbox with its error. [`Rejections`] keeps its retries away from the
+/// relays.
+impl Handler for Mails {
     const NAME: &'static str = "mail";
     const INTERVAL: Duration = Duration::from_secs(1);
-    /// A mail whose attachment is gone stays in the state, and must not be started in every round.
-    const PAUSE: Duration = Duration::from_secs(5);
-    const RETRY: Duration = Duration::from_secs(5);
-    const RETRY_MAX: Duration = Duration::from_secs(1_800);
     const CONCURRENCY: usize = 8;
     const PER_TENANT: usize = 4;
+    const HAS_OWN_ALERT: bool = false;
 
-    fn keys(&self) -> Vec<MailKey> {
-        let view = self.egress.cluster().view();
-        view.config()
-            .mails
-            .keys()
-            .filter(|(tenant, id)| !view.speech.mail_awaits_transcript(&view.common, *tenant, id))
-            .cloned()
-            .collect()
+    fn due(&self, view: &State) -> Vec<(Task, String)> {
+        let due = view
+            .outbox
+            .mails()
+            .filter(|(tenant, id)| !view.outbox.mail_awaits_transcript(&view.common, *tenant, id));
+        due.map(|(tenant, id)| (Task::Mail(tenant, id.to_owned()), "mail relays".to_owned())).collect()
     }
 
-    fn tenant((tenant, _): &MailKey) -> Option<TenantId> {
-        Some(*tenant)
+    async fn perform(&self, egress: &Egress, key: &Key, failures: u32) -> Result<TaskResult, RemoteError> {
+        let Task::Mail(tenant, id) = &key.task else { return Err("not a mail".into()) };
+        let to = egress.cluster().view().outbox.tasks().get(&key.task).map(|status| status.recipient.clone());
+        let Some(to) = to else { return Ok(TaskResult::Done) };
+        let (mail, timeout) =
+            (Mail { message: id.clone(), to }, TIMEOUT.saturating_mul(1 << failures.min(8)));
+        let result = send(self, egress, *tenant, &mail, timeout.min(TIMEOUT_MAX)).await;
+        if result.is_err() {
+            metrics::counter!("tandem_mails_refused_total").increment(1);
+        }
+        result.map(|()| TaskResult::Done)
     }
 
-    async fn run(&self, task: &MailKey, failures: u32) -> Result<(), RemoteError> {
-        tasks::run(self, self.egress.cluster(), task, failures).await
-    }
-
-    fn log_failure(&self, (tenant, id): &MailKey, failure: &Failure, _: bool) {
-        metrics::counter!("tandem_mails_refused_total").increment(1);
-        let retry_s = failure.wait.as_secs();
-        tracing::warn!(%tenant, message = id, why = failure.error, retry_s, "cannot send an e-mail; will retry");
-    }
-
-    fn report(&self, failures: Vec<(&MailKey, &Failure)>) {
+    fn warn(&self, cluster: &Cluster, failures: Vec<(&Key, &Failure)>) {
         let next = failures.iter().map(|(_, failure)| failure).min_by_key(|failure| failure.wait);
         let waiting =
             next.map(|failure| format!("{} waiting for a retry: {}", failures.len(), failure.error));
@@ -102,7 +80,7 @@ impl Job<RemoteError> for Outbox {
             .into_iter()
             .map(|relay| format!("relay {relay} timed out and is tried last"));
         let advice = "check the relays under `mail_relays`; no mail is lost";
-        self.egress.cluster().warn("e-mail", waiting.into_iter().chain(timed_out), advice);
+        cluster.warn("e-mail", waiting.into_iter().chain(timed_out), advice);
     }
 }
 
@@ -122,13 +100,18 @@ impl TimedOutRelays {
     }
 }
 
-/// Submits a mail to the first relay that accepts it, and removes it from the state. If that removal fails, the mail is
-/// sent again with the same `Message-ID`.
-async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), RemoteError> {
-    let (Outbox { egress, timed_out, rejections }, (tenant, id)) = (outbox, key);
-    let (cluster, view) = (egress.cluster(), egress.cluster().view());
-    let Some(mail) = view.find::<Mail>(*tenant, id) else { return Ok(()) };
-    let Some(content) = compose(cluster, &view, *tenant, mail).await? else { return Ok(()) };
+/// Submits a mail to the first relay that accepts it. If its task is not finished afterwards, the mail is sent again
+/// with the same `Message-ID`.
+async fn send(
+    mails: &Mails,
+    egress: &Egress,
+    tenant: TenantId,
+    mail: &Mail,
+    timeout: Duration,
+) -> Result<(), RemoteError> {
+    let (Mails { timed_out, rejections }, id) = (mails, &mail.message);
+    let (cluster, view, key) = (egress.cluster(), egress.cluster().view(), &(tenant, id.clone()));
+    let Some(content) = compose(cluster, &view, tenant, mail).await? else { return Ok(()) };
     let mut errors = Vec::new();
     let (mut relays, demoted) =
         (Vec::from_iter(view.all_of::<MailRelay>(TenantId::PROVIDER)), timed_out.names());
@@ -145,7 +128,7 @@ async fn send(outbox: &Outbox, key: &MailKey, timeout: Duration) -> Result<(), R
             Ok(()) => {
                 metrics::counter!("tandem_mails_sent_total").increment(1);
                 tracing::info!(%tenant, message = id, relay = relay.name, "an e-mail was sent");
-                return Ok(remove_from_outbox(cluster, &view, *tenant, id).await?);
+                return Ok(());
             }
             Err(error) => {
                 if matches!(error, MailError::TimedOut(_)) {
@@ -208,21 +191,6 @@ async fn compose(
 async fn read(cluster: &Cluster, file: FileHash) -> Result<Vec<u8>, String> {
     let bytes = cluster.file(file).await.map_err(|error| error.to_string())?;
     bytes.ok_or_else(|| "the attachment is not on any reachable node".to_owned())
-}
-
-async fn remove_from_outbox(
-    cluster: &Cluster,
-    view: &State,
-    tenant: TenantId,
-    id: &str,
-) -> Result<(), String> {
-    let Some(tenant) = view.tenant(tenant) else { return Ok(()) };
-    let changes = vec![ConfigChange::remove::<Mail>(tenant.name.clone(), id)];
-    // A refusal means that the mail was deleted together with its voicemail.
-    crate::propose(cluster, Command::Configure { changes })
-        .await
-        .map(drop)
-        .map_err(|why| format!("the e-mail was sent, but {why}"))
 }
 
 #[cfg(test)]

@@ -1,185 +1,188 @@
-//! Runs the tasks of the commerce outbox, which act at suppliers, gateways, redirect services and mail relays.
+//! The driver of the replicated outbox. Each task is a key of the runner with a back-off of its own, so a failing one
+//! delays no other.
 //!
-//! A [`Worker`] advances one task as far as it can. This module records its last error in the state, polls a task that
-//! waits for the other system, and removes one that is done.
+//! A [`Handler`] advances one task as far as it can. This module commits the result, and polls a task that waits for
+//! the other system.
+
+mod commerce;
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::{Egress, ErrorKind, RemoteError};
-use tandem_state::commerce::{Action, TenantAction, Work};
+use tandem_integrations::{Egress, RemoteError};
+use tandem_state::outbox::{Task, TaskReport, TaskResult};
 use tandem_state::{State, TenantId};
 use tokio::time::Instant;
 
+pub(crate) use self::commerce::{Commerce, Worker, report};
 use crate::runner::{Failure, Job};
-use crate::tasks::{self, Tasks};
 
-/// The most tasks that run at once for one supplier, gateway or service.
-const PER_DESTINATION: usize = 4;
-/// The limit for one run, beyond the timeouts of its requests.
-const RUN_TIMEOUT: Duration = Duration::from_secs(300);
+/// The longest wait for this node to apply what the cluster has committed.
+const CATCH_UP_MAX: Duration = Duration::from_secs(300);
+const RETRY: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(600);
 /// A waiting task is polled at a twentieth of its age, within these bounds.
 const POLL_MIN: Duration = Duration::from_secs(1);
 const POLL_MAX: Duration = Duration::from_secs(300);
 
-/// Carries out some kinds of [`Work`].
-pub(crate) trait Worker: Send + Sync + 'static {
+/// A task that is queued again, or that has another destination, has a new key and so runs at once.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Key {
+    pub(crate) task: Task,
+    version: u64,
+    /// The name of the system that the task talks to.
+    pub(crate) destination: String,
+}
+
+/// Carries out one kind of [`Task`].
+pub(crate) trait Handler: Send + Sync + 'static {
     /// The name in logs, metrics and `tandem doctor`.
     const NAME: &'static str;
-    /// The advice of `tandem doctor` while a task fails.
-    const ADVICE: &'static str;
+    const INTERVAL: Duration;
+    /// The most tasks that run at once.
+    const CONCURRENCY: usize;
+    const PER_TENANT: usize = usize::MAX;
+    /// Whether a failure shows in another alert than `job_failing`.
+    const HAS_OWN_ALERT: bool = true;
 
-    /// The name of the system that a task talks to, or `None` if the task is another worker's.
-    fn destination(&self, view: &State, work: &Work) -> Option<String>;
+    /// The tasks that may run now, with their destinations, in the order in which each tenant's start.
+    fn due(&self, view: &State) -> Vec<(Task, String)>;
 
-    /// Advances a task. It may run again at any point, also on another node, so it must look an action up before it
-    /// repeats it. After `Ok`, the task is removed unless [`tandem_state::commerce::Commerce::is_outstanding`] holds; then it is polled.
-    fn perform(&self, egress: &Egress, work: &Work) -> impl Future<Output = Result<(), RemoteError>> + Send;
+    /// Advances a task that has failed `failures` times in a row, and bounds its own time. It may run again at any
+    /// point, also on another node. After an error, the task stays and is retried.
+    fn perform(
+        &self,
+        egress: &Egress,
+        key: &Key,
+        failures: u32,
+    ) -> impl Future<Output = Result<TaskResult, RemoteError>> + Send;
 
-    /// Whether a task ends with this failure, which `perform` has made visible.
-    fn drops(_work: &Work, _error: &RemoteError) -> bool {
-        false
+    /// Called once the result of a try is in the state.
+    fn concluded(&self, _result: &TaskResult) {}
+
+    /// Whether a task may start while these tasks are running.
+    fn may_start<'a>(_key: &Key, _running: impl Iterator<Item = &'a Key>) -> bool {
+        true
     }
+
+    /// Shows the failing tasks in `tandem doctor`.
+    fn warn(&self, _cluster: &Cluster, _failures: Vec<(&Key, &Failure)>) {}
+
+    /// Called in each round in which this node is not the leader.
+    fn stand_by(&self) {}
 }
 
-/// Commits a command for a tenant. Once this returns, this node's view has its result.
-pub(crate) async fn report(
-    cluster: &Cluster,
-    tenant: TenantId,
-    action: TenantAction,
-) -> Result<(), RemoteError> {
-    Ok(crate::commit(cluster, Action::Tenant(tenant, action).into()).await?)
+/// A deposed leader must not act, and a new one must see all that its predecessor committed.
+pub(crate) async fn is_caught_up(cluster: &Cluster) -> Result<bool, String> {
+    let position = cluster.read_index().await.map_err(|error| error.to_string())?;
+    Ok(cluster.wait_applied(position, CATCH_UP_MAX).await)
 }
 
-/// A task, its version and its destination. A task that is queued again has a new key, and so runs at once.
-type Key = (Work, u64, String);
-
-/// The job of one worker.
-pub(crate) struct Outbox<W> {
-    cluster: Cluster,
+/// The job of one handler.
+pub(crate) struct Outbox<H> {
     egress: Egress,
-    worker: W,
-    not_before: Mutex<BTreeMap<(Work, u64), Instant>>,
+    handler: H,
+    /// The tasks that wait for the other system, until their next poll.
+    not_before: Mutex<BTreeMap<Key, Instant>>,
 }
 
-impl<W: Worker> Outbox<W> {
-    pub(crate) fn new(egress: &Egress, worker: W) -> Outbox<W> {
-        Outbox {
-            cluster: egress.cluster().clone(),
-            egress: egress.clone(),
-            worker,
-            not_before: Mutex::default(),
-        }
+impl<H: Handler> Outbox<H> {
+    pub(crate) fn new(egress: &Egress, handler: H) -> Outbox<H> {
+        Outbox { egress: egress.clone(), handler, not_before: Mutex::default() }
     }
 
-    fn waits(&self) -> MutexGuard<'_, BTreeMap<(Work, u64), Instant>> {
+    fn waits(&self) -> MutexGuard<'_, BTreeMap<Key, Instant>> {
         self.not_before.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records the result of a run, and returns the wait before the next.
-    async fn conclude(
-        &self,
-        work: &Work,
-        version: u64,
-        result: &Result<(), RemoteError>,
-    ) -> Result<Duration, String> {
-        let view = self.cluster.view();
-        let Some(status) = view.commerce.work().get(work) else { return Ok(Duration::ZERO) };
-        let error = result.as_ref().err().map_or("", |error| error.text.as_str());
-        if result.is_ok() && !view.commerce.is_outstanding(work) {
-            crate::commit(&self.cluster, Action::Finish(work.clone(), version).into()).await?;
-        } else if status.error.is_empty() != error.is_empty() || !error.starts_with(&status.error) {
-            crate::commit(&self.cluster, Action::NoteError(work.clone(), error.to_owned()).into()).await?;
+    /// Commits the result of a try, unless the state has it already.
+    async fn conclude(&self, key: &Key, result: TaskResult) -> Result<(), String> {
+        let (cluster, view) = (self.egress.cluster(), self.egress.cluster().view());
+        let Some(status) = view.outbox.tasks().get(&key.task) else { return Ok(()) };
+        let is_waiting = matches!(&result, TaskResult::Pending(error) if error.is_empty());
+        let (is_known, is_skipped) = match &result {
+            TaskResult::Pending(error) => (is_stored(error, &status.error), false),
+            TaskResult::Done => (false, false),
+            TaskResult::GivenUp(_) => (false, !matches!(key.task, Task::Redelivery(..))),
+            TaskResult::Transcribed(transcript) => (false, !transcript.error.is_empty()),
+        };
+        let report = TaskReport { task: key.task.clone(), version: key.version, result: result.clone() };
+        if !is_known && let Some(command) = report.into_command(&view.common) {
+            crate::commit(cluster, command).await?;
         }
-        Ok(Duration::from_millis(view.time.since_ms(status.since) / 20).clamp(POLL_MIN, POLL_MAX))
+        self.handler.concluded(&result);
+        if is_skipped {
+            crate::count_skipped(H::NAME);
+        }
+        if is_waiting {
+            let poll = Duration::from_millis(view.time.since_ms(status.since) / 20).clamp(POLL_MIN, POLL_MAX);
+            self.waits().insert(key.clone(), Instant::now() + poll);
+        }
+        Ok(())
     }
 }
 
-impl<W: Worker> Tasks for Outbox<W> {
-    async fn perform(&self, (work, version, _): &Key, _: u32) -> Result<(), RemoteError> {
-        if !self.cluster.view().commerce.work().contains_key(work) {
-            return Ok(());
-        }
-        let result = tokio::time::timeout(RUN_TIMEOUT, self.worker.perform(&self.egress, work)).await;
-        let result =
-            result.unwrap_or_else(|_| Err(RemoteError::new(ErrorKind::OutcomeUnknown, "the task timed out")));
-        if result.as_ref().is_err_and(|error| W::drops(work, error)) {
-            return result;
-        }
-        let poll = self.conclude(work, *version, &result).await?;
-        match result {
-            Ok(()) => {
-                self.waits().insert((work.clone(), *version), Instant::now() + poll);
-                Ok(())
-            }
-            // A rate limit concerns all tasks for the destination, so this one keeps its place while it waits.
-            Err(error) if error.status == Some(429) => {
-                tokio::time::sleep(error.retry_after.min(RETRY_MAX)).await;
-                Err(RemoteError { retry_after: Duration::ZERO, ..error })
-            }
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Any other failing task stays in `GET /v1/tasks` with its error, for an operator.
-    async fn skip(&self, (work, version, _): &Key, error: &RemoteError, _: u32) -> Result<bool, String> {
-        if !W::drops(work, error) {
-            return Ok(false);
-        }
-        crate::commit(&self.cluster, Action::Finish(work.clone(), *version).into()).await.map(|()| true)
-    }
+/// The state keeps only the beginning of a long error.
+fn is_stored(error: &str, stored: &str) -> bool {
+    error.is_empty() == stored.is_empty() && error.starts_with(stored)
 }
 
-impl<W: Worker> Job<RemoteError> for Outbox<W> {
+impl<H: Handler> Job<RemoteError> for Outbox<H> {
     type Key = Key;
-    const NAME: &'static str = W::NAME;
-    const HAS_OWN_ALERT: bool = true;
-    const INTERVAL: Duration = Duration::from_millis(250);
-    const RETRY: Duration = Duration::from_secs(1);
+    const NAME: &'static str = H::NAME;
+    const HAS_OWN_ALERT: bool = H::HAS_OWN_ALERT;
+    const INTERVAL: Duration = H::INTERVAL;
+    const RETRY: Duration = RETRY;
     const RETRY_MAX: Duration = RETRY_MAX;
-    const CONCURRENCY: usize = 32;
+    const CONCURRENCY: usize = H::CONCURRENCY;
+    const PER_TENANT: usize = H::PER_TENANT;
 
     fn keys(&self) -> Vec<Key> {
-        let (view, now, mut waits) = (self.cluster.view(), Instant::now(), self.waits());
+        let (view, now, mut waits) = (self.egress.cluster().view(), Instant::now(), self.waits());
         waits.retain(|_, until| *until > now);
-        // A failing task stays listed, so that the runner keeps its back-off.
-        let due = view.commerce.work().iter().filter(|(work, status)| {
-            !status.error.is_empty() || !waits.contains_key(&((*work).clone(), status.version))
-        });
-        due.filter_map(|(work, status)| {
-            Some((work.clone(), status.version, self.worker.destination(&view, work)?))
-        })
-        .collect()
+        let key = |(task, destination): (Task, String)| {
+            let version = view.outbox.tasks().get(&task)?.version;
+            Some(Key { task, version, destination })
+        };
+        self.handler.due(&view).into_iter().filter_map(key).filter(|key| !waits.contains_key(key)).collect()
     }
 
-    fn may_start<'a>((work, _, destination): &Key, running: impl Iterator<Item = &'a Key>) -> bool {
-        let same: Vec<&Key> = running.filter(|other| other.0 == *work || other.2 == *destination).collect();
-        same.len() < PER_DESTINATION && same.iter().all(|other| other.0 != *work)
+    /// A task that was queued again waits until its earlier run has ended.
+    fn may_start<'a>(key: &Key, running: impl Iterator<Item = &'a Key>) -> bool {
+        let running: Vec<&Key> = running.collect();
+        running.iter().all(|other| other.task != key.task) && H::may_start(key, running.into_iter())
     }
 
-    fn tenant((work, ..): &Key) -> Option<TenantId> {
-        match work {
-            Work::Order(tenant, _)
-            | Work::Port(tenant, _)
-            | Work::Payment(tenant, _)
-            | Work::Mail(_, tenant, _) => Some(*tenant),
-            Work::Release(_) | Work::DetachCard(..) | Work::Redirect(_) => None,
+    fn tenant(key: &Key) -> Option<TenantId> {
+        key.task.tenant()
+    }
+
+    async fn run(&self, key: &Key, failures: u32) -> Result<(), RemoteError> {
+        let cluster = self.egress.cluster();
+        if !is_caught_up(cluster).await? || !cluster.view().outbox.tasks().contains_key(&key.task) {
+            return Ok(());
         }
+        let error = match self.handler.perform(&self.egress, key, failures).await {
+            Ok(result) => return Ok(self.conclude(key, result).await?),
+            Err(error) => error,
+        };
+        self.conclude(key, TaskResult::Pending(error.text.clone())).await?;
+        if error.status != Some(429) {
+            return Err(error);
+        }
+        // A rate limit concerns all tasks for the destination, so this one keeps its place while it waits.
+        tokio::time::sleep(error.retry_after.min(RETRY_MAX)).await;
+        Err(RemoteError { retry_after: Duration::ZERO, ..error })
     }
 
-    async fn run(&self, task: &Key, failures: u32) -> Result<(), RemoteError> {
-        tasks::run(self, &self.cluster, task, failures).await
-    }
-
-    fn log_failure(&self, (work, _, destination): &Key, failure: &Failure, is_repeat: bool) {
+    fn log_failure(&self, Key { task, destination, .. }: &Key, failure: &Failure, is_repeat: bool) {
         if !is_repeat {
             tracing::warn!(
-                service = W::NAME,
+                service = H::NAME,
                 destination,
-                ?work,
+                ?task,
                 why = failure.error,
                 "a task failed; will retry"
             );
@@ -187,12 +190,21 @@ impl<W: Worker> Job<RemoteError> for Outbox<W> {
     }
 
     fn report(&self, failures: Vec<(&Key, &Failure)>) {
-        let last: BTreeMap<&str, &str> =
-            failures.iter().map(|(key, one)| (key.2.as_str(), one.error.as_str())).collect();
-        self.cluster.warn(
-            W::NAME,
-            last.into_iter().map(|(destination, why)| format!("{destination}: {why}")),
-            W::ADVICE,
-        );
+        self.handler.warn(self.egress.cluster(), failures);
+    }
+
+    fn stand_by(&self) {
+        self.handler.stand_by();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_new_error_or_the_end_of_one_costs_a_log_entry() {
+        assert!(is_stored("", "") && is_stored("503", "503") && is_stored("503 and a long text", "503 and"));
+        assert!(!is_stored("503", "") && !is_stored("", "503") && !is_stored("429", "503"));
     }
 }

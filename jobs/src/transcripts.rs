@@ -1,4 +1,4 @@
-//! Transcribes the voicemail and recordings in the replicated queue. A new leader starts an unfinished file again.
+//! Transcribes the voicemail and recordings in the outbox. A new leader starts an unfinished file again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -7,16 +7,16 @@ use std::time::Duration;
 use tandem_cluster::Cluster;
 use tandem_integrations::speech::{Channels, Segment, SpeechClient, Turn, plain_text};
 use tandem_integrations::{Egress, ErrorKind, RemoteError};
-use tandem_state::IntegrationAction;
 use tandem_state::config::SpeechService;
-use tandem_state::speech::{AudioKey, AudioKind, SpeechAction, Transcript};
-use tandem_state::{ClusterTime, FileHash, TenantId};
+use tandem_state::outbox::{Task, TaskResult};
+use tandem_state::speech::{AudioKey, AudioKind, Transcript};
+use tandem_state::{FileHash, State, TenantId};
 
-use crate::runner::{Failure, Job};
-use crate::tasks::{self, Tasks};
+use crate::outbox::{Handler, Key};
+use crate::runner::Failure;
 
 /// With the back-off, this many tries take about an hour.
-const TRIES_MAX: u32 = 12;
+const TRIES_MAX: u32 = 15;
 /// The tasks that run at once for one service and one kind of audio.
 const LANE_MAX: usize = 2;
 /// The files of one tenant and kind that are considered in a round.
@@ -24,20 +24,18 @@ const TENANT_TASKS_MAX: usize = 4;
 /// The files that fail by themselves, and are considered in addition.
 const SUSPECTS_MAX: usize = 16;
 
-/// One file. Tasks sort by their time in the queue.
+/// One file at one service.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Task {
-    since: ClusterTime,
+struct Source {
     audio: AudioKey,
     file: FileHash,
     service: String,
 }
 
+#[derive(Default)]
 pub(crate) struct Transcripts {
-    cluster: Cluster,
-    egress: Egress,
-    /// The turns that each task has finished, so that a retry does not send them again.
-    progress: Mutex<BTreeMap<Task, Vec<Segment>>>,
+    /// The turns that are finished, so that a retry does not send them again.
+    progress: Mutex<BTreeMap<Source, Vec<Segment>>>,
     /// The files that cannot be read, or that the service has answered with 500.
     suspects: Mutex<BTreeSet<AudioKey>>,
 }
@@ -60,78 +58,65 @@ impl Window {
     }
 }
 
-impl Tasks for Transcripts {
-    async fn perform(&self, task: &Task, _: u32) -> Result<(), RemoteError> {
-        let Some(segments) = self.transcribe(task).await? else { return Ok(()) };
-        Ok(self.finish(task, self.store(task, &segments).await?).await?)
-    }
-
-    /// The error takes the transcript's place.
-    async fn skip(&self, task: &Task, error: &RemoteError, failures: u32) -> Result<bool, String> {
-        if !error.is_rejected() && failures + 1 < TRIES_MAX {
-            return Ok(false);
-        }
-        let failed = Transcript { sound: task.file, error: error.text.clone(), ..Transcript::default() };
-        self.finish(task, failed).await.map(|()| true)
-    }
-}
-
-impl Job<RemoteError> for Transcripts {
-    type Key = Task;
+impl Handler for Transcripts {
     const NAME: &'static str = "transcripts";
-    const HAS_OWN_ALERT: bool = true;
     const INTERVAL: Duration = Duration::from_secs(1);
-    const RETRY: Duration = Duration::from_secs(5);
-    const RETRY_MAX: Duration = Duration::from_secs(600);
     const CONCURRENCY: usize = 16;
 
-    fn keys(&self) -> Vec<Task> {
-        let view = self.cluster.view();
-        let (mut tasks, mut windows) = (BTreeSet::new(), BTreeMap::<_, Window>::new());
+    /// Sorted by their time in the queue.
+    fn due(&self, view: &State) -> Vec<(Task, String)> {
+        let (mut due, mut windows) = (Vec::new(), BTreeMap::<_, Window>::new());
         let mut suspects = self.suspects();
-        suspects.retain(|audio| view.speech.pending().contains_key(audio));
-        for (audio, pending) in view.speech.pending() {
+        suspects.retain(|audio| view.outbox.transcript_status(audio).is_some());
+        for (audio, status) in view.outbox.transcripts() {
             if windows.entry((audio.tenant, audio.kind)).or_default().admits(suspects.contains(audio))
-                && let Some((file, (_, service))) = view.audio_of(audio).zip(view.speech_of(audio.tenant))
+                && let Some((_, service)) = view.speech_of(audio.tenant)
             {
-                tasks.insert(Task {
-                    since: pending.since,
-                    audio: audio.clone(),
-                    file,
-                    service: service.name.clone(),
-                });
+                due.push((status.since, Task::Transcript(audio.clone()), service.name.clone()));
             }
         }
-        self.progress().retain(|task, _| tasks.contains(task));
-        tasks.into_iter().collect()
+        self.progress().retain(|source, _| view.outbox.transcript_status(&source.audio).is_some());
+        due.sort();
+        due.into_iter().map(|(_, task, service)| (task, service)).collect()
     }
 
     /// A slow service delays no other, recordings delay no voicemail, and a tenant gets one place in a lane.
-    fn may_start<'a>(task: &Task, running: impl Iterator<Item = &'a Task>) -> bool {
-        let lane =
-            running.filter(|other| other.service == task.service && other.audio.kind == task.audio.kind);
-        let lane: Vec<&Task> = lane.collect();
-        lane.len() < LANE_MAX && lane.iter().all(|other| other.audio.tenant != task.audio.tenant)
+    fn may_start<'a>(key: &Key, running: impl Iterator<Item = &'a Key>) -> bool {
+        let kind = |key: &Key| audio_of(key).map(|audio| audio.kind);
+        let lane: Vec<&Key> = running
+            .filter(|other| other.destination == key.destination && kind(other) == kind(key))
+            .collect();
+        lane.len() < LANE_MAX && lane.iter().all(|other| other.task.tenant() != key.task.tenant())
     }
 
-    fn tenant(task: &Task) -> Option<TenantId> {
-        Some(task.audio.tenant)
+    /// An error that retries do not cure takes the transcript's place.
+    async fn perform(&self, egress: &Egress, key: &Key, failures: u32) -> Result<TaskResult, RemoteError> {
+        let withdrawn = TaskResult::Pending(String::new());
+        let found =
+            audio_of(key).and_then(|audio| Some((audio.clone(), egress.cluster().view().audio_of(audio)?)));
+        let Some((audio, file)) = found else { return Ok(withdrawn) };
+        let source = Source { audio, file, service: key.destination.clone() };
+        let transcript = match self.transcribe(egress, &source).await {
+            Ok(Some(transcript)) => transcript,
+            Ok(None) => return Ok(withdrawn),
+            Err(error) if error.is_rejected() || failures + 1 >= TRIES_MAX => {
+                Transcript { sound: file, error: error.text, ..Transcript::default() }
+            }
+            Err(error) => return Err(error),
+        };
+        self.progress().remove(&source);
+        Ok(TaskResult::Transcribed(transcript))
     }
 
-    async fn run(&self, task: &Task, failures: u32) -> Result<(), RemoteError> {
-        tasks::run(self, &self.cluster, task, failures).await
+    fn concluded(&self, result: &TaskResult) {
+        let TaskResult::Transcribed(transcript) = result else { return };
+        let result = if transcript.error.is_empty() { "ok" } else { "error" };
+        metrics::counter!("tandem_transcripts_total", "result" => result).increment(1);
     }
 
-    fn log_failure(&self, task: &Task, failure: &Failure, is_repeat: bool) {
-        if !is_repeat {
-            let AudioKey { tenant, id, .. } = &task.audio;
-            tracing::warn!(%tenant, id, why = failure.error, "cannot transcribe a file; will retry");
-        }
-    }
-
-    fn report(&self, _: Vec<(&Task, &Failure)>) {
-        let view = self.cluster.view();
-        let services = view.all_of::<SpeechService>(TenantId::PROVIDER).filter(|_| self.cluster.is_leader());
+    fn warn(&self, cluster: &Cluster, _: Vec<(&Key, &Failure)>) {
+        let view = cluster.view();
+        let services = view.all_of::<SpeechService>(TenantId::PROVIDER).filter(|_| cluster.is_leader());
         let retired = services.flat_map(|service| {
             service
                 .retired_models()
@@ -139,7 +124,7 @@ impl Job<RemoteError> for Transcripts {
         });
         let advice = "set `transcription_model: gpt-transcribe` and an empty `speech_model`; text-to-speech needs \
                       another server";
-        self.cluster.warn("speech models", retired, advice);
+        cluster.warn("speech models", retired, advice);
     }
 
     fn stand_by(&self) {
@@ -148,16 +133,7 @@ impl Job<RemoteError> for Transcripts {
 }
 
 impl Transcripts {
-    pub(crate) fn new(egress: &Egress) -> Transcripts {
-        Transcripts {
-            cluster: egress.cluster().clone(),
-            egress: egress.clone(),
-            progress: Mutex::default(),
-            suspects: Mutex::default(),
-        }
-    }
-
-    fn progress(&self) -> MutexGuard<'_, BTreeMap<Task, Vec<Segment>>> {
+    fn progress(&self) -> MutexGuard<'_, BTreeMap<Source, Vec<Segment>>> {
         self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -165,64 +141,61 @@ impl Transcripts {
         self.suspects.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn finish(&self, task: &Task, transcript: Transcript) -> Result<(), String> {
-        let result = if transcript.error.is_empty() { "ok" } else { "error" };
-        let finish = IntegrationAction::Speech(SpeechAction::Finish(task.audio.clone(), transcript));
-        crate::commit(&self.cluster, finish.into()).await?;
-        metrics::counter!("tandem_transcripts_total", "result" => result).increment(1);
-        Ok(())
-    }
-
     /// Returns `None` if the task was withdrawn.
-    async fn transcribe(&self, task: &Task) -> Result<Option<Vec<Segment>>, RemoteError> {
-        let suspect = || _ = self.suspects().insert(task.audio.clone());
-        let (channels, turns) = self.read(task.file).await.inspect_err(|_| suspect())?;
-        let mut segments = self.progress().get(task).cloned().unwrap_or_default();
+    async fn transcribe(&self, egress: &Egress, source: &Source) -> Result<Option<Transcript>, RemoteError> {
+        let suspect = || _ = self.suspects().insert(source.audio.clone());
+        let (channels, turns) = read(egress.cluster(), source.file).await.inspect_err(|_| suspect())?;
+        let mut segments = self.progress().get(source).cloned().unwrap_or_default();
         for turn in turns.into_iter().skip(segments.len()) {
-            let Some(client) = self.client(task) else { return Ok(None) };
+            let Some(client) = client(egress, source) else { return Ok(None) };
             match client.transcribe(&channels.wav(turn)).await {
                 Ok(text) => segments.push(turn.with_text(text)),
                 Err(error) => {
                     if error.status == Some(500) {
                         suspect();
                     }
-                    self.progress().insert(task.clone(), segments);
+                    self.progress().insert(source.clone(), segments);
                     return Err(error);
                 }
             }
         }
         segments.retain(|segment| !segment.text.is_empty());
-        Ok(Some(segments))
+        Ok(Some(store(egress.cluster(), source, &segments).await?))
     }
+}
 
-    /// Checked before each request: no audio leaves after it was deleted, or after the tenant has opted out.
-    fn client(&self, task: &Task) -> Option<SpeechClient> {
-        let view = self.cluster.view();
-        let is_due = self.cluster.is_leader() && view.speech.pending().contains_key(&task.audio);
-        let client = SpeechClient::of_tenant(&self.egress, &view, task.audio.tenant);
-        client.filter(|client| is_due && client.service.name == task.service)
-    }
+fn audio_of(key: &Key) -> Option<&AudioKey> {
+    let Task::Transcript(audio) = &key.task else { return None };
+    Some(audio)
+}
 
-    async fn read(&self, hash: FileHash) -> Result<(Channels, Vec<Turn>), RemoteError> {
-        let file = self.cluster.file(hash).await.map_err(|error| error.to_string())?;
-        let file = file.ok_or_else(|| "no reachable node has the audio".to_owned())?;
-        let split = move || Channels::of(file).map(|channels| (channels.turns(), channels));
-        let split = tokio::task::spawn_blocking(split).await.ok().flatten();
-        let unreadable = || RemoteError::new(ErrorKind::Rejected, "the audio file has an unknown format");
-        split.map(|(turns, channels)| (channels, turns)).ok_or_else(unreadable)
-    }
+/// Checked before each request: no audio leaves after it was deleted, or after the tenant has opted out.
+fn client(egress: &Egress, source: &Source) -> Option<SpeechClient> {
+    let view = egress.cluster().view();
+    let is_due = egress.cluster().is_leader() && view.outbox.transcript_status(&source.audio).is_some();
+    let client = SpeechClient::of_tenant(egress, &view, source.audio.tenant);
+    client.filter(|client| is_due && client.service.name == source.service)
+}
 
-    /// A short voicemail's text fits into the state. Every other transcript is a file.
-    async fn store(&self, task: &Task, segments: &[Segment]) -> Result<Transcript, String> {
-        let whole = plain_text(segments);
-        let text = if task.audio.kind == AudioKind::Voicemail { Transcript::stored(&whole) } else { "" };
-        let mut transcript = Transcript { sound: task.file, text: text.to_owned(), ..Transcript::default() };
-        if text.len() < whole.len() {
-            let json = serde_json::to_vec(segments).map_err(|error| error.to_string())?;
-            transcript.file = Some(self.cluster.store_file(json).await.map_err(|error| error.to_string())?);
-        }
-        Ok(transcript)
+async fn read(cluster: &Cluster, hash: FileHash) -> Result<(Channels, Vec<Turn>), RemoteError> {
+    let file = cluster.file(hash).await.map_err(|error| error.to_string())?;
+    let file = file.ok_or_else(|| "no reachable node has the audio".to_owned())?;
+    let split = move || Channels::of(file).map(|channels| (channels.turns(), channels));
+    let split = tokio::task::spawn_blocking(split).await.ok().flatten();
+    let unreadable = || RemoteError::new(ErrorKind::Rejected, "the audio file has an unknown format");
+    split.map(|(turns, channels)| (channels, turns)).ok_or_else(unreadable)
+}
+
+/// A short voicemail's text fits into the state. Every other transcript is a file.
+async fn store(cluster: &Cluster, source: &Source, segments: &[Segment]) -> Result<Transcript, String> {
+    let whole = plain_text(segments);
+    let text = if source.audio.kind == AudioKind::Voicemail { Transcript::stored(&whole) } else { "" };
+    let mut transcript = Transcript { sound: source.file, text: text.to_owned(), ..Transcript::default() };
+    if text.len() < whole.len() {
+        let json = serde_json::to_vec(segments).map_err(|error| error.to_string())?;
+        transcript.file = Some(cluster.store_file(json).await.map_err(|error| error.to_string())?);
     }
+    Ok(transcript)
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use tandem_integrations::{Egress, RemoteError};
 use tandem_state::config::Kind;
 use tandem_state::{Event, EventId, State, TenantId};
 
+pub(crate) use self::deliver::redeliver;
 use crate::runner::{Failure, Job};
 
 /// The events of this time share one round, which bounds the cost of a flood.

@@ -83,6 +83,7 @@ impl Alert {
 pub fn of_state(state: &State, is_wanted: impl Fn(Option<TenantId>) -> bool) -> Vec<Alert> {
     let mut alerts: Vec<Alert> =
         systems::integrations(state).filter(|alert| is_wanted(alert.tenant)).collect();
+    alerts.extend(crate::outbox::skipped::alerts(state, &is_wanted));
     if is_wanted(None) {
         alerts.extend(systems::of_provider(state));
         alerts.extend(crate::shares::alerts::of_cluster(state));

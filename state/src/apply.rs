@@ -90,6 +90,7 @@ impl State {
             Command::RaiseApplyVersion { to } => {
                 let outcome = self.nodes.raise_apply_version(&mut self.common, *to);
                 self.queues.start_available_time(&self.common);
+                crate::outbox::format4::migrate_mails(self);
                 outcome
             }
             Command::NodeStarted { node } => self.node_started(step, node),

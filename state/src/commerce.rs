@@ -29,6 +29,7 @@ use crate::billing::money::Money;
 use crate::bounds::{RECORDS_KEPT, invalid};
 use crate::config::{Common, Kind, PaymentGateway, Product, SignupPage, Tenant, ValidationError};
 use crate::ids::{ClusterTime, TenantId};
+use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
@@ -53,7 +54,8 @@ pub use port::{
     PortParty, PortState, PortUpdate,
 };
 pub use signup::Signup;
-pub use work::{Topic, Work, WorkStatus};
+pub(crate) use work::finish_work;
+pub use work::{Topic, Work};
 
 /// Records by tenant and ID.
 pub type Records<T> = OrdMap<(TenantId, u64), Arc<T>>;
@@ -70,8 +72,6 @@ subject_tables! {
             /// The payments by their gateways' IDs.
             27 payment_references: OrdMap<String, (TenantId, u64)> => Owner::Row(|(tenant, _)| Some(*tenant)),
             28 customers: OrdMap<TenantId, Customer> => Owner::Key(|tenant| tenant),
-            /// The outbox.
-            29 work: OrdMap<Work, WorkStatus> => Owner::Provider,
         }
         head {
             /// The last ID of an order, port order, payment or task.
@@ -81,15 +81,7 @@ subject_tables! {
 }
 
 impl Subject for Commerce {
-    fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
-        if change.removes(Kind::Tenant) && common.apply_version >= 5 {
-            let is_own = |work: &&Work| matches!(work, Work::Mail(_, tenant, _) if *tenant == change.owner);
-            let mails: Vec<Work> = self.work.keys().filter(is_own).cloned().collect();
-            for mail in &mails {
-                self.work.remove(mail);
-            }
-        }
-    }
+    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
 
     fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
         match kind {
@@ -102,9 +94,7 @@ impl Subject for Commerce {
 
     fn erase(&mut self, _: &Common, _: &Person) {}
 
-    fn shift_times(&mut self, _: &Common, by_ms: i64) {
-        self.work.shift_times(by_ms);
-    }
+    fn shift_times(&mut self, _: &Common, _: i64) {}
 }
 
 /// A payment gateway or sign-up page has its reseller's name, so a later tenant of that name would get its customers.
@@ -152,11 +142,17 @@ impl State {
 
 impl Commerce {
     /// Detaches the cards of a tenant that is being removed, and drops what other tables have on its payments.
-    pub(crate) fn end_business(&mut self, common: &Common, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    pub(crate) fn end_business(
+        &mut self,
+        common: &Common,
+        outbox: &mut Outbox,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+    ) {
         let cards: Vec<String> = self.customer(tenant).cards.iter().map(|card| card.id.clone()).collect();
-        cards.iter().for_each(|card| drop(self.remove_card(common, step, tenant, card)));
+        cards.iter().for_each(|card| drop(self.remove_card(common, outbox, step, tenant, card)));
         for payment in rows_of(&self.payments.clone(), tenant) {
-            self.work.remove(&Work::Payment(tenant, payment.id));
+            outbox.remove_work(Work::Payment(tenant, payment.id));
             self.forget_references(payment);
         }
     }

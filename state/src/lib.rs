@@ -30,6 +30,7 @@
 //!   [`object_store`], [`line_test`], [`stir`], [`hep`], [`microsoft`]: one for each kind of connection to another system
 //! - [`counterparts`]: the last error of each such connection
 //! - [`cursors`]: how far each webhook, CRM and CDR feed has got its stream
+//! - [`outbox`]: the tasks at other systems, and the items that those streams have skipped
 //! - [`privacy`]: retention, and the erasure of one person's data
 //! - [`shares`]: how much of each table one tenant may hold
 //! - [`trash`]: deleted tenants and resources, which can be restored for 14 days
@@ -64,6 +65,7 @@ pub mod microsoft;
 pub mod nodes;
 pub mod numbers;
 pub mod object_store;
+pub mod outbox;
 pub mod outcome;
 pub mod phones;
 pub mod privacy;

@@ -119,7 +119,9 @@ impl Share {
             Share::Calls => state.calls.count_of(tenant) as usize,
             Share::Customers => state.tenant(tenant).map_or(0, |one| state.resold_by(&one.name).count()),
             Share::IdempotencyKeys => state.nodes.keys_of(tenant),
-            Share::PendingTranscripts => state.speech.pending_of(tenant).count(),
+            Share::PendingTranscripts | Share::PendingNotices | Share::SkippedDeliveries => {
+                state.outbox.used_by(tenant, self)
+            }
             Share::ErasuresPerDay => state.privacy.recent_erasures_of(tenant, state.time),
             Share::InboundSmsPerMinute => state.sms.received_in_minute(tenant, state.time) as usize,
             Share::IncompleteSms => state.sms.incomplete_of(tenant),
@@ -133,7 +135,9 @@ impl Share {
         let limit = self.terms_in(state).cluster.filter(|_| state.apply_version >= SHARES_SINCE)?;
         let rows = match self {
             Share::IdempotencyKeys => state.nodes.client_keys(),
-            Share::PendingTranscripts => state.speech.pending().len(),
+            Share::PendingTranscripts | Share::PendingNotices | Share::SkippedDeliveries => {
+                state.outbox.total(self)
+            }
             Share::ErasuresPerDay => state.privacy.open_erasures().count(),
             Share::IncompleteSms => state.sms.fragments().len(),
             Share::TrashMb => state.trash.mib(),

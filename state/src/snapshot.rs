@@ -15,6 +15,7 @@ use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 use crate::config::Resources;
 use crate::cursors::format4::SeparateCursors;
 use crate::ids::*;
+use crate::outbox::format4::SeparateTasks;
 use crate::tables::{State, Table};
 
 pub use format0::Format0Tables;
@@ -67,6 +68,8 @@ struct SnapshotHead {
     restored_cdrs: Option<(u64, u64)>,
     #[n(24, since = 5)]
     last_trash_id: u64,
+    #[n(28, since = 5)]
+    last_skipped_id: u64,
 }
 
 /// The tables of format 4, in the order in which its hash covers them. Later tables follow by number.
@@ -154,11 +157,16 @@ fn write_body(state: &State, to: &mut dyn Write) -> std::io::Result<()> {
         clock: state.clock,
         recovered_at: state.archive.recovered_at(),
         last_trash_id: state.trash.last_id(),
+        last_skipped_id: state.outbox.last_skipped_id(),
     };
     let separate = SeparateCursors::of(&state.common, &state.cursors);
+    let tasks = SeparateTasks::of(&state.common, &state.outbox);
     let mut tables: Vec<(u64, &dyn Table)> = state.subjects().flat_map(|subject| subject.tables()).collect();
     if let Some(separate) = &separate {
         separate.replace_in(&mut tables);
+    }
+    if let Some(tasks) = &tasks {
+        tasks.replace_in(&mut tables);
     }
     write_tables(to, &head, tables, state.config())
 }
@@ -217,6 +225,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         clock,
         recovered_at,
         last_trash_id,
+        last_skipped_id,
     } = SnapshotHead::take(&mut from)?;
     if apply_version > newest.0 {
         return Err(SnapshotError::UnknownApplyVersion(apply_version));
@@ -228,14 +237,15 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         billing: crate::billing::Billing::with_head(restored_cdrs),
         commerce: crate::commerce::Commerce::with_head(last_commerce_id),
         trash: crate::trash::Trash::with_head(last_trash_id),
+        outbox: crate::outbox::Outbox::with_head(last_skipped_id),
         ..State::default()
     };
     (state.apply_version, state.position, state.time) = (apply_version, position, time);
     (state.clock, state.last_tenant) = (clock, last_tenant);
-    let mut separate = SeparateCursors::default();
+    let (mut separate, mut tasks) = (SeparateCursors::default(), SeparateTasks::default());
     while !from.is_at_end() {
         let number = from.number()?;
-        if let Some(table) = separate.table_mut(number) {
+        if let Some(table) = separate.table_mut(number).or(tasks.table_mut(number)) {
             table.read_row(&mut from)?;
             continue;
         }
@@ -246,6 +256,7 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         }
     }
     separate.move_into(&mut state.cursors);
+    tasks.move_into(&state.common, &mut state.outbox);
     state.rebuild_derived();
     state.check_invariants().map_err(|broken| damaged(broken.to_string()))?;
     Ok(state)

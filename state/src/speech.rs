@@ -11,13 +11,13 @@ use crate::config::{Common, Kind};
 use crate::ids::TenantId;
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
-use imbl::OrdMap;
 
 pub use service::SpeechService;
 pub use settings::SpeechSettings;
 pub use system_prompt::SystemPrompt;
 pub use tandem_callflow::Language;
-pub use transcripts::{AudioKey, AudioKind, PendingTranscript, SpeechAction, Transcript, Transcripts};
+pub(crate) use transcripts::withdrawn_transcripts;
+pub use transcripts::{AudioKey, AudioKind, SpeechAction, Transcript, Transcripts};
 
 subject_tables! {
     /// The replicated tables of transcription.
@@ -25,15 +25,13 @@ subject_tables! {
         stored {
             /// The transcripts of voicemail messages and recordings.
             36 transcripts: Transcripts => Owner::Key(AudioKey::first),
-            /// The audio that waits for its transcript.
-            37 pending: OrdMap<AudioKey, PendingTranscript> => Owner::Key(AudioKey::first),
         }
     }
 }
 
 impl Subject for Speech {
     fn follow_resource(&mut self, common: &Common, change: ResourceChange<'_>) {
-        self.follow_speech(common, change);
+        self.follow_audio(common, change);
     }
 
     fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {

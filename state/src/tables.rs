@@ -69,6 +69,7 @@ subjects! {
     privacy: crate::privacy::Privacy,
     counterparts: crate::counterparts::Counterparts,
     cursors: crate::cursors::Cursors,
+    outbox: crate::outbox::Outbox,
     webhooks: crate::webhook::Webhooks,
     crms: crate::crm::Crms,
     speech: crate::speech::Speech,

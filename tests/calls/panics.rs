@@ -169,6 +169,7 @@ fn each_background_service_is_restarted_after_a_panic_and_works_again() {
         "backups",
         "crm-logging",
         "webhooks",
+        "redeliveries",
         "guard",
         "log-names",
         "cdr-feeds",

@@ -1,4 +1,4 @@
-// The outbox: the work that waits for a supplier, a gateway, a redirect service or a mail relay.
+// The outbox: the work that waits for a supplier, a gateway, a mail relay or another system.
 
 import { Text } from "@mantine/core";
 import { CircleCheck } from "lucide-react";
@@ -16,6 +16,10 @@ const KINDS: Record<Task["kind"], string> = {
   card_removal: "Card removal",
   redirect: "Handset redirect",
   mail: "E-mail",
+  voicemail_mail: "Voicemail or fax by e-mail",
+  invoice_mail: "Invoice by e-mail",
+  transcript: "Transcript",
+  redelivery: "Retry of a skipped delivery",
 };
 
 function titleOf({ kind, subject }: Task): string {
@@ -32,6 +36,10 @@ function pathOf({ kind, tenant, subject }: Task): string {
     card_removal: "/payment-settings",
     redirect: "/handsets?tab=redirect",
     mail: "/settings",
+    voicemail_mail: "/settings",
+    invoice_mail: "/settings",
+    transcript: "/speech-services",
+    redelivery: "/skipped-deliveries",
   }[kind];
 }
 
@@ -71,7 +79,7 @@ export default function Tasks() {
         empty={{
           icon: CircleCheck,
           title: "Nothing is waiting",
-          description: "Unfinished requests to suppliers, gateways, redirect services and mail relays appear here.",
+          description: "Unfinished requests to suppliers, gateways, mail relays and other systems appear here.",
         }}
       />
     </Page>

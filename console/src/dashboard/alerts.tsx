@@ -79,6 +79,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   port_action_required: ["Port order needs action", subjectIn("port-orders")],
   task_failing: ["Task failing", () => "/tasks"],
   integration_failing: ["Integration failing", integration],
+  deliveries_skipped: ["Deliveries skipped", ({ tenant }) => `${tenant ? tenantPath(tenant) : ""}/skipped-deliveries`],
   feed_backlog: ["CDR feed backlog", () => "/settings?tab=feeds"],
   stir_certificate_expiring: ["STIR/SHAKEN certificate", () => "/stir-shaken"],
   backup_too_old: ["Backup too old", () => "/object-stores"],

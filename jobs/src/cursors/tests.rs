@@ -40,12 +40,14 @@ impl<const BATCH: usize> Cursor for Fake<BATCH> {
     async fn pass(&mut self, items: &[u32], error: Option<&RemoteError>) -> Result<(), String> {
         assert_eq!(items[0], self.position, "the cursor passes each item once, in order");
         self.position = items[items.len() - 1] + 1;
-        self.skipped.extend(items.iter().filter(|_| error.is_some()));
+        assert_eq!(self.skipped.last() == items.first(), error.is_some(), "only a skipped item is listed");
         Ok(())
     }
 
-    fn describe(&self, item: &u32) -> String {
-        item.to_string()
+    async fn list_skipped(&mut self, item: &u32, _: &str) -> Result<(), String> {
+        assert_eq!(*item, self.position, "an item is listed before the cursor passes it");
+        self.skipped.push(*item);
+        Ok(())
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tandem_state::archive::Stream;
 use tandem_state::config::{ConfigChange, VoicemailMessage};
 use tandem_state::privacy::{PrivacyAction, RetainedData};
-use tandem_state::{ClusterTime, Command, State};
+use tandem_state::{ClusterTime, Command, State, outbox};
 use tokio::time::Instant;
 
 use super::{Privacy, Task, blocking};
@@ -97,8 +97,9 @@ fn cutoff(view: &State, data: RetainedData) -> Option<ClusterTime> {
 /// A message stays while its e-mail is queued.
 fn old_messages(view: &State, data: RetainedData) -> Vec<ConfigChange> {
     let (until, is_fax) = (cutoff(view, data).unwrap_or_default(), data == RetainedData::Faxes);
-    let old = view.config().messages.iter().filter(|(row, message)| {
-        message.time < until && (message.pages > 0) == is_fax && !view.config().mails.contains_key(*row)
+    let old = view.config().messages.iter().filter(|((tenant, id), message)| {
+        let has_mail = || view.outbox.tasks().contains_key(&outbox::Task::Mail(*tenant, id.clone()));
+        message.time < until && (message.pages > 0) == is_fax && !has_mail()
     });
     let removals = old.filter_map(|((tenant, id), _)| {
         Some(ConfigChange::remove::<VoicemailMessage>(view.tenant(*tenant)?.name.as_str(), id.as_str()))

@@ -13,7 +13,6 @@ use tandem_state::emergency::registration::{AddressRegistration, DidAddress, Reg
 use tandem_state::{Command, State, TenantId};
 
 use crate::runner::{Failure, Job};
-use crate::tasks::{self, Tasks};
 
 /// The most DIDs that are under way, in all and for one tenant. The others wait for their turn.
 const TASKS_MAX: usize = 500;
@@ -99,9 +98,9 @@ impl Task {
     }
 }
 
-impl Tasks for EmergencyAddresses {
+impl EmergencyAddresses {
     /// Goes through the stages until the supplier makes it wait.
-    async fn perform(&self, key: &(TenantId, String), _: u32) -> Result<()> {
+    async fn perform(&self, key: &(TenantId, String)) -> Result<()> {
         loop {
             let Some(task) = Task::open(&self.0.cluster().view(), key.0, &key.1) else { return Ok(()) };
             let result = match task.supplier.kind {
@@ -171,7 +170,15 @@ impl Job<RemoteError> for EmergencyAddresses {
     }
 
     async fn run(&self, key: &(TenantId, String), failures: u32) -> Result<()> {
-        tasks::run(self, self.0.cluster(), key, failures).await
+        if !crate::outbox::is_caught_up(self.0.cluster()).await? {
+            return Ok(());
+        }
+        let Err(error) = self.perform(key).await else { return Ok(()) };
+        if !self.skip(key, &error, failures).await? {
+            return Err(error);
+        }
+        crate::count_skipped(<Self as Job<RemoteError>>::NAME);
+        Ok(())
     }
 
     fn log_failure(&self, key: &(TenantId, String), failure: &Failure, is_repeat: bool) {

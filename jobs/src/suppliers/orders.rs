@@ -82,7 +82,7 @@ impl Item {
         let OrderItem { line, delivery, note, .. } = order.items.get(index as usize)?;
         let supplier = line.offer.as_ref().filter(|_| *delivery <= Delivery::Sent)?.supplier.clone();
         let queued =
-            view.commerce.work().get(&Work::Order(tenant, id)).map_or(view.time, |status| status.since);
+            view.outbox.work_status(&Work::Order(tenant, id)).map_or(view.time, |status| status.since);
         let item = Item {
             tenant,
             order: id,

@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use tandem_cluster::archive::{Archive, ArchiveError, EventsRead};
-use tandem_integrations::RemoteError;
 use tandem_integrations::webhook::{self, Attempt, Message};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::config::Webhook;
 use tandem_state::cursors::{Advance, Backlog, Progress, Reached};
+use tandem_state::outbox::SkippedItem;
 use tandem_state::webhook::{Delivery, DeliveryState};
 use tandem_state::{Counterpart, Event, EventId, State, TenantId};
 use tokio::sync::Semaphore;
 
-use super::{Key, Webhooks};
+use super::{Key, RenderEvent, Webhooks};
 use crate::cursors::{self, Cursor};
 
 const BATCH_EVENTS_MAX: usize = 100;
@@ -132,12 +133,7 @@ impl Cursor for Batch<'_> {
         for event in events {
             let view = egress.cluster().view();
             let webhook = view.find::<Webhook>(*owner, name).ok_or("the webhook was deleted")?.clone();
-            let message = Message {
-                event: Some(event.id),
-                name: event.kind.name(),
-                at: event.at,
-                data: render(&view, event),
-            };
+            let message = message_of(*render, &view, event);
             drop(view);
             let Attempt { delivery, error } = webhook::post(egress, *owner, &webhook, &message).await;
             let before = self.backlog.failing.as_ref().filter(|failing| failing.event == delivery.event);
@@ -159,9 +155,44 @@ impl Cursor for Batch<'_> {
         Ok(())
     }
 
-    fn describe(&self, event: &Event) -> String {
-        format!("event {} for the webhook {} of tenant {}", event.id, self.key.name, self.key.owner)
+    async fn list_skipped(&mut self, event: &Event, why: &str) -> Result<(), String> {
+        let (receiver, name) =
+            (Counterpart::of::<Webhook>(self.key.owner, &self.key.name), event.kind.name());
+        crate::skipped::list(
+            self.job.egress.cluster(),
+            receiver,
+            SkippedItem::Event(event.id),
+            name.to_owned(),
+            why,
+        )
+        .await
     }
+}
+
+/// Posts an event that the cursor has passed.
+pub(crate) async fn redeliver(
+    egress: &Egress,
+    render: RenderEvent,
+    receiver: &Counterpart,
+    id: EventId,
+) -> Result<(), RemoteError> {
+    let archive = egress.cluster().archive();
+    let read = tokio::task::spawn_blocking(move || archive.events(Some(id.predecessor()), None, 1)).await;
+    let event = match read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())? {
+        EventsRead::Events { events, .. } => events.into_iter().find(|event| event.id == id),
+        EventsRead::Reset { .. } => None,
+    };
+    let (event, view) = (event.ok_or("the archive no longer has the event")?, egress.cluster().view());
+    let webhook = view.find::<Webhook>(receiver.tenant, &receiver.key).ok_or("the webhook was deleted")?;
+    if webhook.paused {
+        return Err("the webhook is paused".into());
+    }
+    let message = message_of(render, &view, &event);
+    webhook::post(egress, receiver.tenant, webhook, &message).await.error.map_or(Ok(()), Err)
+}
+
+fn message_of(render: RenderEvent, view: &State, event: &Event) -> Message {
+    Message { event: Some(event.id), name: event.kind.name(), at: event.at, data: render(view, event) }
 }
 
 /// One event is enough if it is failing, or is the whole range. `count` does not show that: many events that the

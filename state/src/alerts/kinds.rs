@@ -120,6 +120,8 @@ kinds! {
         "A shared table, or a tenant's share of one, is 80% full",
     FeedBacklog "feed_backlog" "TandemFeedBacklog" Ticket 0 "integration-failing"
         "A CDR feed has not delivered a CDR for five minutes",
+    DeliveriesSkipped "deliveries_skipped" "TandemDeliveriesSkipped" Ticket 0 "work-lost"
+        "A webhook, CRM or CDR feed lacks skipped items, which wait to be retried or dismissed",
     JobFailing "job_failing" "TandemJobFailing" Ticket 0 "integration-failing"
         "A background job, such as invoicing or e-mail, keeps failing",
     SpendCap "spend_cap" "TandemSpendCap" Page 15 "account-blocked"

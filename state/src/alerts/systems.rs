@@ -34,7 +34,7 @@ fn of_trunk(state: &State, name: &str) -> impl Iterator<Item = Alert> + use<> {
 
 /// One alert for each system at which tasks fail.
 fn tasks(state: &State) -> impl Iterator<Item = Alert> {
-    let failing = state.commerce.work().iter().filter(|(_, status)| !status.error.is_empty());
+    let failing = state.outbox.work().filter(|(_, status)| !status.error.is_empty());
     let by_system: BTreeMap<&str, _> =
         failing.map(|(work, status)| (work.destination(state), status)).collect();
     by_system.into_iter().map(|(system, status)| {

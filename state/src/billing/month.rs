@@ -201,7 +201,7 @@ pub(super) fn mail_invoice(state: &mut State, tenant: TenantId, number: &str) {
     let allowed =
         |to: String| crate::commerce::recipients::or_admin(state, tenant, Some(&to)).map(str::to_owned);
     if let Some(to) = to.filter(|to| !to.is_empty()).and_then(allowed) {
-        state.put_resource(tenant, Mail { message: Mail::of_invoice(number), to });
+        crate::outbox::queue_mail(state, tenant, Mail { message: Mail::of_invoice(number), to });
     }
 }
 
@@ -286,7 +286,7 @@ mod tests {
         let expected = [("00000001", "10.00"), ("00000002", "3.00")];
         assert_eq!(written, expected.map(|(number, total)| (number.to_owned(), total.to_owned())));
         assert_eq!(state.billing.accounts[&ACME].balance.to_string(), "87.50");
-        assert_eq!(state.all_of::<Mail>(ACME).count(), 2);
+        assert_eq!(state.outbox.mails().count(), 2);
     }
 
     fn refusal(state: &mut State, change: ConfigChange) -> Option<String> {

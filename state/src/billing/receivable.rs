@@ -13,6 +13,7 @@ use crate::bounds::{ACTION_MAX, DAY_MS, check_non_blank_len, invalid};
 use crate::commerce::{Commerce, CommerceEvent};
 use crate::config::{Common, Invoice, Kind, Reference};
 use crate::ids::*;
+use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
@@ -91,11 +92,11 @@ impl State {
         self.billing.take_back_early_settlements(&self.common, tenant, files.due);
         self.billing.settle_invoices(
             &self.common,
+            &mut self.outbox,
             &mut self.commerce,
             step,
             tenant,
-            "",
-            self.billing.covered(&self.common, tenant),
+            ("", self.billing.covered(&self.common, tenant)),
         );
         Ok(())
     }
@@ -215,11 +216,11 @@ impl Billing {
     pub(crate) fn settle_invoices(
         &mut self,
         common: &Common,
+        outbox: &mut Outbox,
         commerce: &mut Commerce,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
-        first: &str,
-        amount: Money,
+        (first, amount): (&str, Money),
     ) {
         let mut unpaid: Vec<_> =
             self.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
@@ -235,7 +236,7 @@ impl Billing {
                 step.commerce_event(tenant, CommerceEvent::InvoicePaid { number });
             }
         }
-        commerce.update_dunning(common, self, step, tenant);
+        commerce.update_dunning(common, outbox, self, step, tenant);
     }
 
     /// Reopens the latest invoices after a payment was reversed, unless the balance still covers them.

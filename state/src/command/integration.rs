@@ -44,6 +44,11 @@ pub enum IntegrationAction {
     /// Reports that a voicemail message or a fax for this tenant was not taken, for lack of room.
     #[n(25, since = 5)]
     NoteFullMailbox(#[n(1)] crate::ids::TenantId),
+    /// Reports on a task of the outbox.
+    #[n(68, since = 5)]
+    Task(#[n(1)] Box<crate::outbox::TaskReport>),
+    #[n(69, since = 5)]
+    Skipped(#[n(1)] crate::outbox::SkippedAction),
 }
 
 impl From<IntegrationAction> for Command {
@@ -71,7 +76,7 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
         IntegrationAction::Stream(action) => state.stream_action(step, action),
         IntegrationAction::Crm(action) => state.crm_action(action),
         IntegrationAction::Speech(action) => {
-            state.speech.speech_action(&state.common, &mut state.commerce, step, action)
+            state.speech.speech_action(&state.common, &mut state.commerce, &mut state.outbox, step, action)
         }
         IntegrationAction::Push(action) => {
             state.push.push_action(&state.common, &state.nodes, &mut state.registrations, step, action)
@@ -82,6 +87,13 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
         IntegrationAction::LineTest(action) => state.line_tests.line_test_action(&state.common, step, action),
         IntegrationAction::ObjectStore(store, action) => {
             state.object_stores.object_store_action(&state.common, step, store, action)
+        }
+        IntegrationAction::Task(report) => {
+            crate::outbox::apply_report(state, step, report);
+            Ok(Reply::Done)
+        }
+        IntegrationAction::Skipped(action) => {
+            state.outbox.skipped_action(&state.common, &state.commerce, step, action)
         }
         IntegrationAction::NoteRecovery => {
             state.archive.note_recovery(step.position);

@@ -12,6 +12,7 @@ use crate::commerce::order::fulfil::{cancel_order, report_delivery};
 use crate::commerce::payment::book::report_payment;
 use crate::commerce::payment::start::{cancel_payment, refund_payment, start_payment};
 use crate::commerce::port::progress::update_port;
+use crate::outbox::Task;
 use crate::outcome::{Outcome, Reply};
 
 /// A command about the provider's business.
@@ -29,10 +30,10 @@ pub enum Action {
     /// Does what is due for the tenants of [`State::due_reviews`].
     #[n(4)]
     Review(#[n(1)] Vec<TenantId>),
-    /// Records a task's last failure, or clears it with an empty text.
+    /// Records a task's last failure, or clears it with an empty text. `TaskReport` takes its place from version 5 on.
     #[n(5)]
     NoteError(#[n(1)] Work, #[n(2)] String),
-    /// Removes a task, given the version that the job saw before it began.
+    /// Removes a task, given the version that the job saw before it began. `TaskReport` takes its place from version 5 on.
     #[n(6)]
     Finish(#[n(1)] Work, #[n(2)] u64),
     /// Ends a number's ageing period now.
@@ -219,15 +220,13 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Result<O
         Action::Review(tenants) => {
             tenants.iter().take(CHANGES_MAX).for_each(|tenant| state.review(step, *tenant))
         }
-        Action::NoteError(work, error) => state.commerce.note_work_error(work, error),
-        Action::Finish(work, version) => {
-            state.commerce.finish_work(&mut state.common, &mut state.numbers, work, *version)
-        }
+        Action::NoteError(work, error) => state.outbox.note_error(&Task::Commerce(work.clone()), error),
+        Action::Finish(work, version) => finish_work(state, work, *version),
         Action::EndAging(number) => {
             if state.numbers.held_state(number) != Some(NumberState::Aging) {
                 return Err(Refusal::Conflict("the number is not ageing".to_owned()));
             }
-            state.numbers.give_up_number(&state.common, &mut state.commerce, number);
+            state.numbers.give_up_number(&state.common, &mut state.outbox, &mut state.commerce, number);
             step.effects.push(Publication::Audit(format!("end the ageing of {number}")));
         }
     }
@@ -256,7 +255,7 @@ fn act_for(
             state.commerce.add_port_document(&state.common, tenant, *id, document)?
         }
         TenantAction::CommentOnPort(id, comment) => {
-            state.commerce.comment_on_port(&state.common, step, (tenant, *id), comment)?
+            state.commerce.comment_on_port(&state.common, &mut state.outbox, step, (tenant, *id), comment)?
         }
         TenantAction::SubmitPort(id) => state.submit_port(step, tenant, *id)?,
         TenantAction::CancelPort(id) => state.cancel_port(step, tenant, *id)?,
@@ -279,7 +278,9 @@ fn act_for(
                 (*auto_top_up, *pays_manually, default_card),
             )?;
         }
-        TenantAction::RemoveCard(id) => state.commerce.remove_card(&state.common, step, tenant, id)?,
+        TenantAction::RemoveCard(id) => {
+            state.commerce.remove_card(&state.common, &mut state.outbox, step, tenant, id)?
+        }
         TenantAction::SetStanding { standing, reason, by_operator } => {
             set_standing(state, step, tenant, (*standing, reason, *by_operator))?;
         }
@@ -292,7 +293,7 @@ fn act_for(
         }),
         TenantAction::PostponeDunning(until) => {
             state.commerce.update_customer(step, tenant, |customer| customer.postponed_until = *until);
-            state.commerce.update_dunning(&state.common, &state.billing, step, tenant);
+            state.commerce.update_dunning(&state.common, &mut state.outbox, &state.billing, step, tenant);
         }
         TenantAction::IssueCreditNote { invoice, amount, reason, files } => {
             state.issue_credit_note(step, invoice, (*amount, reason), files)?;

@@ -13,6 +13,7 @@ use crate::bounds::{DAY_MS, PARTNERS_MAX};
 use crate::commerce::Commerce;
 use crate::config::{Common, Resource, ValidationError, check_name};
 use crate::ids::{ClusterTime, TenantId};
+use crate::outbox::Outbox;
 
 /// The policy of tenants that name none.
 const DEFAULT_POLICY: &str = "default";
@@ -157,6 +158,7 @@ impl Commerce {
     pub(crate) fn update_dunning(
         &mut self,
         common: &Common,
+        outbox: &mut Outbox,
         billing: &Billing,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
@@ -169,10 +171,10 @@ impl Commerce {
         self.update_customer(step, tenant, |customer| customer.dunning = now);
         match now.action {
             Some(action) if now.steps > former.steps => {
-                self.queue_mail(common, tenant, Topic::Dunning(action))
+                self.queue_mail(common, outbox, step, tenant, Topic::Dunning(action))
             }
             _ if now.standing() < former.standing() => {
-                self.queue_mail(common, tenant, Topic::ServiceRestored)
+                self.queue_mail(common, outbox, step, tenant, Topic::ServiceRestored)
             }
             _ => {}
         }

@@ -38,7 +38,7 @@ impl State {
             // A pending order can always be cancelled.
             let _ = cancel_order(self, step, tenant, order, false);
         }
-        self.commerce.update_dunning(&self.common, &self.billing, step, tenant);
+        self.commerce.update_dunning(&self.common, &mut self.outbox, &self.billing, step, tenant);
         start_due_payment(self, step, tenant);
     }
 }

@@ -148,7 +148,7 @@ impl Shop {
     }
 
     fn finish(&mut self, work: Work) {
-        let version = self.state.commerce.work[&work].version;
+        let version = self.state.outbox.work_status(&work).unwrap().version;
         self.run(Action::Finish(work, version).into()).unwrap();
     }
 

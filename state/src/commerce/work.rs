@@ -1,16 +1,18 @@
-//! The outbox: everything that a job on the leader must do at another system.
+//! The tasks that commerce puts into the [`Outbox`].
 
 use tandem_encoding::Record;
 
 use super::{DunningAction, PortState};
-use crate::bounds::{ACTION_MAX, MESSAGES_MAX, truncate};
+use crate::apply::ApplyStep;
+use crate::bounds::MESSAGES_MAX;
 use crate::commerce::Commerce;
 use crate::config::{Common, Handset, Kind, MailRelay};
-use crate::ids::{ClusterTime, TenantId};
-use crate::numbers::Numbers;
+use crate::ids::TenantId;
+use crate::outbox::{OUTBOX_SINCE, Outbox, Task, TaskStatus};
+use crate::shares::{Share, TenantShares, note_hit};
 use crate::tables::State;
 
-/// A task for a job. It stays in the outbox until it is finished, so the next leader continues it.
+/// A task of commerce.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub enum Work {
     /// Buys the numbers of an order, or finds out what became of those that were requested before it ended.
@@ -37,6 +39,17 @@ pub enum Work {
 }
 
 impl Work {
+    /// `None` for the provider's own tasks.
+    pub fn tenant(&self) -> Option<TenantId> {
+        match self {
+            Work::Order(tenant, _)
+            | Work::Port(tenant, _)
+            | Work::Payment(tenant, _)
+            | Work::Mail(_, tenant, _) => Some(*tenant),
+            Work::Release(_) | Work::DetachCard(..) | Work::Redirect(_) => None,
+        }
+    }
+
     /// The name of the system that a task talks to.
     pub fn destination<'a>(&'a self, view: &'a State) -> &'a str {
         let name = match self {
@@ -91,63 +104,45 @@ pub enum Topic {
     ServiceRestored,
 }
 
-/// The progress of a task.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
-pub struct WorkStatus {
-    #[n(1)]
-    pub since: ClusterTime,
-    /// Changes whenever the task is queued again, so that a job cannot finish it on the basis of an older request.
-    #[n(2)]
-    pub version: u64,
-    /// The last failure, or empty.
-    #[n(3)]
-    pub error: String,
-}
-
 impl Commerce {
-    pub(crate) fn queue_work(&mut self, common: &Common, work: Work) {
-        let (version, since) = (self.next_commerce_id(common), common.time);
-        let known = self.work.entry(work).or_insert_with(|| WorkStatus { since, ..WorkStatus::default() });
-        known.version = version;
+    pub(crate) fn queue_work(&mut self, common: &Common, outbox: &mut Outbox, work: Work) {
+        let known = outbox.work_status(&work).cloned();
+        let known = known.unwrap_or_else(|| TaskStatus { since: common.time, ..TaskStatus::default() });
+        outbox.insert(Task::Commerce(work), TaskStatus { version: self.next_commerce_id(common), ..known });
     }
 
-    /// Queues an e-mail. One to a customer is dropped if there is no relay to send it.
-    pub(crate) fn queue_mail(&mut self, common: &Common, tenant: TenantId, topic: Topic) {
-        let can_send = common.all_of::<MailRelay>(TenantId::PROVIDER).next().is_some();
-        let is_required = matches!(topic, Topic::PortRequest(_) | Topic::PortCancellation(_));
-        if is_required || (can_send && self.work.len() < MESSAGES_MAX) {
-            let id = self.next_commerce_id(common);
-            self.queue_work(common, Work::Mail(id, tenant, topic));
-        }
-    }
-
-    pub(crate) fn note_work_error(&mut self, work: &Work, error: &str) {
-        if let Some(status) = self.work.get_mut(work) {
-            truncate(error, 2 * ACTION_MAX).clone_into(&mut status.error);
-        }
-    }
-
-    /// Removes a task, unless it was queued again or its record still waits for the other system.
-    pub(crate) fn finish_work(
+    /// Queues an e-mail to a customer. It is dropped if there is no relay to send it, or no room.
+    pub(crate) fn queue_mail(
         &mut self,
-        common: &mut Common,
-        numbers: &mut Numbers,
-        work: &Work,
-        version: u64,
+        common: &Common,
+        outbox: &mut Outbox,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        topic: Topic,
     ) {
-        if self.work.get(work).is_none_or(|status| status.version != version) || self.is_outstanding(work) {
+        if common.all_of::<MailRelay>(TenantId::PROVIDER).next().is_none() {
             return;
         }
-        self.work.remove(work);
-        match work {
-            Work::Release(number) => numbers.forget_number(number),
-            Work::Redirect(mac) => {
-                let since =
-                    common.index().claims.contains_key(&(Kind::Device, mac.clone())).then_some(common.time);
-                common.update_handset(mac, |handset| handset.redirected = since);
-            }
-            _ => {}
+        let share = Share::PendingNotices;
+        let (own, all) = (outbox.used_by(tenant, share), outbox.total(share));
+        if TenantShares::of(common, self, tenant).check(share, own, all).is_err() {
+            return note_hit(step, tenant, share);
         }
+        if common.apply_version >= OUTBOX_SINCE || outbox.work().nth(MESSAGES_MAX - 1).is_none() {
+            self.queue_required_mail(common, outbox, tenant, topic);
+        }
+    }
+
+    /// Queues an e-mail that is never dropped, such as a port order to its supplier.
+    pub(crate) fn queue_required_mail(
+        &mut self,
+        common: &Common,
+        outbox: &mut Outbox,
+        tenant: TenantId,
+        topic: Topic,
+    ) {
+        let id = self.next_commerce_id(common);
+        self.queue_work(common, outbox, Work::Mail(id, tenant, topic));
     }
 
     /// Whether a task's record waits for a result from the other system.
@@ -161,9 +156,24 @@ impl Commerce {
             Work::Release(_) | Work::DetachCard(..) | Work::Redirect(_) | Work::Mail(..) => false,
         }
     }
+}
 
-    /// The last failure of a task, if it is still in the outbox.
-    pub fn work_error(&self, work: &Work) -> Option<&str> {
-        self.work.get(work).map(|status| status.error.as_str()).filter(|error| !error.is_empty())
+/// Removes a task, unless it was queued again or its record still waits for the other system.
+pub(crate) fn finish_work(state: &mut State, work: &Work, version: u64) {
+    let State { common, numbers, commerce, outbox, .. } = state;
+    if outbox.work_status(work).is_none_or(|status| status.version != version)
+        || commerce.is_outstanding(work)
+    {
+        return;
+    }
+    outbox.remove_work(work.clone());
+    match work {
+        Work::Release(number) => numbers.forget_number(number),
+        Work::Redirect(mac) => {
+            let since =
+                common.index().claims.contains_key(&(Kind::Device, mac.clone())).then_some(common.time);
+            common.update_handset(mac, |handset| handset.redirected = since);
+        }
+        _ => {}
     }
 }

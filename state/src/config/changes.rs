@@ -140,7 +140,9 @@ pub(super) fn draft_change(state: &mut State, change: &ConfigChange) -> Result<(
 }
 
 fn change_one(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
-    if crate::commerce::recipients::withholds(state, step, change) {
+    if crate::commerce::recipients::withholds(state, step, change)
+        || crate::outbox::format4::finishes_mail(state, change)
+    {
         return Ok(None);
     }
     match change {

@@ -9,7 +9,7 @@ use crate::ids::TenantId;
 use crate::tables::{Effect, ResourceChange, State, Subject};
 
 /// The tables from which state machine versions before 5 remove a tenant's rows too.
-const ALWAYS_REMOVED: [u64; 14] = [16, 20, 23, 25, 26, 28, 30, 32, 36, 37, 39, 45, 72, 91];
+const ALWAYS_REMOVED: [u64; 13] = [16, 20, 23, 25, 26, 28, 30, 32, 36, 39, 45, 72, 91];
 
 /// The part of a change that matters here, noted before the change is made.
 pub(super) enum HoldingChange {
@@ -68,7 +68,9 @@ pub(super) fn follow_change(
 ) {
     match change {
         HoldingChange::None => return,
-        HoldingChange::Device(mac) => return state.commerce.redirect_handset(&state.common, &mac),
+        HoldingChange::Device(mac) => {
+            return state.commerce.redirect_handset(&state.common, &mut state.outbox, &mac);
+        }
         HoldingChange::Plan(key) => {
             let users = state.referring_to(TenantId::PROVIDER, &Reference { kind: Kind::Plan, key });
             return billed.extend(users.filter_map(|by| state.index.by_name.get(&by.key)));
@@ -87,14 +89,14 @@ pub(super) fn follow_change(
 
 /// Releases the numbers, handsets, cards and fees of a tenant that is being removed.
 pub(super) fn release_holdings(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
-    let State { common, numbers, commerce, billing, .. } = state;
+    let State { common, numbers, commerce, billing, outbox, .. } = state;
     for Number { number: key, .. } in common.all_of(tenant) {
         let change = ResourceChange { owner: tenant, kind: Kind::Number, key, effect: Effect::Removed };
         numbers.follow_resource(common, change);
         numbers.number_released(common, step, tenant, key);
     }
-    common.all_of::<Device>(tenant).for_each(|device| commerce.redirect_handset(common, &device.mac));
-    commerce.end_business(common, step, tenant);
+    common.all_of::<Device>(tenant).for_each(|device| commerce.redirect_handset(common, outbox, &device.mac));
+    commerce.end_business(common, outbox, step, tenant);
     common.reseller(tenant).into_iter().for_each(|reseller| billing.stop_meters(common, reseller, tenant));
     billing.remove_meters(tenant);
 }
@@ -103,7 +105,8 @@ pub(super) fn release_holdings(state: &mut State, step: &mut ApplyStep<'_>, tena
 pub(super) fn follow_resource(state: &mut State, step: &mut ApplyStep<'_>, change: ResourceChange<'_>) {
     let (common, subjects) = state.subjects_mut();
     subjects.for_each(|subject| subject.follow_resource(common, change));
-    state.speech.transcribe_new(&state.common, &mut state.commerce, step, change);
+    state.speech.transcribe_new(&state.common, &mut state.commerce, &mut state.outbox, step, change);
+    crate::outbox::adopt_mail(state, change);
     if change.kind == Kind::CdrFeed {
         state.cursors.sync_feeds(&state.common, &state.archive);
     }

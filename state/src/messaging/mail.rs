@@ -1,4 +1,5 @@
-//! The replicated queue of outgoing e-mail: voicemail to e-mail, and invoices.
+//! The request for an e-mail with a voicemail message or an invoice. Putting one queues it in the [`crate::outbox`].
+//! Only versions before 5 also keep it as a resource.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -31,7 +32,12 @@ impl Mail {
 
     /// The invoice number, if the mail carries an invoice.
     pub fn invoice(&self) -> Option<&str> {
-        self.message.strip_prefix(INVOICE)
+        Mail::invoice_in(&self.message)
+    }
+
+    /// The invoice number in a value of `message`.
+    pub fn invoice_in(message: &str) -> Option<&str> {
+        message.strip_prefix(INVOICE)
     }
 }
 

@@ -20,7 +20,7 @@ impl State {
         self.stop_recordings_over_quota(step);
         self.extend_stream_charges(step);
         self.recordings.expire_recordings(&mut self.common, step);
-        self.numbers.expire_aging_numbers(&self.common, &mut self.commerce);
+        self.numbers.expire_aging_numbers(&self.common, &mut self.outbox, &mut self.commerce);
         self.emergency.expire_calls(step.now);
         self.trash.expire(&self.common);
         Ok(Reply::Done)

@@ -180,7 +180,7 @@ impl Resource for Number {
             held.state == NumberState::Reserved
                 || (held.state == NumberState::PortingIn && held.tenant != tenant)
         });
-        if is_claimed || is_releasing(&state.commerce, &self.number) {
+        if is_claimed || is_releasing(&state.outbox, &self.number) {
             return Err(ValidationError::new(
                 "number",
                 "is being ordered, ported in or given back to its supplier",

@@ -17,6 +17,7 @@ use crate::commerce::{Commerce, CommerceEvent, Work};
 use crate::config::{Common, NumberSupplier};
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::Numbers;
+use crate::outbox::Outbox;
 
 pub use search::{InventoryEntry, InventoryQuery, InventoryTotals};
 
@@ -88,16 +89,10 @@ impl Numbers {
 
     /// Whether `tenant` can order a number from the provider's own stock: a free number of a range, or one that the
     /// tenant has released.
-    pub fn is_in_stock_for(
-        &self,
-        common: &Common,
-        commerce: &Commerce,
-        tenant: TenantId,
-        number: &str,
-    ) -> bool {
+    pub fn is_in_stock_for(&self, common: &Common, outbox: &Outbox, tenant: TenantId, number: &str) -> bool {
         match self.held.get(number) {
             Some(held) => {
-                held.state == NumberState::Aging && held.tenant == tenant && !is_releasing(commerce, number)
+                held.state == NumberState::Aging && held.tenant == tenant && !is_releasing(outbox, number)
             }
             None => common.range_of(number).is_some() && common.find_did(number).is_none(),
         }
@@ -164,7 +159,12 @@ impl Numbers {
     }
 
     /// Ends the ageing periods that are over.
-    pub(crate) fn expire_aging_numbers(&mut self, common: &Common, commerce: &mut Commerce) {
+    pub(crate) fn expire_aging_numbers(
+        &mut self,
+        common: &Common,
+        outbox: &mut Outbox,
+        commerce: &mut Commerce,
+    ) {
         let now = common.clock.confirmed(common.time);
         for _ in 0..EXPIRED_PER_TICK_MAX {
             let first = self.aging.get_min().map(|(row, ())| row.clone());
@@ -172,16 +172,22 @@ impl Numbers {
             self.aging.remove(&(until, number.clone()));
             let held = self.held.get(&number);
             if held.is_some_and(|held| held.state == NumberState::Aging && held.until == Some(until)) {
-                self.give_up_number(common, commerce, &number);
+                self.give_up_number(common, outbox, commerce, &number);
             }
         }
     }
 
     /// Makes a number of a range available, or has a supplier's number released there.
-    pub(crate) fn give_up_number(&mut self, common: &Common, commerce: &mut Commerce, number: &str) {
+    pub(crate) fn give_up_number(
+        &mut self,
+        common: &Common,
+        outbox: &mut Outbox,
+        commerce: &mut Commerce,
+        number: &str,
+    ) {
         let has_supplier = self.held.get(number).is_some_and(|held| !held.supplier.is_empty());
         if has_supplier && common.range_of(number).is_none() {
-            commerce.queue_work(common, Work::Release(number.to_owned()));
+            commerce.queue_work(common, outbox, Work::Release(number.to_owned()));
         } else {
             self.held.remove(number);
         }
@@ -211,6 +217,6 @@ impl Numbers {
 }
 
 /// Whether a number is being given back to its supplier. No tenant can have it meanwhile.
-pub(crate) fn is_releasing(commerce: &Commerce, number: &str) -> bool {
-    commerce.work().contains_key(&Work::Release(number.to_owned()))
+pub(crate) fn is_releasing(outbox: &Outbox, number: &str) -> bool {
+    outbox.has_work(&Work::Release(number.to_owned()))
 }

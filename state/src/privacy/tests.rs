@@ -125,7 +125,7 @@ fn an_extension_stays_without_its_person_and_the_rows_of_others_stay() {
     assert_eq!(state.extension(ACME, "101"), Some(&extension("101")));
     assert_eq!(state.all_of::<VoicemailMessage>(ACME).map(|one| one.key()).collect::<Vec<_>>(), ["c"]);
     assert_eq!(state.all_of::<Recording>(ACME).map(|one| one.key()).collect::<Vec<_>>(), ["s"]);
-    assert!(state.config().mails.is_empty());
+    assert!(state.config().mails.is_empty() && state.outbox.tasks().is_empty());
     let erasure = &state.privacy.erasures[&1];
     assert_eq!(erasure.files.len(), 3);
     for record in &mut records {

@@ -82,7 +82,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
     Some(match number {
         1 | 2 | 6 | 8 | 9 | 14 | 15 | 62 | 66 => Bound::Provider,
         7 => Bound::Share(Share::IdempotencyKeys),
-        37 => Bound::Share(Share::PendingTranscripts),
+        96 => Bound::Share(Share::SkippedDeliveries),
         44 => Bound::Share(Share::IncompleteSms),
         61 => Bound::Share(Share::ErasuresPerDay),
         4 => Bound::Share(Share::Calls),
@@ -98,13 +98,14 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         12 | 24 | 28 | 45 | 63 | 85 => Bound::Rule("a tenant has one row"),
         18 | 20 => Bound::Rule("a tenant has one row for each day or invoice"),
         10 | 11 => Bound::Rule("failed authentications expire, and cause bans"),
-        23 | 25 | 26 | 27 | 29 => Bound::Rule("a tenant has few pending orders, ports and payments"),
+        23 | 25 | 26 | 27 => Bound::Rule("a tenant has few pending orders, ports and payments"),
         40 => Bound::Rule("a tenant has at most CONVERSATIONS_MAX"),
         43 | 54 => Bound::Rule("a tenant queues at most QUEUED_PER_TENANT_MAX, and has a daily limit"),
         72 => Bound::Rule("only staff add them, and a reseller has a quota"),
         80 => Bound::Rule("emergency calls are never refused, and are forgotten after an hour"),
         88 | 89 => Bound::Share(Share::TrashMb),
         91 => Bound::Rule("a CRM has one row, and a webhook one more for each of its few replays"),
+        95 => Bound::Rule("transcripts and notices have shares, and any other task belongs to one record"),
         _ => return None,
     })
 }

@@ -83,6 +83,8 @@ shares! {
     Crms "crms" 5 2 (Some(100_000)) 0 true "CRMs",
     MicrosoftApps "microsoft_apps" 10 2 (Some(100_000)) 0 true "Microsoft apps",
     PendingTranscripts "pending_transcripts" 1_000 50 (Some(20_000)) 0 true "Files that wait for a transcript",
+    PendingNotices "pending_notices" 2_000 100 (Some(200_000)) 0 false "Queued e-mails about orders and payments",
+    SkippedDeliveries "skipped_deliveries" 2_000 50 (Some(100_000)) 10_000 false "Listed items that receivers refused",
     ErasuresPerDay "erasures_per_day" 200 5 (Some(1_000)) 0 false "Erasures that are open or less than a day old",
     InboundSmsPerMinute "inbound_sms_per_minute" 3_000 60 (None) 0 false "Inbound SMS parts in a minute",
     IncompleteSms "incomplete_sms" 1_000 50 (Some(10_000)) 0 false "Inbound SMS that wait for further parts",

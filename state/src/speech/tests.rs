@@ -40,7 +40,7 @@ fn key(id: &str) -> AudioKey {
 }
 
 fn waiting(state: &State) -> Vec<&str> {
-    state.speech.pending.keys().map(|key| key.id.as_str()).collect()
+    state.outbox.transcripts().map(|(key, _)| key.id.as_str()).collect()
 }
 
 fn act(state: &mut State, action: SpeechAction) -> bool {
@@ -86,9 +86,9 @@ fn the_mail_waits_for_a_limited_time() {
     let mut state = with_service();
     opt_in(&mut state, true);
     change(&mut state, ConfigChange::put("acme", message("a")));
-    assert!(state.speech.mail_awaits_transcript(&state.common, ACME, "a"));
+    assert!(state.outbox.mail_awaits_transcript(&state.common, ACME, "a"));
     state.time = ClusterTime(state.time.0 + 60_000);
-    assert!(!state.speech.mail_awaits_transcript(&state.common, ACME, "a"));
+    assert!(!state.outbox.mail_awaits_transcript(&state.common, ACME, "a"));
 }
 
 #[test]

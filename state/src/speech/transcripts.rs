@@ -1,4 +1,4 @@
-//! The transcripts of voicemail and recordings, and the queue of audio that waits for one. Both follow their audio.
+//! The transcripts of voicemail and recordings, and their tasks in the [`Outbox`]. Both follow their audio.
 
 use tandem_encoding::Record;
 
@@ -8,7 +8,8 @@ use crate::bounds::{excerpt, invalid, truncate};
 use crate::commerce::{Allowance, Commerce};
 use crate::config::{Common, Kind, Recording, VoicemailMessage};
 use crate::event::EventKind;
-use crate::ids::{ClusterTime, FileHash, TenantId};
+use crate::ids::{FileHash, TenantId};
+use crate::outbox::{Outbox, Task, TaskStatus};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::shares::{SHARES_SINCE, Share, TenantShares, note_hit};
 use crate::speech::Speech;
@@ -47,7 +48,7 @@ impl AudioKey {
         AudioKey { tenant, kind, id: id.to_owned() }
     }
 
-    pub(super) fn first(tenant: TenantId) -> AudioKey {
+    pub(crate) fn first(tenant: TenantId) -> AudioKey {
         AudioKey::new(tenant, AudioKind::Voicemail, "")
     }
 }
@@ -79,23 +80,14 @@ impl Transcript {
     }
 }
 
-/// Audio that waits for its transcript.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct PendingTranscript {
-    #[n(1)]
-    pub since: ClusterTime,
-    /// A user asked for it. Otherwise the tenant's settings did.
-    #[n(2)]
-    pub is_requested: bool,
-}
-
 /// A command about a transcript.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum SpeechAction {
     /// Queues audio, and discards its earlier transcript.
     #[n(1)]
     Transcribe(#[n(1)] AudioKey),
-    /// Stores a result. It is ignored if the audio no longer waits, or has changed.
+    /// Stores a result. It is ignored if the audio no longer waits, or has changed. `TaskReport` takes its place from
+    /// version 5 on.
     #[n(2)]
     Finish(#[n(1)] AudioKey, #[n(2)] Transcript),
 }
@@ -123,24 +115,19 @@ impl Speech {
         };
     }
 
-    /// Whether the e-mail for this voicemail message still waits for the transcript.
-    pub fn mail_awaits_transcript(&self, common: &Common, tenant: TenantId, message: &str) -> bool {
-        let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
-        let waiting = self.pending.get(&key).zip(common.speech_of(tenant));
-        waiting
-            .is_some_and(|(pending, (_, service))| common.time.since_ms(pending.since) < service.mail_wait.0)
-    }
-
     pub(crate) fn speech_action(
         &mut self,
         common: &Common,
         commerce: &mut Commerce,
+        outbox: &mut Outbox,
         step: &mut ApplyStep<'_>,
         action: &SpeechAction,
     ) -> Outcome {
         match action {
-            SpeechAction::Transcribe(key) => self.request_transcript(common, commerce, key)?,
-            SpeechAction::Finish(key, transcript) => self.finish_transcript(common, step, key, transcript),
+            SpeechAction::Transcribe(key) => self.request_transcript(common, commerce, outbox, key)?,
+            SpeechAction::Finish(key, transcript) => {
+                self.finish_transcript(common, outbox, step, key, transcript)
+            }
         }
         Ok(Reply::Done)
     }
@@ -149,6 +136,7 @@ impl Speech {
         &mut self,
         common: &Common,
         commerce: &mut Commerce,
+        outbox: &mut Outbox,
         key: &AudioKey,
     ) -> Result<(), Refusal> {
         if common.audio_of(key).is_none() {
@@ -157,17 +145,18 @@ impl Speech {
         if !may_transcribe(common, key, true) {
             return Err(invalid("speech", "is off: select a speech service that has a transcription model"));
         }
-        self.enqueue_transcript(common, commerce, key, true).map_err(|why| invalid("transcript", why))
+        self.enqueue_transcript(common, commerce, outbox, key, true).map_err(|why| invalid("transcript", why))
     }
 
-    fn finish_transcript(
+    pub(crate) fn finish_transcript(
         &mut self,
         common: &Common,
+        outbox: &mut Outbox,
         step: &mut ApplyStep<'_>,
         key: &AudioKey,
         result: &Transcript,
     ) {
-        if common.audio_of(key) != Some(result.sound) || self.pending.remove(key).is_none() {
+        if common.audio_of(key) != Some(result.sound) || !outbox.remove(&Task::Transcript(key.clone())) {
             return;
         }
         let (text, error) = (Transcript::stored(&result.text), CounterpartError::stored(&result.error));
@@ -178,48 +167,34 @@ impl Speech {
         }
     }
 
-    pub(crate) fn pending_of(
-        &self,
-        tenant: TenantId,
-    ) -> impl Iterator<Item = (&AudioKey, &PendingTranscript)> {
-        let rows = self.pending.range(AudioKey::first(tenant)..);
-        rows.take_while(move |(key, _)| key.tenant == tenant)
-    }
-
     /// Fails if the queue is full, or the tenant has reached its daily limit.
     fn enqueue_transcript(
         &mut self,
         common: &Common,
         commerce: &mut Commerce,
+        outbox: &mut Outbox,
         key: &AudioKey,
         is_requested: bool,
     ) -> Result<(), &'static str> {
-        let queue = &self.pending;
-        if queue.contains_key(key) {
+        if outbox.transcript_status(key).is_some() {
             return Ok(());
         }
-        let (own, all) = (self.pending_of(key.tenant).count(), queue.len());
-        let room = TenantShares::of(common, commerce, key.tenant).check(Share::PendingTranscripts, own, all);
+        let share = Share::PendingTranscripts;
+        let (own, all) = (outbox.used_by(key.tenant, share), outbox.total(share));
+        let room = TenantShares::of(common, commerce, key.tenant).check(share, own, all);
         if all >= QUEUE_MAX || own >= TENANT_QUEUE_MAX || room.is_err() {
             return Err(QUEUE_FULL);
         }
         Allowance::Speech.take(common, commerce, key.tenant).map_err(|_| LIMIT_REACHED)?;
         self.transcripts.remove(key);
-        let pending = PendingTranscript { since: common.time, is_requested };
-        self.pending.insert(key.clone(), pending);
+        let status = TaskStatus { since: common.time, is_requested, ..TaskStatus::default() };
+        outbox.insert(Task::Transcript(key.clone()), status);
         Ok(())
     }
 
-    /// Drops the rows of removed audio, and the work that the speech settings no longer want.
-    pub(super) fn follow_speech(&mut self, common: &Common, change: ResourceChange<'_>) {
-        if let Some(key) = audio_key(change).filter(|key| common.audio_of(key).is_none()) {
+    pub(super) fn follow_audio(&mut self, common: &Common, change: ResourceChange<'_>) {
+        if let Some(key) = removed_audio(common, change) {
             self.transcripts.remove(&key);
-            self.pending.remove(&key);
-        }
-        match change.kind {
-            Kind::Tenant => self.drop_unwanted(unwanted(common, self.pending_of(change.owner))),
-            Kind::SpeechService => self.drop_unwanted(unwanted(common, self.pending.iter())),
-            _ => {}
         }
     }
 
@@ -228,6 +203,7 @@ impl Speech {
         &mut self,
         common: &Common,
         commerce: &mut Commerce,
+        outbox: &mut Outbox,
         step: &mut ApplyStep<'_>,
         change: ResourceChange<'_>,
     ) {
@@ -240,7 +216,7 @@ impl Speech {
         };
         if is_new
             && may_transcribe(common, key, false)
-            && let Err(why) = self.enqueue_transcript(common, commerce, key, false)
+            && let Err(why) = self.enqueue_transcript(common, commerce, outbox, key, false)
         {
             if why == QUEUE_FULL && common.apply_version >= SHARES_SINCE {
                 note_hit(step, key.tenant, Share::PendingTranscripts);
@@ -249,12 +225,32 @@ impl Speech {
             self.transcripts.insert(key.clone(), failed);
         }
     }
+}
 
-    fn drop_unwanted(&mut self, keys: Vec<AudioKey>) {
-        for key in keys {
-            self.pending.remove(&key);
-        }
+impl Outbox {
+    /// Whether the e-mail for this voicemail message still waits for the transcript.
+    pub fn mail_awaits_transcript(&self, common: &Common, tenant: TenantId, message: &str) -> bool {
+        let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
+        let waiting = self.transcript_status(&key).zip(common.speech_of(tenant));
+        waiting.is_some_and(|(status, (_, service))| common.time.since_ms(status.since) < service.mail_wait.0)
     }
+}
+
+/// The audio that the change has removed, or that the speech settings no longer want transcribed.
+pub(crate) fn withdrawn_transcripts(
+    common: &Common,
+    outbox: &Outbox,
+    change: ResourceChange<'_>,
+) -> Vec<AudioKey> {
+    match change.kind {
+        Kind::Tenant => unwanted(common, outbox.transcripts_of(change.owner)),
+        Kind::SpeechService => unwanted(common, outbox.transcripts()),
+        _ => removed_audio(common, change).into_iter().collect(),
+    }
+}
+
+fn removed_audio(common: &Common, change: ResourceChange<'_>) -> Option<AudioKey> {
+    audio_key(change).filter(|key| common.audio_of(key).is_none())
 }
 
 fn may_transcribe(common: &Common, key: &AudioKey, is_requested: bool) -> bool {
@@ -267,7 +263,7 @@ fn may_transcribe(common: &Common, key: &AudioKey, is_requested: bool) -> bool {
 
 fn unwanted<'a>(
     common: &Common,
-    rows: impl Iterator<Item = (&'a AudioKey, &'a PendingTranscript)>,
+    rows: impl Iterator<Item = (&'a AudioKey, &'a TaskStatus)>,
 ) -> Vec<AudioKey> {
     let rows = rows.filter(|(key, pending)| !may_transcribe(common, key, pending.is_requested));
     rows.map(|(key, _)| key.clone()).collect()

@@ -76,6 +76,7 @@ impl State {
         self.rebuild_references();
         self.crms.rebuild_phone_books(&self.common);
         self.sms.rebuild_derived();
+        self.outbox.rebuild_derived();
         self.trash.reindex();
         self.nodes.reindex();
         self.registrations.reindex();

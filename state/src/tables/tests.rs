@@ -15,10 +15,11 @@ use crate::fixture::*;
 use crate::identity::LinkEnd;
 use crate::line_test::LineTest;
 use crate::messaging::chat::{Conversation, ConversationKey, Membership, MessageId, RateWindow};
+use crate::outbox::{Skipped, SkippedItem, Task};
 use crate::privacy::PrivacyAction;
 use crate::push::{PushAddress, PushBinding};
 use crate::sms::{FragmentKey, Fragments, OutboundSms, Stage};
-use crate::speech::{AudioKey, AudioKind, PendingTranscript};
+use crate::speech::{AudioKey, AudioKind};
 use crate::trash::TrashAction;
 use crate::*;
 
@@ -157,7 +158,7 @@ fn fill_commerce(state: &mut State) {
     tables.payment_references.insert("pi_1".into(), (ID, 2));
     tables.ports.insert((ID, 3), Arc::new(port));
     tables.customers.insert(ID, Default::default());
-    tables.work.insert(Work::Mail(4, ID, Topic::ServiceRestored), Default::default());
+    state.outbox.insert(Task::Commerce(Work::Mail(4, ID, Topic::ServiceRestored)), Default::default());
 }
 
 fn fill_messaging(state: &mut State) {
@@ -197,7 +198,11 @@ fn fill_integrations(state: &mut State) {
     state.identities.edit().links.insert((ID, name(), LinkEnd::Subject(name())), name());
     let audio = AudioKey::new(ID, AudioKind::Recording, "a");
     state.speech.edit().transcripts.insert(audio.clone(), Default::default());
-    state.speech.edit().pending.insert(audio, PendingTranscript { since: ZERO, is_requested: true });
+    for task in [Task::Transcript(audio), Task::Mail(ID, name()), Task::Redelivery(ID, 1)] {
+        state.outbox.insert(task, Default::default());
+    }
+    let (receiver, item) = (Counterpart::of::<Webhook>(ID, "a"), SkippedItem::Event(EventId::default()));
+    state.outbox.insert_skipped(Skipped { receiver, item, label: name(), at: ZERO, error: name() });
     let error = CounterpartError { since: ZERO, at: ZERO, text: name() };
     state.counterparts.edit().errors.insert(Counterpart::of::<Webhook>(ID, "a"), error);
 }

@@ -12,6 +12,7 @@ use tandem_state::cursors::{Advance, Progress, Reached};
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::nodes::clock::TimeStep;
+use tandem_state::outbox::{Skipped, SkippedAction, SkippedItem, Task, TaskReport, TaskResult};
 use tandem_state::outcome::StoredResponse;
 use tandem_state::trash::TrashAction;
 use tandem_state::{
@@ -148,6 +149,29 @@ fn timelines() -> Vec<Command> {
     ]
 }
 
+/// The snapshot has a mail, a skipped item and its retry.
+fn tasks() -> Vec<Command> {
+    let report = |task, result| {
+        Command::from(IntegrationAction::Task(Box::new(TaskReport { task, version: 0, result })))
+    };
+    let skip = |first| {
+        let (receiver, item) =
+            (Counterpart::of::<Crm>(TenantId(1), "sales"), SkippedItem::Cdrs { first, count: 1 });
+        let skipped = Skipped { receiver, item, label: "35".into(), at: ClusterTime(0), error: "422".into() };
+        Command::from(SkippedAction::Add(Box::new(skipped)))
+    };
+    vec![
+        put::<tandem_state::config::VoicemailMessage>("acme", json!({"id": "mailed", "extension": "101"})),
+        put::<tandem_state::config::Mail>("acme", json!({"message": "mailed", "to": "ann@acme.example"})),
+        report(Task::Mail(TenantId(1), "mailed".into()), TaskResult::Pending("451".into())),
+        skip(0),
+        skip(1),
+        SkippedAction::Retry(vec![1, 2]).into(),
+        report(Task::Redelivery(TenantId(1), 1), TaskResult::GivenUp("400".into())),
+        SkippedAction::Dismiss(vec![1]).into(),
+    ]
+}
+
 /// An operator's commands. The snapshot has the last entry, a tenant with an account, so later releases must read it.
 fn deletions() -> Vec<Command> {
     let delete = |change| Command::Configure { changes: vec![change] };
@@ -183,7 +207,8 @@ pub(crate) fn entries() -> Vec<Batch> {
             vec![Proposal { principal: Principal::Token("ops".into()), ..node_proposal(1, seq, command) }],
         )
     };
-    let by_node = commands().into_iter().chain(deliveries()).chain(timelines()).zip(7..).map(one);
+    let by_node =
+        commands().into_iter().chain(deliveries()).chain(tasks()).chain(timelines()).zip(7..).map(one);
     let commands = by_node.chain(deletions().into_iter().zip(100..).map(by_operator));
     [genesis(), at(2_000, raise())].into_iter().chain(commands).collect()
 }

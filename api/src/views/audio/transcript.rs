@@ -66,7 +66,7 @@ impl TranscriptSummaryView {
         let status = match known {
             Some(known) if known.error.is_empty() => TranscriptStatus::Done,
             Some(_) => TranscriptStatus::Failed,
-            None if state.speech.pending().contains_key(key) => TranscriptStatus::Pending,
+            None if state.outbox.transcript_status(key).is_some() => TranscriptStatus::Pending,
             None => {
                 state
                     .speech_of(key.tenant)

@@ -119,7 +119,7 @@ impl PaymentView {
             finished: payment.finished.map(rfc3339),
             gateway: for_staff(&payment.gateway),
             gateway_reference: for_staff(&payment.intent).or_else(|| for_staff(&payment.session)),
-            error: state.commerce.work_error(&Work::Payment(tenant, payment.id)).and_then(for_staff),
+            error: state.outbox.work_error(&Work::Payment(tenant, payment.id)).and_then(for_staff),
         }
     }
 }

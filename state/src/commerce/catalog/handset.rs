@@ -13,6 +13,7 @@ use crate::config::{
     ValidationError,
 };
 use crate::ids::{ClusterTime, TenantId};
+use crate::outbox::Outbox;
 use crate::tables::State;
 use crate::tenants::device::{check_mac, mac};
 
@@ -138,10 +139,10 @@ impl Common {
 
 impl Commerce {
     /// Has the redirect service updated after an ordered handset's device was added, removed or given a new secret.
-    pub(crate) fn redirect_handset(&mut self, common: &Common, mac: &str) {
+    pub(crate) fn redirect_handset(&mut self, common: &Common, outbox: &mut Outbox, mac: &str) {
         let known = stored(common, mac).filter(|one| one.order.is_some() || one.redirected.is_some());
         if known.is_some_and(|one| common.redirect_service_of(one).is_some()) {
-            self.queue_work(common, Work::Redirect(mac.to_owned()));
+            self.queue_work(common, outbox, Work::Redirect(mac.to_owned()));
         }
     }
 }

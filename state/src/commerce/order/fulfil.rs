@@ -8,8 +8,8 @@ use crate::billing::Billing;
 use crate::bounds::{ACTION_MAX, invalid, truncate};
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::{Addon, Common, ConfigChange, Number, Plan};
-use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
+use crate::outbox::Outbox;
 use crate::outcome::{Refusal, stored};
 use crate::tables::State;
 
@@ -24,6 +24,7 @@ impl Commerce {
     fn close_order(
         &mut self,
         common: &Common,
+        outbox: &mut Outbox,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         mut order: Order,
@@ -36,64 +37,57 @@ impl Commerce {
         order.items.iter_mut().for_each(|item| item.line.devices.clear());
         step.commerce_event(tenant, CommerceEvent::Order { id: order.id, state });
         match state {
-            OrderState::Completed => self.queue_mail(common, tenant, Topic::OrderCompleted(order.id)),
-            OrderState::Failed => self.queue_mail(common, tenant, Topic::OrderFailed(order.id)),
+            OrderState::Completed => {
+                self.queue_mail(common, outbox, step, tenant, Topic::OrderCompleted(order.id))
+            }
+            OrderState::Failed => self.queue_mail(common, outbox, step, tenant, Topic::OrderFailed(order.id)),
             OrderState::Pending | OrderState::Cancelled => {}
         }
-        self.store_order(tenant, order);
+        self.store_order(outbox, tenant, order);
     }
 
-    fn store_order(&mut self, tenant: TenantId, order: Order) {
+    fn store_order(&mut self, outbox: &mut Outbox, tenant: TenantId, order: Order) {
         if !order.awaits_supplier() {
-            self.work.remove(&Work::Order(tenant, order.id));
+            outbox.remove_work(Work::Order(tenant, order.id));
         }
         self.orders.insert((tenant, order.id), Arc::new(order));
     }
+}
 
-    /// Fails a pending order, or cancels it if there is no `failure`. A number whose request is under way stays
-    /// reserved until the supplier's answer is known.
-    fn abandon_order(
-        &mut self,
-        common: &mut Common,
-        numbers: &mut Numbers,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        mut order: Order,
-        failure: Option<&str>,
-    ) {
-        for item in &mut order.items {
-            if item.delivery == Delivery::Queued {
-                item.delivery = Delivery::Failed;
-            }
-            self.give_back(common, numbers, tenant, order.id, item);
+/// Fails a pending order, or cancels it if there is no `failure`. A number whose request is under way stays reserved
+/// until the supplier's answer is known.
+fn abandon_order(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    mut order: Order,
+    failure: Option<&str>,
+) {
+    for item in &mut order.items {
+        if item.delivery == Delivery::Queued {
+            item.delivery = Delivery::Failed;
         }
-        truncate(failure.unwrap_or_default(), 2 * ACTION_MAX).clone_into(&mut order.failure);
-        let state = if failure.is_some() { OrderState::Failed } else { OrderState::Cancelled };
-        self.close_order(common, step, tenant, order, state);
+        give_back(state, tenant, order.id, item);
     }
+    truncate(failure.unwrap_or_default(), 2 * ACTION_MAX).clone_into(&mut order.failure);
+    let end = if failure.is_some() { OrderState::Failed } else { OrderState::Cancelled };
+    state.commerce.close_order(&state.common, &mut state.outbox, step, tenant, order, end);
+}
 
-    /// Returns an item of an order that has ended to the stock or to its supplier.
-    fn give_back(
-        &mut self,
-        common: &mut Common,
-        numbers: &mut Numbers,
-        tenant: TenantId,
-        order: u64,
-        item: &OrderItem,
-    ) {
-        common.update_handset(&item.mac, |handset| handset.order = None);
-        let number = item.line.number.as_str();
-        let held = numbers.held().get(number);
-        let Some(held) = held.filter(|held| held.order == order && held.state == NumberState::Reserved)
-        else {
-            return;
-        };
-        match (item.delivery, held.until) {
-            (Delivery::Queued | Delivery::Sent, _) => {}
-            (Delivery::Failed, _) => numbers.forget_number(number),
-            (Delivery::Delivered, Some(until)) => numbers.age_number(common, number, tenant, until),
-            (Delivery::Delivered, None) => numbers.give_up_number(common, self, number),
-        }
+/// Returns an item of an order that has ended to the stock or to its supplier.
+fn give_back(state: &mut State, tenant: TenantId, order: u64, item: &OrderItem) {
+    let State { common, numbers, commerce, outbox, .. } = state;
+    common.update_handset(&item.mac, |handset| handset.order = None);
+    let number = item.line.number.as_str();
+    let held = numbers.held().get(number);
+    let Some(held) = held.filter(|held| held.order == order && held.state == NumberState::Reserved) else {
+        return;
+    };
+    match (item.delivery, held.until) {
+        (Delivery::Queued | Delivery::Sent, _) => {}
+        (Delivery::Failed, _) => numbers.forget_number(number),
+        (Delivery::Delivered, Some(until)) => numbers.age_number(common, number, tenant, until),
+        (Delivery::Delivered, None) => numbers.give_up_number(common, outbox, commerce, number),
     }
 }
 
@@ -103,23 +97,23 @@ pub(super) fn advance_order(state: &mut State, step: &mut ApplyStep<'_>, tenant:
         return;
     };
     if order.awaits_supplier() {
-        return state.commerce.queue_work(&state.common, Work::Order(tenant, id));
+        return state.commerce.queue_work(&state.common, &mut state.outbox, Work::Order(tenant, id));
     }
     match state.atomically(step, |state, step| deliver_items(state, step, tenant, &order)) {
         Ok(()) => {
             book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |_, fee| fee.negated());
-            state.commerce.close_order(&state.common, step, tenant, order, OrderState::Completed);
-        }
-        Err(refusal) => {
-            let failure = stored::quotation(&state.common, &refusal);
-            state.commerce.abandon_order(
-                &mut state.common,
-                &mut state.numbers,
+            state.commerce.close_order(
+                &state.common,
+                &mut state.outbox,
                 step,
                 tenant,
                 order,
-                Some(&failure),
+                OrderState::Completed,
             );
+        }
+        Err(refusal) => {
+            let failure = stored::quotation(&state.common, &refusal);
+            abandon_order(state, step, tenant, order, Some(&failure));
         }
     }
 }
@@ -216,9 +210,7 @@ pub(crate) fn cancel_order(
 ) -> Result<(), Refusal> {
     let order = state.commerce.known_order(tenant, id)?;
     match order.state {
-        OrderState::Pending => {
-            state.commerce.abandon_order(&mut state.common, &mut state.numbers, step, tenant, order, None)
-        }
+        OrderState::Pending => abandon_order(state, step, tenant, order, None),
         OrderState::Completed if undo => undo_order(state, step, tenant, order)?,
         OrderState::Completed => {
             let why = "the order is already completed; release its numbers or cancel its add-ons instead";
@@ -243,7 +235,7 @@ fn undo_order(
     book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |payer, fee| {
         if owed.contains(&payer) { fee } else { Money(0) }
     });
-    state.commerce.close_order(&state.common, step, tenant, order, OrderState::Cancelled);
+    state.commerce.close_order(&state.common, &mut state.outbox, step, tenant, order, OrderState::Cancelled);
     for payer in owed {
         state.use_refund(step, payer);
     }
@@ -299,21 +291,14 @@ pub(crate) fn report_delivery(
         DeliveryReport::Failed(_) => item.delivery = Delivery::Failed,
     }
     let item = item.clone();
-    state.commerce.store_order(tenant, order.clone());
+    state.commerce.store_order(&mut state.outbox, tenant, order.clone());
     match (order.state, report) {
         (OrderState::Pending, DeliveryReport::Failed(why)) => {
-            state.commerce.abandon_order(
-                &mut state.common,
-                &mut state.numbers,
-                step,
-                tenant,
-                order,
-                Some(&format!("{}: {why}", item.line.number)),
-            );
+            abandon_order(state, step, tenant, order, Some(&format!("{}: {why}", item.line.number)));
         }
         (OrderState::Pending, DeliveryReport::Delivered(_)) => advance_order(state, step, tenant, id),
         (OrderState::Pending, _) => {}
-        _ => state.commerce.give_back(&mut state.common, &mut state.numbers, tenant, id, &item),
+        _ => give_back(state, tenant, id, &item),
     }
     Ok(())
 }

@@ -11,6 +11,7 @@ use crate::commerce::{Commerce, CommerceEvent, Standing, field_refusal, make_roo
 use crate::config::{Addon, Common, Handset, Number, NumberSupplier, Plan, Product, ProductKind, check_e164};
 use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
+use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
@@ -50,8 +51,14 @@ impl State {
             awaits_payment_until: awaits_payment.then(|| step.now.plus_ms(PAYMENT_WAIT_MS)),
         };
         for line in lines {
-            let item =
-                self.commerce.reserve_item(&mut self.common, &mut self.numbers, tenant, &order, line)?;
+            let item = self.commerce.reserve_item(
+                &mut self.common,
+                &mut self.numbers,
+                &self.outbox,
+                tenant,
+                &order,
+                line,
+            )?;
             order.items.push(item);
         }
         self.commerce.check_number_allowance(&self.common, tenant, &order)?;
@@ -61,10 +68,10 @@ impl State {
         // The delivery must be possible now, so that a wrong destination is refused before a number is bought.
         let mut trial = ApplyStep { effects: Vec::new(), ..*step };
         deliver_items(&mut self.clone(), &mut trial, tenant, &order)?;
-        let work = self.commerce.work.clone();
+        let outbox = &self.outbox;
         make_room(&mut self.commerce.orders, tenant, |old| {
             old.state != OrderState::Pending
-                && !work.contains_key(&crate::commerce::Work::Order(tenant, old.id))
+                && !outbox.has_work(&crate::commerce::Work::Order(tenant, old.id))
         });
         step.commerce_event(tenant, CommerceEvent::Order { id, state: order.state });
         self.commerce.orders.insert((tenant, id), Arc::new(order));
@@ -89,6 +96,7 @@ impl Commerce {
         &self,
         common: &mut Common,
         numbers: &mut Numbers,
+        outbox: &Outbox,
         tenant: TenantId,
         order: &Order,
         line: &OrderLine,
@@ -118,7 +126,9 @@ impl Commerce {
         (item.title, item.setup, item.monthly) = (product.label().to_owned(), price.setup, price.monthly);
         item.reseller_setup = order.reseller.map_or(Money(0), |_| product.wholesale().setup);
         item.kind = match product.kind {
-            ProductKind::Number => self.reserve_number(common, numbers, tenant, order.id, line, &mut item)?,
+            ProductKind::Number => {
+                Commerce::reserve_number(common, numbers, outbox, tenant, order.id, line, &mut item)?
+            }
             ProductKind::Hardware => reserve_handset(common, (tenant, order.id), &product, line, &mut item)?,
             ProductKind::Addon => self.check_addon(common, tenant, order, &product)?,
         };
@@ -127,9 +137,9 @@ impl Commerce {
     }
 
     fn reserve_number(
-        &self,
         common: &Common,
         numbers: &mut Numbers,
+        outbox: &Outbox,
         tenant: TenantId,
         order: u64,
         line: &OrderLine,
@@ -150,7 +160,7 @@ impl Commerce {
         };
         let offer =
             line.offer.as_ref().filter(|_| !numbers.is_in_inventory(common, number)).filter(has_api).cloned();
-        if offer.is_none() && !numbers.is_in_stock_for(common, self, tenant, number) {
+        if offer.is_none() && !numbers.is_in_stock_for(common, outbox, tenant, number) {
             return Err(Refusal::Conflict(format!("{number} is not available; choose another number")));
         }
         let held = numbers.hold_number(common, number, NumberState::Reserved, tenant);

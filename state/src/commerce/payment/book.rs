@@ -10,6 +10,7 @@ use crate::bounds::{ACTION_MAX, DAY_MS, URL_MAX, check_len, truncate};
 use crate::commerce::order::fulfil::resume_orders;
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::Common;
+use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
@@ -100,7 +101,14 @@ impl State {
         invoice: &str,
         amount: Money,
     ) {
-        self.billing.settle_invoices(&self.common, &mut self.commerce, step, tenant, invoice, amount);
+        self.billing.settle_invoices(
+            &self.common,
+            &mut self.outbox,
+            &mut self.commerce,
+            step,
+            tenant,
+            (invoice, amount),
+        );
         resume_orders(self, step, tenant);
     }
 }
@@ -109,6 +117,7 @@ impl Commerce {
     fn remember_card(
         &mut self,
         common: &Common,
+        outbox: &mut Outbox,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         payment: &mut Payment,
@@ -133,7 +142,7 @@ impl Commerce {
         kept.insert(0, card.clone());
         replaced.extend(kept.split_off(kept.len().min(CARDS_MAX)));
         for old in replaced.into_iter().filter(|old| old.id != card.id) {
-            self.queue_work(common, Work::DetachCard(payment.gateway.clone(), old.id));
+            self.queue_work(common, outbox, Work::DetachCard(payment.gateway.clone(), old.id));
         }
         self.update_customer(step, tenant, |customer| (customer.cards, customer.paused_until) = (kept, None));
         Ok(())
@@ -156,7 +165,7 @@ pub(crate) fn report_payment(
         }
     }
     if state.commerce.customer(tenant).gateway == payment.gateway {
-        state.commerce.remember_card(&state.common, step, tenant, &mut payment, report)?;
+        state.commerce.remember_card(&state.common, &mut state.outbox, step, tenant, &mut payment, report)?;
     }
     let has_failed = payment.state == PaymentState::Failed && former.state == PaymentState::Pending;
     let is_disputed = payment.disputed() > former.disputed();
@@ -169,10 +178,10 @@ pub(crate) fn report_payment(
         });
     }
     if has_failed && payment.is_automatic {
-        state.commerce.queue_mail(&state.common, tenant, Topic::PaymentFailed(id));
+        state.commerce.queue_mail(&state.common, &mut state.outbox, step, tenant, Topic::PaymentFailed(id));
     }
     if report.recheck || (payment.awaits_gateway() && !former.awaits_gateway()) {
-        state.commerce.queue_work(&state.common, Work::Payment(tenant, id));
+        state.commerce.queue_work(&state.common, &mut state.outbox, Work::Payment(tenant, id));
     }
     store_payment(state, step, tenant, payment);
     Ok(())
@@ -204,7 +213,7 @@ pub(super) fn store_payment(
             _ => format!("card payment {id}"),
         };
         state.billing.book(&state.common, step, tenant, EntryKind::TopUp, amount, reason.trim_end());
-        state.commerce.queue_mail(&state.common, tenant, Topic::PaymentReceived(id));
+        state.commerce.queue_mail(&state.common, &mut state.outbox, step, tenant, Topic::PaymentReceived(id));
         state.use_credit(step, tenant, &payment.request.invoice, amount);
         credited = amount;
     }

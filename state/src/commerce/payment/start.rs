@@ -9,6 +9,7 @@ use crate::bounds::{
 };
 use crate::commerce::{Commerce, Work, make_room};
 use crate::config::{Common, Invoice};
+use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
@@ -112,9 +113,8 @@ impl Commerce {
         Ok(gateway.name)
     }
 
-    fn remove_old_payments(&mut self, tenant: TenantId) {
-        let work = &self.work;
-        let is_done = |old: &Payment| !work.contains_key(&Work::Payment(tenant, old.id));
+    fn remove_old_payments(&mut self, outbox: &Outbox, tenant: TenantId) {
+        let is_done = |old: &Payment| !outbox.has_work(&Work::Payment(tenant, old.id));
         if let Some(old) = make_room(&mut self.payments, tenant, is_done) {
             self.forget_references(&old);
         }
@@ -157,6 +157,7 @@ impl Commerce {
     pub(crate) fn remove_card(
         &mut self,
         common: &Common,
+        outbox: &mut Outbox,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         id: &str,
@@ -165,7 +166,7 @@ impl Commerce {
         if !customer.cards.iter().any(|card| card.id == id) {
             return Err(Refusal::NoSuch(format!("card {}", excerpt(id))));
         }
-        self.queue_work(common, Work::DetachCard(customer.gateway.clone(), id.to_owned()));
+        self.queue_work(common, outbox, Work::DetachCard(customer.gateway.clone(), id.to_owned()));
         self.update_customer(step, tenant, |customer| customer.cards.retain(|card| card.id != id));
         Ok(())
     }
@@ -196,7 +197,7 @@ pub(super) fn create_payment(
     } else {
         state.commerce.prepare_card_payment(&state.common, step, tenant, &mut request)?
     };
-    state.commerce.remove_old_payments(tenant);
+    state.commerce.remove_old_payments(&state.outbox, tenant);
     let id = state.commerce.next_commerce_id(&state.common);
     let [session, checkout_url, intent, failure, saved_card] = Default::default();
     let payment = Payment {
@@ -222,7 +223,7 @@ pub(super) fn create_payment(
         store_payment(state, step, tenant, Payment { state: PaymentState::Succeeded, ..payment });
     } else {
         store_payment(state, step, tenant, payment);
-        state.commerce.queue_work(&state.common, Work::Payment(tenant, id));
+        state.commerce.queue_work(&state.common, &mut state.outbox, Work::Payment(tenant, id));
     }
     Ok(id)
 }
@@ -246,7 +247,7 @@ pub(crate) fn cancel_payment(
     match payment.state {
         PaymentState::Pending if payment.request.method != PaymentMethod::SavedCard => {
             store_payment(state, step, tenant, Payment { is_cancelling: true, ..payment });
-            state.commerce.queue_work(&state.common, Work::Payment(tenant, id));
+            state.commerce.queue_work(&state.common, &mut state.outbox, Work::Payment(tenant, id));
             Ok(())
         }
         PaymentState::Failed | PaymentState::Cancelled => Ok(()),
@@ -278,7 +279,7 @@ pub(crate) fn refund_payment(
     };
     payment.refunds.push(Refund { id: refund, reference, amount, state: stage, reason: reason.to_owned() });
     if payment.awaits_gateway() {
-        state.commerce.queue_work(&state.common, Work::Payment(tenant, id));
+        state.commerce.queue_work(&state.common, &mut state.outbox, Work::Payment(tenant, id));
     }
     store_payment(state, step, tenant, payment);
     Ok(refund)

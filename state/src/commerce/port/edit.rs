@@ -13,6 +13,7 @@ use crate::commerce::{Commerce, Topic, Work, field_refusal, make_room};
 use crate::config::{Common, Number, NumberSupplier, Resource, check_e164, check_email};
 use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
+use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 
 const DOCUMENTS_MAX: u32 = 10;
@@ -169,7 +170,8 @@ impl Commerce {
     pub(crate) fn comment_on_port(
         &mut self,
         common: &Common,
-        step: &ApplyStep<'_>,
+        outbox: &mut Outbox,
+        step: &mut ApplyStep<'_>,
         (tenant, id): (TenantId, u64),
         comment: &PortComment,
     ) -> Result<(), Refusal> {
@@ -186,10 +188,10 @@ impl Commerce {
         }
         port.comments.push(PortComment { at: step.now, ..comment.clone() });
         if comment.party != PortParty::Customer {
-            self.queue_mail(common, tenant, Topic::PortComment(id, index));
+            self.queue_mail(common, outbox, step, tenant, Topic::PortComment(id, index));
         }
-        if comment.party != PortParty::Supplier && self.work.contains_key(&Work::Port(tenant, id)) {
-            self.queue_work(common, Work::Port(tenant, id));
+        if comment.party != PortParty::Supplier && outbox.has_work(&Work::Port(tenant, id)) {
+            self.queue_work(common, outbox, Work::Port(tenant, id));
         }
         self.store_port(common, tenant, port);
         Ok(())

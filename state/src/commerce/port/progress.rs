@@ -11,6 +11,7 @@ use crate::bounds::{ACTION_MAX, excerpt, invalid, truncate};
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::{Common, ConfigChange, Extension, Number, NumberSupplier};
 use crate::numbers::inventory::NumberState;
+use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
@@ -50,7 +51,7 @@ impl State {
         let updates: Vec<PortUpdate> =
             due.into_iter().map(|one| update_to(one, PortState::Submitted)).collect();
         port.revision = port.revision.saturating_add(1);
-        self.commerce.tell_supplier(&self.common, tenant, &port, Topic::PortRequest(id));
+        self.commerce.tell_supplier(&self.common, &mut self.outbox, tenant, &port, Topic::PortRequest(id));
         apply_port_updates(self, step, tenant, port, &updates)
     }
 
@@ -66,7 +67,13 @@ impl State {
             return Err(Refusal::Conflict("the numbers have already been ported".to_owned()));
         }
         if port.is_in_progress()
-            && self.commerce.tell_supplier(&self.common, tenant, &port, Topic::PortCancellation(id))
+            && self.commerce.tell_supplier(
+                &self.common,
+                &mut self.outbox,
+                tenant,
+                &port,
+                Topic::PortCancellation(id),
+            )
         {
             self.commerce.store_port(&self.common, tenant, PortOrder { is_cancelling: true, ..port });
             return Ok(());
@@ -111,12 +118,21 @@ impl Commerce {
     }
 
     /// Queues the job for a supplier with an API, or else the e-mail. Returns whether the supplier has an API.
-    fn tell_supplier(&mut self, common: &Common, tenant: TenantId, port: &PortOrder, topic: Topic) -> bool {
+    fn tell_supplier(
+        &mut self,
+        common: &Common,
+        outbox: &mut Outbox,
+        tenant: TenantId,
+        port: &PortOrder,
+        topic: Topic,
+    ) -> bool {
         let supplier = common.find::<NumberSupplier>(TenantId::PROVIDER, &port.supplier);
         let has_api = supplier.map(NumberSupplier::has_api);
         match has_api {
-            Some(true) => self.queue_work(common, Work::Port(tenant, port.id)),
-            Some(false) if port.direction == PortDirection::In => self.queue_mail(common, tenant, topic),
+            Some(true) => self.queue_work(common, outbox, Work::Port(tenant, port.id)),
+            Some(false) if port.direction == PortDirection::In => {
+                self.queue_required_mail(common, outbox, tenant, topic)
+            }
             Some(false) | None => {}
         }
         has_api == Some(true)
@@ -174,12 +190,18 @@ fn apply_port_updates(
     for stage in news {
         step.commerce_event(tenant, CommerceEvent::Port { id: port.id, state: stage });
         if port.revision > 0 {
-            state.commerce.queue_mail(&state.common, tenant, Topic::PortChanged(port.id, stage));
+            state.commerce.queue_mail(
+                &state.common,
+                &mut state.outbox,
+                step,
+                tenant,
+                Topic::PortChanged(port.id, stage),
+            );
         }
     }
     if port.state() >= PortState::Completed {
         (port.is_cancelling, port.holder.pin) = Default::default();
-        state.commerce.work.remove(&Work::Port(tenant, port.id));
+        state.outbox.remove_work(Work::Port(tenant, port.id));
     }
     state.commerce.store_port(&state.common, tenant, port);
     Ok(())

@@ -45,7 +45,7 @@ impl Shop {
             _ => None,
         });
         assert!(self.state.find::<VoicemailMessage>(ACME, &id).is_some());
-        assert_eq!(self.state.find::<Mail>(ACME, &id).is_some(), limit.is_none());
+        assert_eq!(self.state.outbox.mails().any(|mail| mail == (ACME, id.as_str())), limit.is_none());
         limit
     }
 }
@@ -122,7 +122,7 @@ fn transcripts_count_as_speech() {
             Some(Box::new(SpeechSettings { service: "local".into(), voicemail: true, ..Default::default() }));
     });
     assert_eq!([shop.leave_message(ANN), shop.leave_message(ANN)], [None, None]);
-    assert_eq!(shop.state.speech.pending().len(), 1);
+    assert_eq!(shop.state.outbox.transcripts().count(), 1);
     assert!(shop.state.speech.transcripts().values().any(|one| one.error.contains("daily limit")));
 }
 

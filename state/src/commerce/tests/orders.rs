@@ -70,7 +70,7 @@ fn a_supplied_number_reserves_money_and_is_charged_once_on_delivery() {
         ),
         (OrderState::Completed, money("8"))
     );
-    assert_eq!((shop.balance(ACME), shop.state.commerce.work.len()), ("8.00".into(), 0));
+    assert_eq!((shop.balance(ACME), shop.state.outbox.work().count()), ("8.00".into(), 0));
 }
 
 #[test]
@@ -100,9 +100,12 @@ fn a_number_that_arrives_after_the_cancellation_is_released() {
     shop.act(ACME, delivery(id, 0, DeliveryReport::Sending)).unwrap();
     shop.act(ACME, TenantAction::CancelOrder { order: id, undo: false }).unwrap();
     assert!(shop.act(ACME, delivery(id, 0, DeliveryReport::Sending)).is_err());
-    assert_eq!(shop.state.commerce.work.keys().collect::<Vec<_>>(), [&Work::Order(ACME, id)]);
+    assert_eq!(shop.state.outbox.work().map(|(work, _)| work).collect::<Vec<_>>(), [&Work::Order(ACME, id)]);
     shop.act(ACME, delivery(id, 0, DeliveryReport::Delivered("7".into()))).unwrap();
-    assert_eq!(shop.state.commerce.work.keys().collect::<Vec<_>>(), [&Work::Release(SUPPLIED.into())]);
+    assert_eq!(
+        shop.state.outbox.work().map(|(work, _)| work).collect::<Vec<_>>(),
+        [&Work::Release(SUPPLIED.into())]
+    );
     assert_eq!(
         (
             shop.state.billing.available_credit(&shop.state.common, &shop.state.commerce, ACME),

@@ -71,7 +71,7 @@ fn refunds_cannot_exceed_the_payment() {
     assert!(shop.act(ACME, give_back("5.01")).is_err() && shop.act(ACME, give_back("0.001")).is_err());
     shop.finish(Work::Payment(ACME, payment));
     assert_eq!(
-        (shop.balance(ACME), shop.state.commerce.work.len()),
+        (shop.balance(ACME), shop.state.outbox.work().count()),
         ("30.00".into(), 1),
         "the refund is pending"
     );
@@ -79,7 +79,7 @@ fn refunds_cannot_exceed_the_payment() {
     done.refunds[0].id = id;
     shop.act(ACME, report(payment, done)).unwrap();
     shop.finish(Work::Payment(ACME, payment));
-    assert_eq!((shop.balance(ACME), shop.state.commerce.work.len()), ("15.00".into(), 0));
+    assert_eq!((shop.balance(ACME), shop.state.outbox.work().count()), ("15.00".into(), 0));
 }
 
 #[test]

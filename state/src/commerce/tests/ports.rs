@@ -50,7 +50,7 @@ fn each_number_is_routed_at_its_foc_and_billed_from_its_cut_over() {
     shop.act(ACME, news(id, SECOND, PortState::Scheduled)).unwrap();
     shop.act(ACME, news(id, SECOND, PortState::Rejected)).unwrap();
     assert_eq!([shop.number_state(FIRST), shop.number_state(SECOND)], [Some(NumberState::InService), None]);
-    assert!(shop.state.commerce.work.is_empty());
+    assert!(shop.state.outbox.work().next().is_none());
 }
 
 #[test]

@@ -40,7 +40,7 @@ fn step(shop: &mut Shop, (kind, tenant, pick): (u8, u32, usize)) -> Result<u64, 
         _ => {
             shop.wait(DAY_MS);
             let release = Work::Release(did.into());
-            let version = shop.state.commerce.work.get(&release).map_or(0, |status| status.version);
+            let version = shop.state.outbox.work_status(&release).map_or(0, |status| status.version);
             return shop.run(Action::Finish(release, version).into());
         }
     };

@@ -102,7 +102,7 @@ impl<'a> Buyer<'a> {
             |number: &&String| **number > after && number.starts_with(prefix) && number.contains(contains);
         let is_own = |number: &&String| {
             self.tenant.is_some_and(|tenant| {
-                self.state.numbers.is_in_stock_for(&self.state.common, &self.state.commerce, tenant, number)
+                self.state.numbers.is_in_stock_for(&self.state.common, &self.state.outbox, tenant, number)
             })
         };
         let aging = self.state.numbers.aging().keys().map(|(_, number)| number).filter(matches);
