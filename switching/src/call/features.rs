@@ -1,11 +1,9 @@
-//! Features of one call: transfer, pickup, recording, monitoring, fax, emergency and originated calls.
+//! Features of one call: transfer, pickup, recording, monitoring, emergency and originated calls.
 
-pub(super) mod agent_drop;
 mod caller_name;
 pub(super) mod confirmation;
 pub(super) mod control;
 pub(super) mod emergency;
-pub(super) mod fax;
 pub(super) mod link;
 pub(super) mod mobile;
 pub(super) mod monitoring;

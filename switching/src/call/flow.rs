@@ -1,9 +1,12 @@
 //! Runs a call flow (IVR) for a call: Tandem answers the caller and executes steps until a phone takes the call.
 //! [`tandem_callflow`] defines the steps. This file feeds them events and performs their actions.
 
+mod agent_drop;
 mod answer;
+pub(super) mod fax;
 pub(super) mod position;
 pub(super) mod queue;
+mod redirect;
 pub(super) mod targets;
 mod voicemail;
 pub(super) mod webhook;
@@ -25,13 +28,13 @@ use tandem_state::{CallId, Cause, LegId, LegRecord, NodeId, Party};
 
 use super::failover::retarget::{SignallingPath, TargetRefresh};
 use super::features::confirmation::name_recording_id;
-use super::features::fax::T38Policy;
 use super::features::monitoring::monitoring_conference;
 use super::leg::{Hold, Leg, Stage};
 use super::{Call, CheckpointState, Creation, Effect, Output, Phase};
 use crate::features::Request;
 use crate::machine::Now;
 use crate::routing::caller_id::Identity;
+use fax::T38Policy;
 use position::FlowPosition;
 
 /// The state of a running call flow.

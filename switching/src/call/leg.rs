@@ -66,7 +66,7 @@ pub struct Leg {
     /// How far the leg's media has moved to this node after a takeover.
     pub(super) media_move: super::failover::retarget::MediaMove,
     /// Set if the next re-INVITE switches between audio and T.38.
-    pub(super) switchover: Option<Box<super::features::fax::Switchover>>,
+    pub(super) switchover: Option<Box<super::flow::fax::Switchover>>,
     pub(super) unanswered: super::failover::retarget::Unanswered,
     pub(super) dialog: CopyOnWrite<Dialog>,
     pub(super) stage: Stage,

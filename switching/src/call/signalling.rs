@@ -1,4 +1,4 @@
-//! SIP signalling of a call: dialling, answering, re-INVITE, PRACK, redirects and session timers.
+//! SIP signalling of a call: dialling, answering, re-INVITE, PRACK and session timers.
 
 pub(super) mod abandoned_invite;
 pub(super) mod answer;
@@ -12,7 +12,6 @@ pub(super) mod info;
 pub(super) mod messages;
 pub(super) mod prack;
 pub(super) mod push;
-pub(super) mod redirect;
 pub(super) mod reinvite;
 pub(super) mod session_timer;
 pub(super) mod stir;
