@@ -7,6 +7,8 @@
 mod alert_coverage;
 #[path = "workspace/console_steps.rs"]
 mod console_steps;
+#[path = "workspace/sizes.rs"]
+mod sizes;
 
 use serde_json::Value;
 use std::collections::BTreeSet;

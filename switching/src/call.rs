@@ -16,23 +16,15 @@ mod features;
 mod flow;
 mod interface;
 mod leg;
+mod legs;
 mod media;
+mod queries;
+mod release;
 mod setup;
 mod signalling;
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 
-use tandem_media::srtp::Secret;
-use tandem_state::Record as _;
-use tandem_state::{
-    Attempt, CallDirection, CallEpoch, CallId, Cause, ClusterTime, InteractionId, LegId, NodeEpoch, NodeId,
-    Party, TenantId,
-};
-
-use self::copy_on_write::CopyOnWrite;
-use self::failover::checkpoint::CheckpointState;
-use crate::machine::{Machine, Now};
 pub(crate) use diagnosis::faults_of_refused_invite;
 pub use failover::retarget::SignallingPath;
 pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
@@ -55,6 +47,25 @@ pub(crate) use signalling::session_timer::{MIN_SE_S, is_session_interval_too_sma
 pub use signalling::stir::SigningOrder;
 pub(crate) use signalling::stir::stir_reason;
 pub use tandem_media::plan::EndId;
+use tandem_media::srtp::Secret;
+use tandem_state::{CallEpoch, CallId, Cause, LegId, NodeEpoch, Party, Record as _, TenantId};
+
+use self::attempts::Attempts;
+use self::diagnosis::Diagnosis;
+use self::failover::checkpoint::CheckpointState;
+use self::failover::handover::NodeHandover;
+use self::features::control::Control;
+use self::features::emergency::Emergency;
+use self::features::mobile::Mobility;
+use self::features::recording::Recorder;
+use self::features::streams::Streams;
+use self::features::transfer::Transfers;
+use self::flow::FlowRunner;
+use self::legs::{Due, Legs};
+use self::signalling::dial::Dialling;
+use self::signalling::info::InfoRelay;
+use self::signalling::reinvite::OfferAnswer;
+use crate::machine::{Machine, Now};
 
 /// Timeouts, identity and key material that a call is configured with.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -146,172 +157,97 @@ enum Creation {
     Missing,
 }
 
-/// The state machine of one call.
+/// The state machine of one call. It passes each input to the part that it concerns, and carries out what the parts ask
+/// of each other. A part works on [`Legs`] and [`Attempts`], and never calls back into the `Call`.
 #[derive(Debug, Clone)]
 pub struct Call {
-    id: CallId,
-    interaction: InteractionId,
-    tenant: TenantId,
-    node: NodeId,
-    node_epoch: NodeEpoch,
-    epoch: CallEpoch,
-    direction: CallDirection,
-    from: Party,
-    to: Party,
-    start: ClusterTime,
-    /// The sum of the steps of cluster time that the times in this machine contain.
-    steps_ms: i64,
-    settings: CopyOnWrite<Settings>,
-    phase: Phase,
-    creation: Creation,
-    /// The call's end is committed.
-    is_end_committed: bool,
-    /// The most significant cause among the targets that have failed so far.
-    best_cause: Cause,
-    max_forwards: u8,
-    caller: Leg,
-    callees: Vec<Leg>,
-    attempt: CopyOnWrite<Attempt>,
-    /// The other attempts, made by a call flow.
-    other_attempts: Vec<Attempt>,
-    /// The attempt that bills the whole inbound call, if the called DID pays for it (decision 0046).
-    inbound: Option<Box<Attempt>>,
-    /// How long the call had no owner. If it ends before all phones have confirmed that it is still up, this time is
-    /// not billed.
-    outage_ms: u64,
-    flow_state: Option<Box<flow::FlowState>>,
-    /// The callee whose early media is relayed to the caller.
-    early_media_leg: Option<LegId>,
-    early_audio: media::early::EarlyAudio,
-    exchange: Option<signalling::reinvite::Exchange>,
-    /// A re-INVITE or UPDATE that waits for an ACK before it is relayed.
-    deferred_offer: Option<(LegId, tandem_sip::transaction::ServerKey, tandem_sip::message::Message)>,
-    infos: Vec<signalling::info::RelayedInfo>,
-    outputs: VecDeque<Output>,
-    /// Discarded legs, such as a previous owner's. The next checkpoint removes them from the replicated state.
-    discarded_legs: Vec<LegId>,
-    replicates_invite: bool,
+    legs: Legs,
+    attempts: Attempts,
+    dialling: Dialling,
+    offers: OfferAnswer,
+    info_relay: InfoRelay,
+    flow: FlowRunner,
+    transfers: Transfers,
+    mobility: Mobility,
+    control: Control,
+    emergency: Emergency,
+    recorder: Recorder,
+    streams: Streams,
+    monitoring: Option<Monitoring>,
+    diagnosis: Diagnosis,
     checkpoint_state: CheckpointState,
-    frozen: Option<failover::handover::Frozen>,
-    /// The node to which this one has handed the call over.
-    successor: Option<NodeId>,
-    /// An emergency call: it connects even if Raft cannot commit it.
-    is_emergency: bool,
-    /// When an emergency call connects without its commit, or repeats the proposal.
-    emergency_timer_ms: Option<u64>,
-    /// An emergency call was connected without its commit, and none has followed yet.
-    is_answer_uncommitted: bool,
-    spare_ends: media::extra_streams::SpareEnds,
+    node_handover: NodeHandover,
     /// An input that waits for more media ends to be opened.
     deferred_input: Option<Box<Input>>,
-    transfer: Option<features::transfer::Transfer>,
-    left_queue: Option<Box<features::agent_drop::LeftQueue>>,
-    credit: charging::Credit,
-    diagnosis: diagnosis::Diagnosis,
-    carrier_rejection: Option<signalling::carrier_rejection::CarrierRejection>,
-    recorder: features::recording::Recorder,
-    /// The language in which call flows speak numbers.
-    language: tandem_callflow::Language,
-    monitoring: Option<Monitoring>,
-    control: features::control::Control,
-    streams: features::streams::Streams,
-    /// Set when Tandem originates the call. The first leg to answer becomes the caller and enters this call flow.
-    originate_to: Option<FlowPosition>,
 }
 
 impl Call {
     pub fn id(&self) -> CallId {
-        self.id
+        self.legs.info.id
     }
 
     /// The call epoch under which this machine owns the call.
     pub fn epoch(&self) -> CallEpoch {
-        self.epoch
+        self.legs.info.epoch
     }
 
     /// The epoch of the lease under which the node owns the call.
     pub fn node_epoch(&self) -> NodeEpoch {
-        self.node_epoch
+        self.legs.info.node_epoch
     }
 
     pub fn tenant(&self) -> TenantId {
-        self.tenant
+        self.legs.info.tenant
     }
 
     /// The original caller and callee.
     pub fn parties(&self) -> (Party, Party) {
-        (self.from.clone(), self.to.clone())
-    }
-
-    /// Whether another node owned the call before.
-    fn has_moved(&self) -> bool {
-        self.epoch > CallEpoch(1)
-    }
-
-    /// Whether the call is in the replicated state and has not begun to end.
-    pub fn is_replicated(&self) -> bool {
-        self.creation == Creation::Created && !matches!(self.phase, Phase::Ending { .. } | Phase::Over)
-    }
-
-    /// The IDs of all legs, including those that have ended.
-    pub fn leg_ids(&self) -> impl Iterator<Item = LegId> + '_ {
-        std::iter::once(self.caller.id).chain(self.callees.iter().map(|leg| leg.id))
-    }
-
-    fn leg_mut(&mut self, id: LegId) -> Option<&mut Leg> {
-        if self.caller.id == id {
-            return Some(&mut self.caller);
-        }
-        self.callees.iter_mut().find(|leg| leg.id == id)
-    }
-
-    fn find_leg(&self, id: LegId) -> Option<&Leg> {
-        std::iter::once(&self.caller).chain(&self.callees).find(|leg| leg.id == id)
-    }
-
-    /// The leg that is bridged to `id`, once a callee has answered.
-    fn peer_of(&self, id: LegId) -> Option<LegId> {
-        let winner = match self.phase {
-            Phase::Answering { winner } | Phase::Bridged { winner, .. } => winner,
-            Phase::Dialling { .. }
-            | Phase::AnsweringLocally { .. }
-            | Phase::InFlow { .. }
-            | Phase::Ending { .. }
-            | Phase::Over => return None,
-        };
-        match id {
-            _ if id == self.caller.id => Some(winner),
-            _ if id == winner => Some(self.caller.id),
-            _ => None,
-        }
+        (self.legs.info.from.clone(), self.legs.info.to.clone())
     }
 
     /// Moves the call's times with a step of cluster time, so that the step is in no duration.
     fn follow_time_step(&mut self, now: Now) {
-        let by_ms = now.steps_ms.saturating_sub(std::mem::replace(&mut self.steps_ms, now.steps_ms));
+        let by_ms =
+            now.steps_ms.saturating_sub(std::mem::replace(&mut self.legs.info.steps_ms, now.steps_ms));
         if by_ms == 0 {
             return;
         }
-        self.start.shift_times(by_ms);
-        self.attempts_mut().for_each(|attempt| attempt.shift_times(by_ms));
-        let legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
+        self.legs.info.start.shift_times(by_ms);
+        self.attempts.all_mut().for_each(|attempt| attempt.shift_times(by_ms));
+        let legs = std::iter::once(&mut self.legs.caller).chain(&mut self.legs.callees);
         legs.for_each(|leg| leg.answered.shift_times(by_ms));
     }
 
-    fn emit(&mut self, output: impl Into<Output>) {
-        self.outputs.push_back(output.into());
+    /// Carries out what the parts have asked for. The resulting outputs take the place of each request.
+    fn follow_up(&mut self, now: Now) {
+        for (due, later) in self.legs.take_due() {
+            match due {
+                Due::Media => self.set_media(),
+                Due::Checkpoint(note) => self.checkpoint(note),
+                Due::CommitExchange(note) => {
+                    self.checkpoint_state.mark_outdated(None);
+                    self.legs.propose_checkpoint(Proposal::Exchange, self.record().current_change(note));
+                }
+                Due::Ringing => self.transfers.note_ringing(),
+                Due::DialFailed(cause) => self.on_dial_failed(now, cause),
+                Due::End { cause, ago_ms } => self.finish_as_of(now, ago_ms, cause),
+            }
+            self.follow_up(now);
+            self.legs.outputs.extend(later);
+        }
     }
 
     fn dispatch(&mut self, now: Now, input: Input) {
         match input {
-            Input::Cancelled => self.on_cancel(now),
-            Input::CancelledLeg(leg) if leg == self.caller.id => self.on_cancel(now),
+            Input::Cancelled => self.legs.on_cancel(),
+            Input::CancelledLeg(leg) if leg == self.legs.caller.id => self.legs.on_cancel(),
             // A transferor's CANCEL crossed the transfer.
             Input::CancelledLeg(_) => {}
-            Input::CallerGone => self.on_caller_gone(now),
+            Input::CallerGone => self.legs.on_caller_gone(),
             Input::Request { leg, key, message, flow } => self.on_request(now, leg, key, message, flow),
             Input::Ack { leg, message } => {
                 self.on_ack(now, leg, &message);
+                self.follow_up(now);
                 self.resume_deferred_offer(now);
             }
             Input::Response { leg, message } => self.on_response(now, leg, message),
@@ -326,37 +262,43 @@ impl Call {
                 self.on_bot_input(now, input)
             }
             Input::FlowEvent(event) => self.run_step(now, event),
-            Input::ConferenceHost { at } => self.set_conference_node(at),
-            Input::RecordingDecision(what) => self.on_recording_decision(what),
+            Input::ConferenceHost { at } => {
+                self.flow.set_conference_node(Some(at).filter(|at| *at != self.legs.info.node))
+            }
+            Input::RecordingDecision(what) => self.recorder.on_decision(&mut self.legs, what),
             Input::Monitoring(heard) => self.set_monitoring(heard),
             Input::Pickup(joiner) => self.on_pickup(now, *joiner),
             Input::Control(order) => self.on_control(now, *order),
             Input::Dtmf { end, digit } => self.on_dtmf(now, end, digit),
             Input::WebhookResponse { number, answer } => self.on_webhook_response(now, number, answer),
-            Input::FaxNegotiated => self.on_fax_negotiated(),
-            Input::CallerNamed(name) => self.on_caller_named(name),
-            Input::Streamed(is_streamed) => self.on_streams_changed(is_streamed),
+            Input::FaxNegotiated => self.flow.on_fax_negotiated(&mut self.legs),
+            Input::CallerNamed(name) => self.flow.on_caller_named(&mut self.legs, name),
+            Input::Streamed(is_streamed) => self.streams.on_changed(&mut self.legs, is_streamed),
 
             Input::Played(clip) => self.on_played(now, clip),
-            Input::MediaTimeout { since_ms } => self.on_media_timeout(now, since_ms),
-            Input::RtpHost { end, host } => self.remember_rtp_host(end, host),
-            Input::NoRtpAfterTakeover(end) => self.request_new_port(end),
-            Input::PortOpened { end, address } => self.repeat_offer(now, end, address),
-            Input::EndMediaTimeout { end, since_ms } => self.ping_silent_leg(now, end, since_ms),
-            Input::Handshake { end, handshake } => self.on_dtls_handshake(end, handshake),
+            Input::MediaTimeout { since_ms } => self.legs.on_media_timeout(since_ms),
+            Input::RtpHost { end, host } => self.legs.remember_rtp_host(end, host),
+            Input::NoRtpAfterTakeover(end) => self.legs.request_new_port(end),
+            Input::PortOpened { end, address } => self.offers.repeat_offer(&mut self.legs, now, end, address),
+            Input::EndMediaTimeout { end, since_ms } => self.legs.ping_silent_leg(now, end, since_ms),
+            Input::Handshake { end, handshake } => self.legs.on_dtls_handshake(end, handshake),
             Input::PacketCount(packets) => self.on_agent_packets(now, packets),
             Input::MediaEvidence(evidence) => self.diagnosis.evidence = evidence,
             Input::MediaStats(quality) => self.on_media_stats(now, quality),
             // Forwarded by a previous owner. Like any CANCEL, it has no effect on an answered call.
-            Input::HangUp(Cause::Cancelled) => self.on_cancel(now),
+            Input::HangUp(Cause::Cancelled) => self.legs.on_cancel(),
             Input::HangUp(cause) => self.finish(now, cause),
             Input::OwnershipLost => self.on_ownership_lost(),
-            Input::NewLease { epoch } => self.on_new_lease(epoch),
+            Input::NewLease { epoch } => self.legs.on_new_lease(epoch),
             Input::Move { to } => self.hand_over(now, to),
             Input::FlowLost { leg, paths } => self.on_flow_lost(now, leg, paths),
-            Input::Reachable { leg, path } => self.on_reachable(now, leg, path),
-            Input::Pushed { leg, is_accepted } => self.on_pushed(now, leg, is_accepted),
-            Input::PhoneWoke { leg, revision, target } => self.on_phone_woke(now, leg, revision, *target),
+            Input::Reachable { leg, path } => self.offers.on_reachable(&mut self.legs, now, leg, path),
+            Input::Pushed { leg, is_accepted } => {
+                self.dialling.on_pushed(&mut self.legs, &mut self.attempts, now, leg, is_accepted)
+            }
+            Input::PhoneWoke { leg, revision, target } => {
+                self.dialling.on_phone_woke(&mut self.legs, &mut self.attempts, now, leg, revision, *target)
+            }
             #[cfg(feature = "faults")]
             #[expect(clippy::panic, reason = "this is what the fault switch is for")]
             Input::Fault => panic!("the fault switch of test builds"),
@@ -370,32 +312,37 @@ impl Machine for Call {
 
     fn handle_input(&mut self, now: Now, input: Input) {
         self.follow_time_step(now);
-        let input = self.queue_if_frozen(input).and_then(|input| self.defer_if_short_of_ends(input));
-        input.into_iter().for_each(|input| self.dispatch(now, input));
+        let input =
+            self.node_handover.queue_if_frozen(input).and_then(|input| self.defer_if_short_of_ends(input));
+        if let Some(input) = input {
+            self.dispatch(now, input);
+        }
+        self.follow_up(now);
         self.update_handover(now);
         self.update_connected_lines(now);
         self.move_to_conference_node(now);
-        self.update_recording(now);
-        self.update_paid_time(now);
+        self.recorder.update(&mut self.legs, &self.flow, now);
+        self.follow_up(now);
+        self.attempts.update_paid_time(now);
     }
 
     fn poll_output(&mut self) -> Option<Output> {
-        let mut output = self.outputs.pop_front()?;
+        let mut output = self.legs.outputs.pop_front()?;
         if let Output::Effect(Effect::Propose { command, .. }) = &mut output
             && let Some(change) = command.call_change_mut()
         {
-            change.time_offset_ms = self.steps_ms;
+            change.time_offset_ms = self.legs.info.steps_ms;
         }
         Some(output)
     }
 
     fn poll_timeout(&self) -> Option<u64> {
-        if let Some(frozen) = &self.frozen {
-            return frozen.poll_timeout();
+        if self.node_handover.is_frozen() {
+            return self.node_handover.poll_timeout();
         }
-        let phase = match self.phase {
+        let phase = match self.legs.phase {
             Phase::Dialling { ringing: Ringing::Since { propose_at_ms }, ring_until_ms } => {
-                let is_created = self.creation == Creation::Created;
+                let is_created = self.legs.creation == Creation::Created;
                 Some(if is_created { propose_at_ms.min(ring_until_ms) } else { ring_until_ms })
             }
             Phase::Dialling { ring_until_ms, .. } => Some(ring_until_ms),
@@ -403,14 +350,14 @@ impl Machine for Call {
             Phase::Ending { retry_ms, .. } => retry_ms,
             Phase::AnsweringLocally { .. } | Phase::Answering { .. } | Phase::Over => None,
         };
-        let legs = std::iter::once(&self.caller).chain(&self.callees).filter_map(Leg::poll_timeout);
+        let legs = std::iter::once(&self.legs.caller).chain(&self.legs.callees).filter_map(Leg::poll_timeout);
         let others = [
-            self.wake_ms(),
-            self.emergency_timer_ms,
-            self.early_audio_timer_ms(),
-            self.credit.poll_timeout(),
+            self.flow.wake_ms(&self.legs),
+            self.emergency.poll_timeout(),
+            self.dialling.early_audio_timer_ms(&self.legs),
+            self.attempts.credit.poll_timeout(),
             self.recorder.poll_timeout(),
-            self.handover_timer_ms(),
+            self.mobility.poll_timeout(),
         ]
         .into_iter()
         .flatten();
@@ -419,18 +366,21 @@ impl Machine for Call {
 
     fn handle_timeout(&mut self, now: Now) {
         self.follow_time_step(now);
-        if self.frozen.is_some() {
-            return self.on_move_timer(now);
+        if self.node_handover.is_frozen() {
+            self.on_move_timer(now);
+            return self.follow_up(now);
         }
-        match self.phase {
+        match self.legs.phase {
             Phase::Dialling { ring_until_ms, .. } if now.steady_ms >= ring_until_ms => {
-                self.on_ring_timeout(now)
+                self.on_dial_failed(now, Cause::NoAnswer)
             }
             Phase::Dialling { .. } => {
-                self.propose_ringing(now);
-                self.expire_push_waits(now);
-                self.fail_unresponsive_targets(now);
-                self.expire_confirmations(now);
+                self.legs.propose_ringing(now);
+                self.dialling.expire_push_waits(&mut self.legs, &mut self.attempts, now);
+                self.follow_up(now);
+                self.dialling.fail_unresponsive_targets(&mut self.legs, &mut self.attempts, now);
+                self.follow_up(now);
+                self.dialling.expire_confirmations(&mut self.legs, &mut self.attempts, now);
             }
             Phase::Bridged { until_ms, .. } | Phase::InFlow { until_ms } if now.steady_ms >= until_ms => {
                 self.finish(now, Cause::MaxDuration)
@@ -443,21 +393,28 @@ impl Machine for Call {
             | Phase::Ending { .. }
             | Phase::Over => {}
         }
-        self.on_early_audio_timer(now);
+        self.follow_up(now);
+        self.dialling.on_early_audio_timer(&mut self.legs, now);
+        self.follow_up(now);
         self.on_credit_timer(now);
+        self.follow_up(now);
         self.on_emergency_timer(now);
         self.on_step_timer(now);
-        self.retransmit_2xx(now);
-        self.retransmit_provisional(now);
-        self.on_session_timer(now);
+        self.legs.retransmit_2xx(&mut self.attempts, now);
+        self.follow_up(now);
+        self.legs.retransmit_provisional(now);
+        self.follow_up(now);
+        self.offers.on_session_timer(&mut self.legs, now);
+        self.follow_up(now);
         self.update_handover(now);
         self.update_connected_lines(now);
-        self.update_recording(now);
-        self.update_paid_time(now);
+        self.recorder.update(&mut self.legs, &self.flow, now);
+        self.follow_up(now);
+        self.attempts.update_paid_time(now);
     }
 
     fn is_finished(&self) -> bool {
-        self.phase == Phase::Over
+        self.legs.phase == Phase::Over
     }
 }
 

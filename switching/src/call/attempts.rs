@@ -4,96 +4,130 @@ use std::collections::BTreeMap;
 
 use tandem_state::{Attempt, AttemptEnd, Cause, ClusterTime, LegDirection, LegId, Party};
 
-use super::Call;
+use super::charging::Credit;
+use super::copy_on_write::CopyOnWrite;
 use super::flow::UNNUMBERED;
 use super::leg::{Leg, Stage};
+use super::legs::Legs;
 use crate::machine::Now;
 use crate::refusal;
 
-impl Call {
+/// A call's attempts, and the credit that they hold.
+#[derive(Debug, Clone)]
+pub(super) struct Attempts {
+    pub(super) current: CopyOnWrite<Attempt>,
+    /// The other attempts, made by a call flow.
+    pub(super) others: Vec<Attempt>,
+    /// The attempt that bills the whole inbound call, if the called DID pays for it (decision 0046).
+    pub(super) inbound: Option<Box<Attempt>>,
+    /// How long the call had no owner. If it ends before all phones have confirmed that it is still up, this time is
+    /// not billed.
+    pub(super) outage_ms: u64,
+    pub(super) credit: Credit,
+}
+
+impl Attempts {
+    pub(super) fn new(current: Attempt, inbound: Option<Box<Attempt>>) -> Attempts {
+        Attempts {
+            current: current.into(),
+            others: Vec::new(),
+            inbound,
+            outage_ms: 0,
+            credit: Credit::default(),
+        }
+    }
+}
+
+impl Attempts {
     /// Makes the attempt of the winning leg's extension the call's current attempt, and ends the others.
-    pub(super) fn promote_winning_attempt(&mut self, now: Now, winner: LegId) {
-        let number = self.leg_mut(winner).map(|leg| leg.party.number.clone());
+    pub(super) fn promote_winner(
+        &mut self,
+        legs: &mut Legs,
+        now: Now,
+        winner: LegId,
+        transferor: Option<&str>,
+    ) {
+        let number = legs.leg_mut(winner).map(|leg| leg.party.number.clone());
         let is_match =
             |attempt: &Attempt| attempt.end.is_none() && Some(&attempt.to.number) == number.as_ref();
-        let Some(at) = self.other_attempts.iter().position(is_match) else {
+        let Some(at) = self.others.iter().position(is_match) else {
             // The winner is another phone of the party that was called first.
-            return self.end_unanswered_attempts(now, Cause::AnsweredElsewhere);
+            return self.end_unanswered(now, Cause::AnsweredElsewhere);
         };
-        let taken = self.other_attempts.remove(at);
-        self.end_unanswered_attempts(now, Cause::AnsweredElsewhere);
-        match self.transfer.as_ref().map(|transfer| transfer.transferor.number.clone()) {
+        let taken = self.others.remove(at);
+        self.end_unanswered(now, Cause::AnsweredElsewhere);
+        match transferor {
             // A callee who is being transferred is still in the call.
-            Some(number) => self.end_answered_attempts(now.cluster, |to| to.number == number),
-            None if self.attempt.answer.is_none() => {
-                self.end_attempt(now.cluster, Cause::AnsweredElsewhere);
+            Some(number) => self.end_answered(legs, now.cluster, |to| to.number == number),
+            None if self.current.answer.is_none() => {
+                self.end_current(now.cluster, Cause::AnsweredElsewhere);
             }
             // Tandem originated this attempt, and its party is the caller.
-            None if self.caller.direction == LegDirection::Out && self.caller.party == self.attempt.to => {}
+            None if legs.caller.direction == LegDirection::Out && legs.caller.party == self.current.to => {}
             None => {
-                let number = self.attempt.to.number.clone();
-                self.end_answered_attempts(now.cluster, |to| to.number == number);
+                let number = self.current.to.number.clone();
+                self.end_answered(legs, now.cluster, |to| to.number == number);
             }
         }
-        let own = std::mem::replace(&mut *self.attempt, taken);
-        self.other_attempts.extend(Some(own).filter(|own| own.number != UNNUMBERED));
+        let own = std::mem::replace(&mut *self.current, taken);
+        self.others.extend(Some(own).filter(|own| own.number != UNNUMBERED));
     }
 
     /// Ends an extension's attempt with the most significant cause, once its last phone has failed.
-    pub(super) fn end_attempt_of_leg(&mut self, now: Now, failed: LegId) {
-        let Some(number) = self.leg_mut(failed).map(|leg| leg.party.number.clone()) else { return };
-        let phones = || self.callees.iter().filter(|leg| leg.party.number == number);
+    pub(super) fn end_of_leg(&mut self, legs: &mut Legs, now: Now, failed: LegId) {
+        let Some(number) = legs.leg_mut(failed).map(|leg| leg.party.number.clone()) else { return };
+        let phones = || legs.callees.iter().filter(|leg| leg.party.number == number);
         if phones().any(Leg::is_open_attempt) {
             return;
         }
         let cause = phones().filter_map(|leg| leg.failed).max_by_key(|cause| refusal::weight(*cause));
         let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        if let (Some(attempt), Some(cause)) = (self.other_attempts.iter_mut().find(is_match), cause) {
+        if let (Some(attempt), Some(cause)) = (self.others.iter_mut().find(is_match), cause) {
             attempt.end = Some(AttemptEnd { at: now.cluster, cause });
         }
     }
 
     /// Marks an attempt as answered while answer confirmation is pending. It is billed whether or not the callee
     /// accepts.
-    pub(super) fn answer_unconfirmed_attempt(&mut self, now: Now, number: &str) {
+    pub(super) fn answer_unconfirmed(&mut self, now: Now, number: &str) {
         let is_same_callee = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        if let Some(attempt) = self.other_attempts.iter_mut().find(is_same_callee) {
+        if let Some(attempt) = self.others.iter_mut().find(is_same_callee) {
             attempt.answer.get_or_insert(now.cluster);
         }
     }
 
     /// Ends an attempt that waits for answer confirmation, if `id` was its last open leg.
-    pub(super) fn end_unconfirmed_attempt(&mut self, now: Now, id: LegId, cause: Cause) {
+    pub(super) fn end_unconfirmed(&mut self, legs: &Legs, now: Now, id: LegId, cause: Cause) {
         // A handover ends its attempt by itself.
-        let leg = self.find_leg(id).filter(|leg| leg.is_open_attempt() && !leg.control.is_handover_target);
+        let leg = legs.find_leg(id).filter(|leg| leg.is_open_attempt() && !leg.control.is_handover_target);
         let Some(number) = leg.map(|leg| leg.party.number.clone()) else {
             return;
         };
         let is_open = |leg: &Leg| leg.id != id && leg.party.number == number && leg.is_open_attempt();
-        if self.callees.iter().any(is_open) {
+        if legs.callees.iter().any(is_open) {
             return;
         }
         let is_same_callee = |attempt: &&mut Attempt| attempt.answer.is_some() && attempt.to.number == number;
-        for attempt in self.other_attempts.iter_mut().filter(is_same_callee) {
+        for attempt in self.others.iter_mut().filter(is_same_callee) {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }
 
     /// Ends the other attempts that were not answered.
-    pub(super) fn end_unanswered_attempts(&mut self, now: Now, cause: Cause) {
-        for attempt in self.other_attempts.iter_mut().filter(|attempt| attempt.answer.is_none()) {
+    pub(super) fn end_unanswered(&mut self, now: Now, cause: Cause) {
+        for attempt in self.others.iter_mut().filter(|attempt| attempt.answer.is_none()) {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }
 
     /// Ends the answered attempts whose party matches. A charged attempt stays open while its trunk leg is up, whatever
     /// that leg is bridged to, because the carrier bills until then.
-    pub(super) fn end_answered_attempts(&mut self, at: ClusterTime, is_match: impl Fn(&Party) -> bool) {
-        let legs = std::iter::once(&self.caller).chain(&self.callees);
+    pub(super) fn end_answered(&mut self, legs: &Legs, at: ClusterTime, is_match: impl Fn(&Party) -> bool) {
+        let legs = std::iter::once(&legs.caller).chain(&legs.callees);
         let outside = legs.filter(|leg| leg.trunk_line.is_some() && leg.stage == Stage::Confirmed);
         let outside: Vec<String> = outside.map(|leg| leg.reached_number().to_owned()).collect();
         let is_charged = |attempt: &Attempt| attempt.charge.is_some() && outside.contains(&attempt.to.number);
-        let all = self.other_attempts.iter_mut().chain([&mut *self.attempt]);
+        let all = self.others.iter_mut().chain([&mut *self.current]);
         for attempt in all.filter(|attempt| attempt.answer.is_some() && is_match(&attempt.to)) {
             if !is_charged(attempt) {
                 attempt.end.get_or_insert(AttemptEnd { at, cause: Cause::NormalClearing });
@@ -102,9 +136,9 @@ impl Call {
     }
 
     /// Ends all answered attempts when the call ends. Charged attempts get `cause`, the others normal clearing.
-    pub(super) fn end_all_answered_attempts(&mut self, at: ClusterTime, cause: Cause) {
+    pub(super) fn end_all_answered(&mut self, at: ClusterTime, cause: Cause) {
         for attempt in
-            self.attempts_mut().filter(|attempt| attempt.answer.is_some() || attempt.is_inbound_charge())
+            self.all_mut().filter(|attempt| attempt.answer.is_some() || attempt.is_inbound_charge())
         {
             let cause = if attempt.charge.is_some() { cause } else { Cause::NormalClearing };
             attempt.end.get_or_insert(AttemptEnd { at, cause });
@@ -112,34 +146,34 @@ impl Call {
     }
 
     /// Marks the current attempt and the inbound attempt as answered.
-    pub(super) fn answer_attempt(&mut self, now: Now) {
-        for attempt in self.inbound.as_deref_mut().into_iter().chain([&mut *self.attempt]) {
+    pub(super) fn answer(&mut self, now: Now) {
+        for attempt in self.inbound.as_deref_mut().into_iter().chain([&mut *self.current]) {
             attempt.answer.get_or_insert(now.cluster);
         }
     }
 
     /// Undoes the answer, because the caller never received the 200.
     pub(super) fn undo_answer(&mut self) {
-        self.attempt.answer = None;
+        self.current.answer = None;
         self.inbound.iter_mut().for_each(|inbound| inbound.answer = None);
     }
 
     /// The attempts that become CDRs.
-    pub(super) fn attempts(&self) -> impl Iterator<Item = &Attempt> {
-        let all = self.other_attempts.iter().chain([&*self.attempt]).chain(self.inbound.as_deref());
+    pub(super) fn all(&self) -> impl Iterator<Item = &Attempt> {
+        let all = self.others.iter().chain([&*self.current]).chain(self.inbound.as_deref());
         all.filter(|attempt| attempt.number != UNNUMBERED)
     }
 
-    pub(super) fn attempts_mut(&mut self) -> impl Iterator<Item = &mut Attempt> {
-        self.other_attempts.iter_mut().chain([&mut *self.attempt]).chain(self.inbound.as_deref_mut())
+    pub(super) fn all_mut(&mut self) -> impl Iterator<Item = &mut Attempt> {
+        self.others.iter_mut().chain([&mut *self.current]).chain(self.inbound.as_deref_mut())
     }
 
-    pub(super) fn next_attempt(&self) -> u32 {
-        self.attempts().map(|attempt| attempt.number).max().unwrap_or(0) + 1
+    pub(super) fn next_number(&self) -> u32 {
+        self.all().map(|attempt| attempt.number).max().unwrap_or(0) + 1
     }
 
     /// Restores the attempts after a takeover. The last answered one becomes the current attempt.
-    pub(super) fn restore_attempts(&mut self, mut restored: BTreeMap<u32, Attempt>) {
+    pub(super) fn restore(&mut self, mut restored: BTreeMap<u32, Attempt>, is_in_flow: bool) {
         // The state machine keeps the attempts of streams by itself.
         restored.retain(|_, attempt| !attempt.is_stream());
         self.inbound =
@@ -147,13 +181,95 @@ impl Call {
         let is_up = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();
         let answered = restored.values().rev().find(is_up);
         let answered = answered.or_else(|| restored.values().rev().find(|attempt| attempt.answer.is_some()));
-        let present =
-            answered.or_else(|| restored.values().next_back().filter(|_| self.flow_state.is_none()));
+        let present = answered.or_else(|| restored.values().next_back().filter(|_| !is_in_flow));
         if let Some(present) =
             present.map(|attempt| attempt.number).and_then(|number| restored.remove(&number))
         {
-            *self.attempt = present;
+            *self.current = present;
         }
-        self.other_attempts = restored.into_values().collect();
+        self.others = restored.into_values().collect();
+    }
+}
+
+impl Attempts {
+    /// When an answered call reaches the maximum duration.
+    pub(super) fn max_duration_deadline_ms(&self, legs: &Legs, now: Now) -> u64 {
+        let answered = self.all().filter_map(|attempt| attempt.answer).min();
+        let elapsed_ms = now.cluster.since_ms(answered.unwrap_or(now.cluster));
+        now.steady_ms.saturating_add(legs.settings.duration_max_ms.saturating_sub(elapsed_ms))
+    }
+
+    /// Ends the current attempt. If it has already ended, the first cause is kept.
+    pub(in crate::call) fn end_current(&mut self, at: ClusterTime, cause: Cause) {
+        self.current.end.get_or_insert(AttemptEnd { at, cause });
+    }
+
+    /// Makes a call flow the current attempt. An unanswered caller is answered when the flow first plays something.
+    pub(in crate::call) fn begin_flow(&mut self, legs: &Legs, now: Now, to: Party) {
+        let was_answered = legs.caller.stage == Stage::Confirmed;
+        let (number, answer) =
+            if was_answered { (self.next_number(), Some(now.cluster)) } else { (UNNUMBERED, None) };
+        let (start, trunk) = (now.cluster, self.current.trunk.clone());
+        let own = Attempt {
+            number,
+            to,
+            start,
+            answer,
+            end: None,
+            quality: None,
+            trunk,
+            by: None,
+            charge: None,
+            carriers: Vec::new(),
+        };
+        let mut former = std::mem::replace(&mut *self.current, own);
+        if former.answer.is_none() {
+            former.end.get_or_insert(AttemptEnd { at: now.cluster, cause: Cause::AnsweredElsewhere });
+        }
+        self.others.extend(Some(former).filter(|former| former.number != UNNUMBERED));
+    }
+
+    /// Records the trunk that was tried last for the CDR, and requests a channel on it if it has a limit.
+    pub(super) fn record_trunk(&mut self, legs: &mut Legs, id: LegId) {
+        let Some(leg) = legs.leg_mut(id) else { return };
+        let Some((trunk, is_counted)) =
+            leg.trunk_line.as_ref().map(|line| (line.trunk.clone(), leg.has_channel_limit))
+        else {
+            return;
+        };
+        let Some(attempt) = self.of_trunk_leg(legs, id) else { return };
+        let (number, is_new) = (attempt.number, attempt.trunk != trunk);
+        attempt.trunk = trunk;
+        if is_new && is_counted {
+            self.credit.require(number);
+        }
+    }
+
+    /// The attempt that a trunk leg belongs to.
+    pub(super) fn of_trunk_leg(&mut self, legs: &mut Legs, id: LegId) -> Option<&mut Attempt> {
+        let leg = legs.leg_mut(id).filter(|leg| leg.trunk_line.is_some())?;
+        let number = leg.party.number.clone();
+        let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
+        Some(self.others.iter_mut().find(is_match).unwrap_or(&mut *self.current))
+    }
+
+    /// Records the post-dial delay and the carrier's rate. A response about the callee shows that the carrier accepted
+    /// the call.
+    pub(super) fn record_post_dial_delay(&mut self, legs: &mut Legs, now: Now, id: LegId) {
+        let invited_at_ms = legs.leg_mut(id).map_or(0, |leg| leg.invited_at_ms);
+        let waited = u32::try_from(now.steady_ms.saturating_sub(invited_at_ms)).unwrap_or(u32::MAX);
+        let rate = legs.leg_mut(id).and_then(|leg| leg.trunk_line.as_ref()?.carrier_rate.clone());
+        if let Some(carried) = self.of_trunk_leg(legs, id).and_then(Attempt::carrier) {
+            carried.pdd_ms.get_or_insert(waited);
+            carried.rate = rate;
+        }
+    }
+
+    /// Records a carrier's failure status. 408 stands for no response.
+    pub(super) fn record_carrier_failure(&mut self, legs: &mut Legs, id: LegId, status: u16) {
+        self.record_signature(legs, id);
+        if let Some(carried) = self.of_trunk_leg(legs, id).and_then(Attempt::carrier) {
+            carried.refused = Some(status);
+        }
     }
 }

@@ -9,64 +9,66 @@ use tandem_state::{Attempt, CallChange, Cause, Charge, ClusterTime, LegId, Refus
 
 pub(super) use self::credit::Credit;
 use self::credit::{CreditAction, Outcome, lacks_credit};
+use super::attempts::Attempts;
 use super::leg::{Leg, Stage};
+use super::legs::Legs;
 use super::signalling::dial::RESPONSE_TIMEOUT_MS;
 use super::{Call, Creation, Output, Proposal};
 use crate::machine::Now;
 use crate::refusal;
 use crate::routing::Target;
 
-impl Call {
+impl Attempts {
     /// Requires a reservation for an attempt that is charged, or that needs a channel of a trunk with a channel limit.
-    pub(super) fn require_reservation(&mut self, attempt: &Attempt) {
+    pub(super) fn require_reservation(&mut self, legs: &Legs, attempt: &Attempt) {
         let has_channel_limit = |leg: &Leg| leg.has_channel_limit && leg.party.number == attempt.to.number;
-        if attempt.charge.is_some() || self.callees.iter().any(has_channel_limit) {
+        if attempt.charge.is_some() || legs.callees.iter().any(has_channel_limit) {
             self.credit.require(attempt.number);
         }
     }
 
     /// `CreateCall` also makes the first reservation, which saves a log entry.
-    pub(super) fn reserve_with_creation(&mut self) {
-        let own = (*self.attempt).clone();
-        self.require_reservation(&own);
+    pub(super) fn reserve_with_creation(&mut self, legs: &Legs) {
+        let own = (*self.current).clone();
+        self.require_reservation(legs, &own);
         self.credit.request_all();
     }
 
-    fn needs_reservation(&self, id: LegId) -> bool {
-        let Some(leg) = self.callees.iter().find(|leg| leg.id == id) else { return false };
+    fn needs_reservation(&self, legs: &Legs, id: LegId) -> bool {
+        let Some(leg) = legs.callees.iter().find(|leg| leg.id == id) else { return false };
         let is_unreserved = |attempt: &Attempt| {
             attempt.to.number == leg.party.number && self.credit.is_unreserved(attempt.number)
         };
-        let is_caller_unpaid = self.inbound.is_some() && self.creation == Creation::Pending;
-        is_caller_unpaid || self.attempts().any(is_unreserved)
+        let is_caller_unpaid = self.inbound.is_some() && legs.creation == Creation::Pending;
+        is_caller_unpaid || self.all().any(is_unreserved)
     }
 
     /// The attempts for an ordinary checkpoint. A reservation has its own proposal, because a refused one is not
     /// stored.
-    pub(super) fn checkpoint_attempts(&self) -> impl Iterator<Item = &Attempt> {
-        self.attempts().filter(|attempt| attempt.end.is_some() || !self.credit.is_unreserved(attempt.number))
+    pub(super) fn for_checkpoint(&self) -> impl Iterator<Item = &Attempt> {
+        self.all().filter(|attempt| attempt.end.is_some() || !self.credit.is_unreserved(attempt.number))
     }
 
     /// Sends a leg's first INVITE as soon as its reservation is committed.
-    pub(super) fn invite_when_reserved(&mut self, id: LegId, request: Output) {
-        if !self.needs_reservation(id) {
-            return self.emit(request);
+    pub(super) fn invite_when_reserved(&mut self, legs: &mut Legs, id: LegId, request: Output) {
+        if !self.needs_reservation(legs, id) {
+            return legs.emit(request);
         }
-        self.leg_mut(id).into_iter().for_each(|leg| leg.response_deadline_ms = u64::MAX);
+        legs.leg_mut(id).into_iter().for_each(|leg| leg.response_deadline_ms = u64::MAX);
         self.credit.hold(id, request);
     }
 
     /// Proposes the missing reservations.
-    pub(super) fn propose_reservations(&mut self) {
-        if self.creation != Creation::Created || !self.credit.can_request() {
+    pub(super) fn propose_reservations(&mut self, legs: &mut Legs) {
+        if legs.creation != Creation::Created || !self.credit.can_request() {
             return;
         }
         self.credit.request_all();
         // Ended attempts are included, which releases their reservations.
         let is_included =
             |attempt: &&Attempt| attempt.end.is_some() || self.credit.is_requested(attempt.number);
-        let attempts = self.attempts().filter(is_included).cloned().collect();
-        self.propose_checkpoint(Proposal::Reserve, CallChange { attempts, ..CallChange::default() });
+        let attempts = self.all().filter(is_included).cloned().collect();
+        legs.propose_checkpoint(Proposal::Reserve, CallChange { attempts, ..CallChange::default() });
     }
 
     /// Halves the first interval if credit was short. False if it cannot get shorter.
@@ -74,7 +76,7 @@ impl Call {
         if !lacks_credit(outcome) {
             return false;
         }
-        let all = self.other_attempts.iter_mut().chain([&mut *self.attempt]);
+        let all = self.others.iter_mut().chain([&mut *self.current]);
         let requested = all.filter(|attempt| self.credit.is_requested(attempt.number));
         let mut is_less = false;
         for charge in requested.filter_map(|attempt| attempt.charge.as_mut()) {
@@ -85,6 +87,29 @@ impl Call {
         is_less
     }
 
+    /// The answered attempts that are charged: number, answer time and charge.
+    fn charged(&self) -> impl Iterator<Item = (u32, ClusterTime, &Charge)> {
+        let open = self.all().filter(|attempt| attempt.end.is_none());
+        open.filter_map(|attempt| Some((attempt.number, attempt.answer?, attempt.charge.as_ref()?)))
+    }
+
+    /// Updates the end of the paid time from the attempts.
+    pub(super) fn update_paid_time(&mut self, now: Now) {
+        let ends = self.charged().map(|(_, answer, charge)| answer.plus_ms(u64::from(charge.paid_s) * 1_000));
+        let end = ends.min();
+        self.credit.set_paid_until(now, end);
+    }
+
+    pub(super) fn on_reservation_extended(&mut self, outcome: Outcome) {
+        let Some(seconds) = self.credit.on_extended(outcome) else { return };
+        let open = self.all_mut().filter(|attempt| attempt.end.is_none() && attempt.answer.is_some());
+        for charge in open.filter_map(|attempt| attempt.charge.as_mut()) {
+            charge.paid_s += seconds;
+        }
+    }
+}
+
+impl Call {
     /// Moves the legs of a trunk without a free channel to their next trunks. False if no leg is left.
     pub(super) fn fail_over_full_trunks(
         &mut self,
@@ -92,96 +117,90 @@ impl Call {
         outcome: Option<&Result<Reply, Refusal>>,
     ) -> bool {
         let Some(Err(Refusal::TrunkFull(full))) = outcome else { return false };
-        let at_full =
-            self.credit.release(|id| self.callees.iter().any(|leg| leg.id == id && leg.uses_trunk(full)));
-        if at_full.is_empty() && self.creation == Creation::Pending {
+        let at_full = self
+            .attempts
+            .credit
+            .release(|id| self.legs.callees.iter().any(|leg| leg.id == id && leg.uses_trunk(full)));
+        if at_full.is_empty() && self.legs.creation == Creation::Pending {
             // The full trunk is the one on which the call arrived.
             return false;
         }
         let mut unroutable = Vec::new();
         for (id, request) in at_full {
             let is_free = |next: &Target| next.trunk_line.as_ref().is_none_or(|line| line.trunk != *full);
-            self.leg_mut(id).into_iter().for_each(|leg| leg.fallbacks.retain(is_free));
-            if !self.dial_next_flow(now, id) {
+            self.legs.leg_mut(id).into_iter().for_each(|leg| leg.fallbacks.retain(is_free));
+            if !self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) {
                 unroutable.push((id, request));
             }
         }
-        if !self.credit.holds_any() {
-            unroutable.into_iter().for_each(|(id, request)| self.credit.hold(id, request));
+        if !self.attempts.credit.holds_any() {
+            unroutable.into_iter().for_each(|(id, request)| self.attempts.credit.hold(id, request));
             return false;
         }
         for (id, _) in unroutable {
-            self.on_target_failed(now, id, Cause::LimitReached);
+            self.dialling.on_target_failed(&mut self.legs, &mut self.attempts, now, id, Cause::LimitReached);
+            self.follow_up(now);
         }
         true
     }
 
     /// Sends the INVITEs whose reservation was committed, and fails the legs whose reservation was refused.
     pub(super) fn on_reservation_outcome(&mut self, now: Now, outcome: Outcome) {
-        if self.retry_shorter_reservation(outcome.as_ref())
+        if self.attempts.retry_shorter_reservation(outcome.as_ref())
             || self.fail_over_full_trunks(now, outcome.as_ref())
         {
-            self.credit.withdraw_request();
-            return self.propose_reservations();
+            self.attempts.credit.withdraw_request();
+            return self.attempts.propose_reservations(&mut self.legs);
         }
-        self.credit.settle(&outcome);
+        self.attempts.credit.settle(&outcome);
         let refused = match outcome {
             Some(Ok(_)) => None,
             Some(Err(refused)) => Some(refusal::cause_of_refusal(&refused)),
             None => Some(Cause::Internal),
         };
-        for (id, request) in self.credit.release(|_| true) {
+        for (id, request) in self.attempts.credit.release(|_| true) {
             match refused {
-                _ if self.needs_reservation(id) => self.credit.hold(id, request),
-                Some(cause) => self.on_target_failed(now, id, cause),
+                _ if self.attempts.needs_reservation(&self.legs, id) => {
+                    self.attempts.credit.hold(id, request)
+                }
+                Some(cause) => {
+                    self.dialling.on_target_failed(&mut self.legs, &mut self.attempts, now, id, cause)
+                }
                 None => {
-                    self.leg_mut(id).into_iter().for_each(|leg| leg.start_invite_timer(now));
-                    self.emit(request);
+                    self.legs.leg_mut(id).into_iter().for_each(|leg| leg.start_invite_timer(now));
+                    self.legs.emit(request);
                 }
             }
+            self.follow_up(now);
         }
-        self.propose_reservations();
-    }
-
-    /// The answered attempts that are charged: number, answer time and charge.
-    fn charged_attempts(&self) -> impl Iterator<Item = (u32, ClusterTime, &Charge)> {
-        let open = self.attempts().filter(|attempt| attempt.end.is_none());
-        open.filter_map(|attempt| Some((attempt.number, attempt.answer?, attempt.charge.as_ref()?)))
-    }
-
-    /// Updates the end of the paid time from the attempts.
-    pub(super) fn update_paid_time(&mut self, now: Now) {
-        let ends = self
-            .charged_attempts()
-            .map(|(_, answer, charge)| answer.plus_ms(u64::from(charge.paid_s) * 1_000));
-        let end = ends.min();
-        self.credit.set_paid_until(now, end);
+        self.attempts.propose_reservations(&mut self.legs);
     }
 
     pub(super) fn on_credit_timer(&mut self, now: Now) {
-        match self.credit.handle_timeout(now) {
+        match self.attempts.credit.handle_timeout(now) {
             Some(CreditAction::Extend(seconds)) => {
                 let paid_s = self
-                    .charged_attempts()
+                    .attempts
+                    .charged()
                     .map(|(number, _, charge)| (number, charge.paid_s + seconds))
                     .collect();
-                self.propose_checkpoint(Proposal::Extend, CallChange { paid_s, ..CallChange::default() });
+                self.legs
+                    .propose_checkpoint(Proposal::Extend, CallChange { paid_s, ..CallChange::default() });
             }
             // The paid time of a mobile that has yet to confirm must not end the conversation.
-            Some(CreditAction::HangUp { cause, .. }) if self.abandon_handover(now, cause) => {}
+            Some(CreditAction::HangUp { cause, .. })
+                if self.mobility.abandon(
+                    &mut self.legs,
+                    &mut self.attempts,
+                    &mut self.recorder,
+                    now,
+                    cause,
+                ) => {}
             Some(CreditAction::HangUp { cause, late_ms }) => {
-                self.outage_ms = self.outage_ms.max(late_ms);
+                self.attempts.outage_ms = self.attempts.outage_ms.max(late_ms);
                 self.finish(now, cause);
             }
             None => {}
-        }
-    }
-
-    pub(super) fn on_reservation_extended(&mut self, outcome: Outcome) {
-        let Some(seconds) = self.credit.on_extended(outcome) else { return };
-        let open = self.attempts_mut().filter(|attempt| attempt.end.is_none() && attempt.answer.is_some());
-        for charge in open.filter_map(|attempt| attempt.charge.as_mut()) {
-            charge.paid_s += seconds;
         }
     }
 }

@@ -7,16 +7,17 @@ mod rtp;
 
 use std::collections::BTreeMap;
 
+pub(crate) use offers::faults_of_refused_invite;
 use tandem_media::relay::{Evidence, Expected};
 use tandem_sip::message::Message;
 use tandem_sip::sdp::Media;
 use tandem_state::bounds::ATTEMPTS_MAX;
 use tandem_state::{Attempt, Cause, FaultFinding, LegDirection, LegId, MediaFault, Transport};
 
-use super::Call;
+use super::attempts::Attempts;
 use super::leg::Leg;
+use super::legs::Legs;
 use super::setup::VERSION_BLOCK;
-pub(crate) use offers::faults_of_refused_invite;
 
 /// The facts that a call keeps for its CDRs besides its legs.
 #[derive(Debug, Clone, Default)]
@@ -77,27 +78,29 @@ impl Leg {
     }
 }
 
-impl Call {
+impl Diagnosis {
     /// Notes why a target has rejected the offer in our INVITE.
-    pub(super) fn note_rejected_offer(&mut self, id: LegId, response: &Message) {
-        let before = self.diagnosis.rejections.extract_if(.., |(leg, ..)| *leg == id).last();
-        let Some(leg) = self.find_leg(id).filter(|leg| !leg.is_link()) else { return };
+    pub(super) fn note_rejected_offer(&mut self, legs: &Legs, id: LegId, response: &Message) {
+        let before = self.rejections.extract_if(.., |(leg, ..)| *leg == id).last();
+        let Some(leg) = legs.find_leg(id).filter(|leg| !leg.is_link()) else { return };
         let is_plain_rejected =
             before.is_some_and(|(.., fault)| fault.finding == FaultFinding::CodecsRejected);
         let Some(fault) = offers::of_rejection(leg, response, is_plain_rejected) else { return };
         let rejection = (id, leg.party.number.clone(), leg.locate(fault, true));
-        if self.diagnosis.rejections.len() < ATTEMPTS_MAX as usize {
-            self.diagnosis.rejections.push(rejection);
+        if self.rejections.len() < ATTEMPTS_MAX as usize {
+            self.rejections.push(rejection);
         }
     }
 
     /// The faults of the call that has ended, by attempt number.
-    pub(super) fn media_faults(&self) -> BTreeMap<u32, Vec<MediaFault>> {
+    pub(super) fn media_faults(&self, legs: &Legs, attempts: &Attempts) -> BTreeMap<u32, Vec<MediaFault>> {
         let mut faults: BTreeMap<u32, Vec<MediaFault>> = BTreeMap::new();
-        for attempt in self.attempts() {
-            faults.extend(self.negotiation_fault(attempt).map(|fault| (attempt.number, vec![fault])));
+        for attempt in attempts.all() {
+            faults.extend(
+                self.negotiation_fault(legs, attempts, attempt).map(|fault| (attempt.number, vec![fault])),
+            );
         }
-        let judged = self.judge_legs();
+        let judged = self.judge_legs(legs, attempts);
         // A phone does not count packets that it cannot decode.
         let is_undecodable = |fault: &MediaFault| fault.finding == FaultFinding::WrongPayloadType;
         let has_undecodable = judged.iter().any(|(_, fault)| is_undecodable(fault));
@@ -111,23 +114,46 @@ impl Call {
 
     /// The faults in the packets of all legs, each with its attempt number. A link leads to another call, whose CDR
     /// names the faults of the party there.
-    fn judge_legs(&self) -> Vec<(u32, MediaFault)> {
-        let has_timed_out = has_ended_with(&self.attempt, Cause::NoMedia);
+    fn judge_legs(&self, legs: &Legs, attempts: &Attempts) -> Vec<(u32, MediaFault)> {
+        let has_timed_out = has_ended_with(&attempts.current, Cause::NoMedia);
         let mut faults = Vec::new();
-        for leg in std::iter::once(&self.caller).chain(&self.callees).filter(|leg| !leg.is_link()) {
-            let evidence = self.diagnosis.evidence.iter().find(|one| one.party == leg.evidence_key());
-            let Some((evidence, (number, is_callee))) = evidence.zip(self.cdr_of(leg)) else { continue };
+        for leg in std::iter::once(&legs.caller).chain(&legs.callees).filter(|leg| !leg.is_link()) {
+            let evidence = self.evidence.iter().find(|one| one.party == leg.evidence_key());
+            let Some((evidence, (number, is_callee))) = evidence.zip(attempts.cdr_of(legs, leg)) else {
+                continue;
+            };
             let found = rtp::judge(evidence, &leg.circumstances(has_timed_out));
             faults.extend(found.into_iter().map(|fault| (number, leg.locate(fault, is_callee))));
         }
         faults
     }
 
+    /// The reason why an attempt ended with [`Cause::MediaNotAcceptable`]. In a call flow, an unusable answer ends the
+    /// whole call with that cause.
+    fn negotiation_fault(&self, legs: &Legs, attempts: &Attempts, attempt: &Attempt) -> Option<MediaFault> {
+        let has_failed = has_ended_with(attempt, Cause::MediaNotAcceptable);
+        if !has_failed && !has_ended_with(&attempts.current, Cause::MediaNotAcceptable) {
+            return None;
+        }
+        let has_answered = |leg: &&Leg| leg.party.number == attempt.to.number && leg.answered.is_some();
+        let mut answers = legs.callees.iter().filter(has_answered);
+        let answer = answers.find_map(|leg| Some(leg.locate(offers::of_answer(leg)?, true)));
+        if answer.is_some() || !has_failed {
+            return answer;
+        }
+        let rejection = || self.rejections.iter().rfind(|one| one.1 == attempt.to.number);
+        rejection()
+            .map(|(.., fault)| fault.clone())
+            .or_else(|| Some(legs.caller.locate(offers::of_caller(&legs.caller)?, false)))
+    }
+}
+
+impl Attempts {
     /// The answered attempt that stands for a leg, and whether the leg is its callee. A transfer swaps the roles of the
     /// legs, but not those in the attempts.
-    fn cdr_of(&self, leg: &Leg) -> Option<(u32, bool)> {
-        let answered = || self.attempts().filter(|one| one.answer.is_some() && !one.is_inbound_charge());
-        let is_caller = leg.id == self.caller.id;
+    fn cdr_of(&self, legs: &Legs, leg: &Leg) -> Option<(u32, bool)> {
+        let answered = || self.all().filter(|one| one.answer.is_some() && !one.is_inbound_charge());
+        let is_caller = leg.id == legs.caller.id;
         let is_called = |one: &&Attempt| {
             one.to.number == leg.party.number && (leg.direction == LegDirection::Out || !is_caller)
         };
@@ -135,30 +161,11 @@ impl Call {
         match answered().filter(is_called).map(|one| one.number).max() {
             Some(number) => Some((number, true)),
             None if is_caller => Some((last?, false)),
-            None if leg.party.number == self.from.number => {
+            None if leg.party.number == legs.info.from.number => {
                 Some((answered().map(|one| one.number).min()?, false))
             }
             None => Some((last?, true)),
         }
-    }
-
-    /// The reason why an attempt ended with [`Cause::MediaNotAcceptable`]. In a call flow, an unusable answer ends the
-    /// whole call with that cause.
-    fn negotiation_fault(&self, attempt: &Attempt) -> Option<MediaFault> {
-        let has_failed = has_ended_with(attempt, Cause::MediaNotAcceptable);
-        if !has_failed && !has_ended_with(&self.attempt, Cause::MediaNotAcceptable) {
-            return None;
-        }
-        let has_answered = |leg: &&Leg| leg.party.number == attempt.to.number && leg.answered.is_some();
-        let mut answers = self.callees.iter().filter(has_answered);
-        let answer = answers.find_map(|leg| Some(leg.locate(offers::of_answer(leg)?, true)));
-        if answer.is_some() || !has_failed {
-            return answer;
-        }
-        let rejection = || self.diagnosis.rejections.iter().rfind(|one| one.1 == attempt.to.number);
-        rejection()
-            .map(|(.., fault)| fault.clone())
-            .or_else(|| Some(self.caller.locate(offers::of_caller(&self.caller)?, false)))
     }
 }
 

@@ -2,5 +2,6 @@
 
 pub(super) mod checkpoint;
 pub(super) mod handover;
+pub(super) mod record;
 pub(super) mod retarget;
 pub(super) mod takeover;

@@ -13,6 +13,8 @@ pub(super) mod webhook;
 
 use std::collections::VecDeque;
 
+use fax::T38Policy;
+use position::FlowPosition;
 use tandem_callflow::{Action, Event, MailboxAction, MonitorMode, Prompt, QueueDecision, Span};
 use tandem_media::plan::{
     AudioSegment, Clip, ConferenceId, EndId, EndPlan, ListenMode, MediaPlan, ProcessorPlan, SpeakMode,
@@ -30,48 +32,69 @@ use super::failover::retarget::{SignallingPath, TargetRefresh};
 use super::features::confirmation::name_recording_id;
 use super::features::monitoring::monitoring_conference;
 use super::leg::{Hold, Leg, Stage};
+use super::legs::Legs;
 use super::{Call, CheckpointState, Creation, Effect, Output, Phase};
 use crate::features::Request;
 use crate::machine::Now;
 use crate::routing::caller_id::Identity;
-use fax::T38Policy;
-use position::FlowPosition;
+
+/// A call's place in its call flow, if it is in one.
+#[derive(Debug, Clone, Default)]
+pub(super) struct FlowRunner {
+    running: Option<Box<FlowState>>,
+    /// The language in which call flows speak numbers.
+    language: tandem_callflow::Language,
+    left_queue: Option<Box<agent_drop::LeftQueue>>,
+}
+
+/// What the call must do to complete a step's action.
+enum FlowOutput {
+    Answer,
+    Dial {
+        to: Vec<String>,
+        ring_ms: u64,
+    },
+    Fax(tandem_callflow::Fax),
+    ReplaceLeg(LegId),
+    /// The flow has ended, and this is why its last dial failed.
+    End(Option<Cause>),
+}
 
 /// The state of a running call flow.
 #[derive(Debug, Clone)]
-pub(super) struct FlowState {
-    pub(super) position: FlowPosition,
+struct FlowState {
+    position: FlowPosition,
     /// The caller ID that is presented to the phones that the flow rings.
-    pub(super) caller_identity: Identity,
-    pub(super) domain: String,
-    pub(super) clip: Option<Clip>,
+    caller_identity: Identity,
+    domain: String,
+    clip: Option<Clip>,
     clips: u32,
     /// The targets of the current dial need answer confirmation.
     needs_confirmation: bool,
     /// The caller hears ringback during the dial. Otherwise the previous audio continues.
-    pub(super) plays_ringback: bool,
+    plays_ringback: bool,
     /// A queue event that arrived before the caller was answered.
-    pub(super) pending_queue_event: Option<QueueDecision>,
+    pending_queue_event: Option<QueueDecision>,
     /// The caller's membership of a conference.
-    pub(super) participant: Option<ConferenceMembership>,
+    participant: Option<ConferenceMembership>,
     /// Set while a fax is in progress.
-    pub(super) t38_policy: Option<T38Policy>,
+    t38_policy: Option<T38Policy>,
     /// The current fax has asked a wideband caller to change to G.711.
-    pub(super) has_offered_g711: bool,
+    has_offered_g711: bool,
     /// The node that hosts the caller's conference, if it is not this one.
-    pub(super) conference_node: Option<NodeId>,
+    conference_node: Option<NodeId>,
     /// Loop detection: the start of the current window, and the jumps to other call flows in it.
     jumps: (u64, u32),
     /// The number of webhook requests made.
-    pub(super) webhook_requests: u32,
+    webhook_requests: u32,
     /// When the step's timer fires.
     wake_ms: Option<u64>,
     /// The media session with the caller is established, so prompts can be played.
-    pub(super) has_media: bool,
+    has_media: bool,
     /// The flow's progress has not been checkpointed yet.
-    pub(super) needs_checkpoint: bool,
+    needs_checkpoint: bool,
     /// Why the last dial failed.
-    pub(super) cause: Option<Cause>,
+    cause: Option<Cause>,
     /// The ID of the recording of the caller that is in progress.
     recording: Option<u128>,
     /// The number of finished recordings.
@@ -83,9 +106,9 @@ pub(super) struct FlowState {
     /// The next event for the step.
     event: Option<Event>,
     /// The party whose phone last redirected the call with a 3xx, and the number of redirects.
-    pub(super) redirected: (Option<Party>, u32),
+    redirected: (Option<Party>, u32),
     /// The extensions whose call forwarding the call has passed through.
-    pub(super) forwarded: Vec<String>,
+    forwarded: Vec<String>,
     /// The extensions that have rejected this emergency callback. The DID's normal route finds them busy.
     rejected_by: Vec<String>,
 }
@@ -115,7 +138,7 @@ pub(super) const UNNUMBERED: u32 = 0;
 pub(super) const RINGBACK: &str = "ringing";
 
 impl FlowState {
-    pub(super) fn new(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowState {
+    fn new(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowState {
         let recordings_done = position.recordings_done;
         let forwarded = Vec::from_iter(position.forwarder().map(str::to_owned));
         FlowState {
@@ -148,13 +171,8 @@ impl FlowState {
         }
     }
 
-    /// A flow for a caller whose media session is already established.
-    pub(super) fn with_media(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowState {
-        FlowState { has_media: true, ..FlowState::new(position, caller_identity, domain) }
-    }
-
     /// The state with which the same caller starts another flow. The counters continue, so that no ID is used twice.
-    pub(super) fn restarted_at(&self, position: FlowPosition) -> FlowState {
+    fn restarted_at(&self, position: FlowPosition) -> FlowState {
         let FlowState { clips, recordings_done, webhook_requests, has_media, .. } = *self;
         let fresh = FlowState::new(position, self.caller_identity.clone(), self.domain.clone());
         FlowState { clips, recordings_done, webhook_requests, has_media, needs_checkpoint: true, ..fresh }
@@ -162,34 +180,30 @@ impl FlowState {
 
     /// Whether this leg needs answer confirmation. It also does if a phone that the flow rang redirected the call to
     /// the PSTN.
-    pub(super) fn requires_confirmation(&self, leg: &Leg) -> bool {
+    fn requires_confirmation(&self, leg: &Leg) -> bool {
         let is_sent_on =
             leg.trunk_line.is_some() && self.redirected.0.is_some() && !self.position.only_dials();
         self.needs_confirmation || (is_sent_on && self.has_media)
     }
 
     /// Counts a jump to another call flow. Returns false if the jumps are so frequent that they must be a loop.
-    pub(super) fn count_jump(&mut self, now: Now) -> bool {
+    fn count_jump(&mut self, now: Now) -> bool {
         let (first_ms, count) = self.jumps;
         let is_late = now.steady_ms.saturating_sub(first_ms) > JUMP_WINDOW_MS;
         self.jumps = if is_late { (now.steady_ms, 1) } else { (first_ms, count + 1) };
         self.jumps.1 <= JUMPS_MAX
     }
 
-    pub(super) fn redirects(&self) -> u32 {
+    fn redirects(&self) -> u32 {
         self.redirected.1
     }
 
-    pub(super) fn redirected_by(&mut self, party: Party) {
+    fn redirected_by(&mut self, party: Party) {
         self.redirected = (Some(party), self.redirected.1 + 1);
     }
 
-    pub(super) fn domain(self) -> String {
-        self.domain
-    }
-
     /// The flow's position as the replicated state stores it.
-    pub(super) fn to_program(&self) -> state::Program {
+    fn to_program(&self) -> state::Program {
         let FlowPosition { flow, progress, payer, .. } = &self.position;
         let kind = state::StepKind::Named(progress.step_state().clone());
         let step = state::ProgramStep { id: progress.step().to_owned(), kind };
@@ -216,151 +230,151 @@ impl FlowState {
         )
     }
 
-    pub(super) fn play(&mut self, names: impl Iterator<Item = String>, repeats: bool) {
+    fn play(&mut self, names: impl Iterator<Item = String>, repeats: bool) {
         self.clips = self.clips.wrapping_add(1);
         let sources = names.map(|name| AudioSegment { name, samples: None }).collect();
         self.clip = Some(Clip { id: self.clips, segments: sources, repeats });
     }
 }
 
-impl Call {
-    /// Starts the call flow, or resumes it at the previous owner's position.
-    pub(super) fn enter_flow(&mut self, now: Now) {
-        let output_count = self.outputs.len();
-        self.emit(Output::RegisterLeg(self.caller.id));
-        self.wait_for_targets(now, self.settings.ring_ms);
-        self.run_step(now, Event::Started);
-        if self.creation != Creation::Pending {
-            self.flow_state.iter_mut().for_each(|running| running.needs_checkpoint = true);
-            return self.checkpoint_progress();
+impl FlowRunner {
+    pub(super) fn at(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowRunner {
+        FlowRunner {
+            running: Some(Box::new(FlowState::new(position, caller_identity, domain))),
+            ..FlowRunner::default()
         }
-        let command = self.create_command();
-        let propose = Effect::Propose { kind: super::Proposal::Create, command: Box::new(command) };
-        self.outputs.insert(output_count, propose.into());
-        if let Phase::AnsweringLocally { is_proposed } = &mut self.phase {
-            *is_proposed = true;
-        }
-        self.mark_progress_proposed();
     }
 
-    /// Resumes an answered caller's flow after a takeover. The current step restarts, and the legs that the previous
-    /// owner rang are cancelled.
-    pub(super) fn resume_flow(&mut self, now: Now, ringing_legs: Vec<(LegRecord, SignallingPath)>) {
-        let Some(running) = &mut self.flow_state else { return };
-        running.needs_checkpoint = true;
-        self.replicates_invite = true;
-        self.end_unanswered_attempts(now, Cause::NodeLost);
-        self.cancel_previous_legs(ringing_legs);
-        self.run_step(now, Event::Started);
+    /// Starts a flow for a caller whose media session is already established.
+    pub(super) fn start_with_media(
+        &mut self,
+        position: FlowPosition,
+        caller_identity: Identity,
+        domain: String,
+    ) {
+        let fresh = FlowState::new(position, caller_identity, domain);
+        self.running = Some(Box::new(FlowState { has_media: true, ..fresh }));
     }
 
-    /// Whether the caller is answered and in a call flow.
-    pub(super) fn is_in_flow(&self) -> bool {
-        let is_answered = matches!(self.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
-        is_answered && self.flow_state.is_some() && self.caller.stage == Stage::Confirmed
+    /// Replaces the running flow with another for the same caller.
+    pub(super) fn restart_at(&mut self, position: FlowPosition) {
+        self.running = self.running.take().map(|running| Box::new(running.restarted_at(position)));
     }
 
-    /// Whether the caller is answered, by a phone or by Tandem.
-    pub(super) fn is_answered(&self) -> bool {
-        matches!(self.phase, Phase::Bridged { .. }) || self.is_in_flow()
+    /// Ends the flow, and returns the tenant's domain if one was running.
+    pub(super) fn stop(&mut self) -> Option<String> {
+        self.running.take().map(|running| running.domain)
     }
 
-    /// Sets the language of spoken numbers. A flow's first step may have started already, but it speaks no number.
-    pub fn set_language(&mut self, language: tandem_callflow::Language) {
-        self.language = language;
+    pub(super) fn is_running(&self) -> bool {
+        self.running.is_some()
     }
 
-    /// Passes an event to the current step and performs the resulting actions.
-    pub(super) fn run_step(&mut self, now: Now, event: Event) {
-        let Some(running) = &mut self.flow_state else { return };
-        let before = running.media_state();
-        running.event = Some(event);
-        while let Some((running, event)) = self.flow_state.as_mut().and_then(|running| {
-            let event = running.event.take()?;
-            Some((running, event))
-        }) {
-            let FlowPosition { flow, progress, .. } = &mut running.position;
-            progress.set_language(self.language);
-            for action in progress.handle_event(&flow.steps, event) {
-                self.perform_action(now, action);
-                if matches!(self.phase, Phase::Ending { .. } | Phase::Over) {
-                    return;
-                }
-            }
-        }
-        if self.is_in_flow() && self.flow_state.as_deref().map(FlowState::media_state) != Some(before) {
-            self.set_media();
-        }
-        self.checkpoint_progress();
+    pub(super) fn position(&self) -> Option<&FlowPosition> {
+        self.running.as_ref().map(|running| &running.position)
     }
 
-    fn perform_action(&mut self, now: Now, action: Action) {
-        if matches!(action, Action::Play(_) | Action::Speak(_)) {
-            self.complete_transfer_at_voicemail(now);
-        }
-        let Some(running) = &mut self.flow_state else { return };
+    pub(super) fn program(&self) -> Option<state::Program> {
+        self.running.as_deref().map(FlowState::to_program)
+    }
+
+    pub(super) fn has_media(&self) -> bool {
+        self.running.as_ref().is_some_and(|running| running.has_media)
+    }
+
+    /// Notes that the flow's progress needs a checkpoint.
+    pub(super) fn mark_changed(&mut self) {
+        self.running.iter_mut().for_each(|running| running.needs_checkpoint = true);
+    }
+
+    /// Presents this leg's party to the phones that ring from now on.
+    pub(super) fn present_caller(&mut self, caller: &Leg) {
+        self.running
+            .iter_mut()
+            .for_each(|running| running.caller_identity = caller.identity(&running.domain));
+    }
+
+    pub(super) fn rename_caller(&mut self, name: &str) {
+        self.running.iter_mut().for_each(|running| name.clone_into(&mut running.caller_identity.name));
+    }
+
+    /// The node that hosts the caller's conference, if it is not this one.
+    pub(super) fn conference_node(&self) -> Option<NodeId> {
+        self.running.as_ref()?.conference_node
+    }
+
+    pub(super) fn set_conference_node(&mut self, node: Option<NodeId>) {
+        let running = self.running.as_mut().filter(|running| running.participant.is_some() || node.is_none());
+        running.into_iter().for_each(|running| running.conference_node = node);
+    }
+}
+
+impl FlowRunner {
+    /// Performs the flow's own part of an action.
+    fn perform(&mut self, legs: &mut Legs, now: Now, action: Action) -> Option<FlowOutput> {
+        let running = self.running.as_mut()?;
         match action {
             Action::Play(prompts) => {
                 running.wake_ms = None;
                 running.play(prompts.iter().map(Prompt::name).map(str::to_owned), false);
-                self.answer_locally(now);
+                return Some(FlowOutput::Answer);
             }
             Action::PlayLoop(prompts) => {
                 running.wake_ms = None;
                 running.play(prompts.iter().map(Prompt::name).map(str::to_owned), true);
-                self.answer_locally(now);
+                return Some(FlowOutput::Answer);
             }
             Action::PlayMessage(before, after) => {
                 let message = running.message.as_ref().map(|id| format!("{VOICEMAIL_SOURCE_PREFIX}{id}"));
                 let names = [Some(before.name().to_owned()), message, Some(after.name().to_owned())];
                 running.wake_ms = None;
                 running.play(names.into_iter().flatten(), false);
-                self.answer_locally(now);
+                return Some(FlowOutput::Answer);
             }
             Action::Speak(utterance) => {
                 let prefix =
                     if utterance.is_private { PRIVATE_SPEECH_SOURCE_PREFIX } else { SPEECH_SOURCE_PREFIX };
                 running.wake_ms = None;
                 running.play([format!("{prefix}{}", utterance.text)].into_iter(), false);
-                self.answer_locally(now);
+                return Some(FlowOutput::Answer);
             }
-            Action::Mailbox(mail) => self.perform_mailbox_action(mail),
+            Action::Mailbox(mail) => self.perform_mailbox_action(legs, mail),
             Action::StopPlayback => running.clip = None,
             Action::SetTimer(Span(ms)) => running.wake_ms = Some(now.steady_ms.saturating_add(ms)),
             Action::Dial { to, ring, is_screened: requires_confirmation, plays_ringback } => {
                 (running.needs_confirmation, running.plays_ringback) =
                     (requires_confirmation, plays_ringback);
-                let ring_ms = ring.map_or(self.settings.ring_ms, |Span(ms)| ms);
-                self.resolve_targets(now, to, ring_ms);
+                let ring_ms = ring.map_or(legs.settings.ring_ms, |Span(ms)| ms);
+                return Some(FlowOutput::Dial { to, ring_ms });
             }
-            Action::Record(extension) => self.record_voicemail(now, extension),
+            Action::Record(extension) => self.record_voicemail(legs, now, extension),
             Action::RecordName => {
-                running.recording = Some(name_recording_id(self.id));
-                self.emit(Effect::RecordName);
+                running.recording = Some(name_recording_id(legs.info.id));
+                legs.emit(Effect::RecordName);
             }
-            Action::QueryQueue(name) => self.emit(Request::QueueStatus(name)),
+            Action::QueryQueue(name) => legs.emit(Request::QueueStatus(name)),
             Action::ChangeSetting(setting) => {
-                self.emit(Request::ChangeSetting { setting, extension: self.caller_extension() })
+                legs.emit(Request::ChangeSetting { setting, extension: legs.caller_extension() })
             }
             Action::RequestAdmission { conference, pin } => {
-                self.emit(Request::JoinConference { conference, pin, extension: self.caller_extension() });
+                legs.emit(Request::JoinConference { conference, pin, extension: legs.caller_extension() });
             }
             Action::JoinConference { conference, is_muted, chimes } => {
-                let conference = ConferenceId(format!("{}/{conference}", self.tenant).into());
+                let conference = ConferenceId(format!("{}/{conference}", legs.info.tenant).into());
                 let says = if is_muted { SpeakMode::Nothing } else { SpeakMode::All };
                 running.participant = Some(ConferenceMembership { conference, says, chimes });
-                self.answer_locally(now);
+                return Some(FlowOutput::Answer);
             }
             Action::LeaveConference => running.participant = None,
-            Action::Fax(fax) => self.begin_fax(now, fax),
+            Action::Fax(fax) => return Some(FlowOutput::Fax(fax)),
             Action::Stream(stream) if stream.listen_only => {}
             Action::Stream(_) => {
                 running.clip = None;
-                self.answer_locally(now);
+                return Some(FlowOutput::Answer);
             }
-            Action::StreamDigit(digit) => self.emit(Effect::StreamDigit(digit)),
+            Action::StreamDigit(digit) => legs.emit(Effect::StreamDigit(digit)),
             Action::FindMonitorTarget(of) => {
-                self.emit(Request::Monitor { target: of, extension: self.caller_extension() });
+                legs.emit(Request::Monitor { target: of, extension: legs.caller_extension() });
             }
             Action::Monitor { call, mode } => {
                 let says = match mode {
@@ -373,12 +387,12 @@ impl Call {
                     says,
                     chimes: false,
                 });
-                self.answer_locally(now);
+                return Some(FlowOutput::Answer);
             }
-            Action::ReplaceLeg(leg) => self.replace_in_other_call(now, LegId(leg)),
-            Action::ControlConference(order) => self.emit(Request::ControlConference(order)),
-            Action::SendWebhook(question) => self.send_webhook(question),
-            Action::StopRecording => self.stop_voicemail_recording(),
+            Action::ReplaceLeg(leg) => return Some(FlowOutput::ReplaceLeg(LegId(leg))),
+            Action::ControlConference(order) => legs.emit(Request::ControlConference(order)),
+            Action::SendWebhook(question) => self.send_webhook(legs, question),
+            Action::StopRecording => self.stop_voicemail_recording(legs),
             Action::GetLocalTime => running.event = Some(Event::LocalTime(running.position.local_time(now))),
             Action::Checkpoint => running.needs_checkpoint = true,
             Action::Enter { .. } => {
@@ -386,105 +400,162 @@ impl Call {
                     (None, None, None, true);
                 // A phone that redirected the call does not pay for the next step.
                 running.redirected.0 = None;
-                self.caller.withdraw_t38();
+                legs.caller.withdraw_t38();
             }
             // These have already been turned into other actions.
             Action::PrepareWebhook(..)
             | Action::Say(_)
             | Action::PrepareSpeech(_)
             | Action::SetVariable(..) => {}
-            Action::End(_) if self.transfer.is_some() => {
-                let cause = running.cause.unwrap_or(Cause::NoAnswer);
-                self.on_transfer_failed(now, cause);
-            }
-            Action::End(_) => {
-                let unanswered = running.cause.unwrap_or(Cause::Declined);
-                let was_answered = self.caller.stage == Stage::Confirmed;
-                self.finish(now, if was_answered { Cause::NormalClearing } else { unanswered });
-            }
+            Action::End(_) => return Some(FlowOutput::End(running.cause)),
         }
+        None
     }
 
     /// The caller's conference, if any.
-    pub(super) fn conference(&self) -> Option<&ConferenceId> {
-        let running = self.flow_state.as_deref().filter(|_| self.is_in_flow())?;
+    pub(super) fn conference(&self, legs: &Legs) -> Option<&ConferenceId> {
+        let running = self.running.as_deref().filter(|_| legs.is_in_flow())?;
         running.participant.as_ref().map(|participant| &participant.conference)
     }
 
-    // ---- the caller ----
+    pub(super) fn wake_ms(&self, legs: &Legs) -> Option<u64> {
+        let is_running = matches!(legs.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
+        self.running.as_ref().filter(|_| is_running)?.wake_ms
+    }
+
+    /// Notes that the proposal being made includes the flow's progress.
+    pub(super) fn mark_progress_proposed(&mut self) {
+        self.running.iter_mut().for_each(|running| running.needs_checkpoint = false);
+    }
+}
+
+impl Call {
+    /// Starts the call flow, or resumes it at the previous owner's position.
+    pub(super) fn enter_flow(&mut self, now: Now) {
+        let output_count = self.legs.outputs.len();
+        self.legs.emit(Output::RegisterLeg(self.legs.caller.id));
+        self.legs.wait_for_targets(now, self.legs.settings.ring_ms);
+        self.run_step(now, Event::Started);
+        if self.legs.creation != Creation::Pending {
+            self.flow.mark_changed();
+            return self.checkpoint_progress();
+        }
+        let command = self.record().create_command();
+        let propose = Effect::Propose { kind: super::Proposal::Create, command: Box::new(command) };
+        self.legs.outputs.insert(output_count, propose.into());
+        if let Phase::AnsweringLocally { is_proposed } = &mut self.legs.phase {
+            *is_proposed = true;
+        }
+        self.flow.mark_progress_proposed();
+    }
+
+    /// Resumes an answered caller's flow after a takeover. The current step restarts, and the legs that the previous
+    /// owner rang are cancelled.
+    pub(super) fn resume_flow(&mut self, now: Now, ringing_legs: Vec<(LegRecord, SignallingPath)>) {
+        let Some(running) = &mut self.flow.running else { return };
+        running.needs_checkpoint = true;
+
+        self.attempts.end_unanswered(now, Cause::NodeLost);
+        self.legs.cancel_previous_legs(ringing_legs);
+        self.run_step(now, Event::Started);
+    }
+
+    /// Sets the language of spoken numbers. A flow's first step may have started already, but it speaks no number.
+    pub fn set_language(&mut self, language: tandem_callflow::Language) {
+        self.flow.language = language;
+    }
+
+    /// Passes an event to the current step and performs the resulting actions.
+    pub(super) fn run_step(&mut self, now: Now, event: Event) {
+        let Some(running) = &mut self.flow.running else { return };
+        let before = running.media_state();
+        running.event = Some(event);
+        while let Some((running, event)) = self.flow.running.as_mut().and_then(|running| {
+            let event = running.event.take()?;
+            Some((running, event))
+        }) {
+            let FlowPosition { flow, progress, .. } = &mut running.position;
+            progress.set_language(self.flow.language);
+            for action in progress.handle_event(&flow.steps, event) {
+                self.perform_action(now, action);
+                if matches!(self.legs.phase, Phase::Ending { .. } | Phase::Over) {
+                    return;
+                }
+            }
+        }
+        if self.legs.is_in_flow() && self.flow.running.as_deref().map(FlowState::media_state) != Some(before)
+        {
+            self.set_media();
+        }
+        self.checkpoint_progress();
+    }
+
+    fn perform_action(&mut self, now: Now, action: Action) {
+        if matches!(action, Action::Play(_) | Action::Speak(_)) {
+            self.complete_transfer_at_voicemail(now);
+        }
+        match self.flow.perform(&mut self.legs, now, action) {
+            None => {}
+            Some(FlowOutput::Answer) => self.answer_locally(now),
+            Some(FlowOutput::Dial { to, ring_ms }) => self.resolve_targets(now, to, ring_ms),
+            Some(FlowOutput::Fax(fax)) => self.begin_fax(now, fax),
+            Some(FlowOutput::ReplaceLeg(leg)) => self.replace_in_other_call(now, leg),
+            Some(FlowOutput::End(cause)) if self.transfers.is_active() => {
+                self.on_transfer_failed(now, cause.unwrap_or(Cause::NoAnswer));
+            }
+            Some(FlowOutput::End(_)) if self.legs.caller.stage == Stage::Confirmed => {
+                self.finish(now, Cause::NormalClearing)
+            }
+            Some(FlowOutput::End(cause)) => self.finish(now, cause.unwrap_or(Cause::Declined)),
+        }
+    }
 
     /// Routes a DTMF digit to answer confirmation, the call flow or the in-call feature codes.
     pub(super) fn on_dtmf(&mut self, now: Now, end: EndId, digit: char) {
-        if let Some(confirming) = self.confirming_leg_at(end) {
+        if let Some(confirming) = self.legs.confirming_leg_at(end) {
             return self.on_confirmation_dtmf(now, confirming, digit);
         }
-        if self.is_in_flow() && end == self.caller.media.end {
+        if self.legs.is_in_flow() && end == self.legs.caller.media.end {
             return self.run_step(now, Event::Digit(digit));
         }
-        let mut legs = self.confirmed_legs();
+        let mut legs = self.legs.confirmed_legs();
         if let Some(id) = legs.find(|leg| leg.media.end == end).map(|leg| leg.id) {
             drop(legs);
-            self.convert_dtmf_event(id, digit);
+            self.legs.convert_dtmf_event(id, digit);
+            self.follow_up(now);
             self.on_in_call_dtmf(now, id, digit);
         }
     }
 
     /// A clip has played to its end.
     pub(super) fn on_played(&mut self, now: Now, clip: u32) {
-        if self.on_announcement_played(clip) || self.on_playback_ended(clip) {
+        if self.recorder.on_announcement_played(&mut self.legs, clip)
+            || self.control.on_playback_ended(&mut self.legs, clip)
+        {
             return;
         }
+        self.follow_up(now);
         let is_present =
             |running: &FlowState| running.clip.as_ref().is_some_and(|present| present.id == clip);
-        if self.is_in_flow() && self.flow_state.as_deref().is_some_and(is_present) {
+        if self.legs.is_in_flow() && self.flow.running.as_deref().is_some_and(is_present) {
             self.run_step(now, Event::Played);
         }
     }
 
-    // ---- voicemail retrieval ----
-
-    /// The caller's extension; `None` for a caller on a trunk or a link.
-    fn caller_extension(&self) -> Option<String> {
-        Some(self.caller.party.number.clone()).filter(|_| self.caller.may_use_feature_codes())
-    }
-
-    // ---- recordings ----
-
-    // ---- timers ----
-
-    pub(super) fn wake_ms(&self) -> Option<u64> {
-        let is_running = matches!(self.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
-        self.flow_state.as_ref().filter(|_| is_running)?.wake_ms
-    }
-
     pub(super) fn on_step_timer(&mut self, now: Now) {
-        if self.wake_ms().is_some_and(|at| now.steady_ms >= at) {
-            self.flow_state.iter_mut().for_each(|running| running.wake_ms = None);
+        if self.flow.wake_ms(&self.legs).is_some_and(|at| now.steady_ms >= at) {
+            self.flow.running.iter_mut().for_each(|running| running.wake_ms = None);
             self.run_step(now, Event::TimerExpired);
         }
     }
 
-    /// When an answered call reaches the maximum duration.
-    pub(super) fn max_duration_deadline_ms(&self, now: Now) -> u64 {
-        let answered = self.attempts().filter_map(|attempt| attempt.answer).min();
-        let elapsed_ms = now.cluster.since_ms(answered.unwrap_or(now.cluster));
-        now.steady_ms.saturating_add(self.settings.duration_max_ms.saturating_sub(elapsed_ms))
-    }
-
-    // ---- checkpoints ----
-
     /// Checkpoints the flow's progress, if it has changed and the call is in the replicated state.
     pub(super) fn checkpoint_progress(&mut self) {
-        let can_checkpoint = self.creation == Creation::Created
-            && matches!(self.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
-        if can_checkpoint && self.flow_state.as_ref().is_some_and(|running| running.needs_checkpoint) {
-            self.mark_progress_proposed();
+        let can_checkpoint = self.legs.creation == Creation::Created
+            && matches!(self.legs.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
+        if can_checkpoint && self.flow.running.as_ref().is_some_and(|running| running.needs_checkpoint) {
+            self.flow.mark_progress_proposed();
             self.checkpoint(None);
         }
-    }
-
-    /// Notes that the proposal being made includes the flow's progress.
-    pub(super) fn mark_progress_proposed(&mut self) {
-        self.flow_state.iter_mut().for_each(|running| running.needs_checkpoint = false);
     }
 }

@@ -3,7 +3,7 @@
 pub(super) mod dtmf;
 pub(super) mod early;
 pub(super) mod extra_streams;
-mod plan;
+pub(super) mod plan;
 mod sdp_text;
 pub(super) mod timeout;
 pub(super) mod webrtc;
@@ -27,6 +27,8 @@ use tandem_state::config::Network;
 
 pub(super) use self::sdp_text::SdpText;
 use super::leg::{Hold, Leg, LegMedia, Stage};
+use super::legs::Legs;
+use super::media::plan::MediaPlanner;
 use super::signalling::messages;
 use super::{Call, Effect, Phase};
 use crate::machine::Now;
@@ -458,7 +460,7 @@ fn is_null_address(ip: IpAddr) -> bool {
     ip.is_unspecified()
 }
 
-impl Call {
+impl Legs {
     fn has_no_common_codec(&self, callee: &Leg) -> bool {
         let (ours, theirs) = (&self.caller.media.codec, &callee.media.codec);
         if ours == theirs || ours.is_empty() || theirs.is_empty() {
@@ -480,13 +482,6 @@ impl Call {
             && self.winner().is_some_and(|winner| self.has_no_common_codec(winner))
     }
 
-    fn set_payloads(&self, plan: &mut MediaPlan, callee: &Leg) {
-        for end in &mut plan.ends {
-            let leg = if end.end == callee.media.end { callee } else { &self.caller };
-            end.payloads = leg.payloads();
-        }
-    }
-
     /// Stores the codec that an SDP answer selected, on both legs.
     pub(super) fn store_codecs(&mut self) {
         let codec = match self.caller.stage {
@@ -498,6 +493,15 @@ impl Call {
         let winner = self.winner().map(|leg| leg.id);
         if let Some(leg) = winner.and_then(|id| self.leg_mut(id)) {
             leg.media.codec = codec;
+        }
+    }
+}
+
+impl MediaPlanner<'_> {
+    fn set_payloads(&self, plan: &mut MediaPlan, callee: &Leg) {
+        for end in &mut plan.ends {
+            let leg = if end.end == callee.media.end { callee } else { &self.legs.caller };
+            end.payloads = leg.payloads();
         }
     }
 }

@@ -13,13 +13,16 @@ use tandem_state::{
     NodeEpoch, NodeId, Party, StepKind, TenantId,
 };
 
+use super::attempts::Attempts;
 use super::failover::retarget::SignallingPath;
 use super::flow::position::FlowPosition;
-use super::flow::{FlowState, UNNUMBERED};
+use super::flow::{FlowRunner, UNNUMBERED};
 use super::leg::{Hold, Leg, LegMedia, Stage};
+use super::legs::{CallInfo, Legs};
 use super::signalling::connected_line::ConnectedLine;
+use super::signalling::dial::Dialling;
 use super::signalling::messages;
-use super::{Call, CheckpointState, Creation, Output, Phase, Settings};
+use super::{Call, Creation, Output, Settings};
 use crate::context::NodeContext;
 use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
@@ -135,10 +138,11 @@ impl Call {
         let (flow, invite) = (setup.flow.clone(), setup.invite.clone());
         let mut call = Call::from_setup(now, setup)?;
         let InterruptedCall { call: record, ringing_legs, is_caller_lost } = lost;
-        (call.epoch, call.creation, call.start) = (record.epoch, Creation::Created, record.start);
-        call.restore_attempts(record.attempts);
-        call.end_unanswered_attempts(now, Cause::NodeLost);
-        for leg in std::iter::once(&mut call.caller).chain(&mut call.callees) {
+        (call.legs.info.epoch, call.legs.creation, call.legs.info.start) =
+            (record.epoch, Creation::Created, record.start);
+        call.attempts.restore(record.attempts, call.flow.is_running());
+        call.attempts.end_unanswered(now, Cause::NodeLost);
+        for leg in std::iter::once(&mut call.legs.caller).chain(&mut call.legs.callees) {
             leg.use_epoch_blocks(record.epoch);
         }
         let left_ms = record.program.path.last().map_or(0, |step| match &step.kind {
@@ -146,18 +150,18 @@ impl Call {
             // The call flow sets each step's ring timeout.
             StepKind::Named(_) => u64::MAX,
         });
-        call.settings.ring_ms = call.settings.ring_ms.min(left_ms.max(RING_AGAIN_MIN_MS));
-        if !is_caller_lost && call.originate_to.is_none() {
-            call.emit(Output::Adopt { invite, flow });
+        call.legs.settings.ring_ms = call.legs.settings.ring_ms.min(left_ms.max(RING_AGAIN_MIN_MS));
+        if !is_caller_lost && !call.dialling.is_originating() {
+            call.legs.emit(Output::Adopt { invite, flow });
         }
-        if call.is_emergency && !record.legs.contains(&call.caller.id) {
+        if call.legs.info.is_emergency && !record.legs.contains(&call.legs.caller.id) {
             // The caller has a new leg, so no stored leg remains.
-            call.discarded_legs.extend(record.legs.iter().copied());
+            call.legs.discarded_legs.extend(record.legs.iter().copied());
         }
-        call.cancel_previous_legs(ringing_legs);
+        call.legs.cancel_previous_legs(ringing_legs);
         if is_caller_lost {
             // Only a call that has begun can end.
-            call.wait_for_targets(now, 0);
+            call.legs.wait_for_targets(now, 0);
             call.finish(now, Cause::NodeLost);
         } else {
             call.start_first_step(now);
@@ -166,10 +170,7 @@ impl Call {
     }
 
     fn start_first_step(&mut self, now: Now) {
-        match self.flow_state {
-            Some(_) => self.enter_flow(now),
-            None => self.enter_dial(now),
-        }
+        if self.flow.is_running() { self.enter_flow(now) } else { self.enter_dial(now) }
     }
 
     fn from_setup(now: Now, setup: Setup) -> Result<Call, DialogError> {
@@ -211,7 +212,7 @@ impl Call {
         // The caller's `Expires` limits the ring time (RFC 3261 section 13.3.1).
         let wanted_ms = setup.invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000);
         let settings = Settings { ring_ms: setup.settings.ring_ms.min(wanted_ms), ..setup.settings };
-        Ok(Call {
+        let info = CallInfo {
             id: setup.id,
             interaction: setup.interaction,
             tenant: setup.tenant,
@@ -223,49 +224,35 @@ impl Call {
             to: setup.to,
             start: now.cluster,
             steps_ms: now.steps_ms,
-            settings: settings.into(),
-            phase: Phase::Over,
-            creation: Creation::Pending,
-            is_end_committed: false,
-            best_cause: Cause::Unreachable,
-            max_forwards,
-            caller,
-            callees,
-            attempt: attempt.into(),
-            other_attempts: Vec::new(),
-            inbound,
-            outage_ms: 0,
-            flow_state: setup
-                .position
-                .map(|position| Box::new(FlowState::new(position, caller_identity, setup.domain))),
-            early_media_leg: None,
-            exchange: None,
-            deferred_offer: None,
-            infos: Vec::new(),
-            outputs: Default::default(),
-            discarded_legs: Vec::new(),
-            replicates_invite: setup.replicates_invite,
-            checkpoint_state: CheckpointState::Idle,
-            frozen: None,
-            successor: None,
             is_emergency: setup.is_emergency,
-            emergency_timer_ms: None,
-            is_answer_uncommitted: false,
-            streams: Default::default(),
-            early_audio: Default::default(),
-            spare_ends: setup.spare_ends,
-            deferred_input: None,
-            transfer: None,
-            left_queue: None,
-            credit: Default::default(),
-            carrier_rejection: None,
-            diagnosis: Default::default(),
-            recorder: Default::default(),
-            language: Default::default(),
-            monitoring: None,
-            originate_to: setup.originate_to,
+            replicates_invite: setup.replicates_invite,
+        };
+        let legs = Legs::new(info, settings, caller, callees, setup.spare_ends);
+        let flow = setup.position.map(|position| FlowRunner::at(position, caller_identity, setup.domain));
+        let dialling = Dialling::new(max_forwards, setup.originate_to);
+        Ok(Call::of_parts(legs, Attempts::new(attempt, inbound), dialling, flow.unwrap_or_default()))
+    }
+
+    pub(super) fn of_parts(legs: Legs, attempts: Attempts, dialling: Dialling, flow: FlowRunner) -> Call {
+        Call {
+            legs,
+            attempts,
+            dialling,
+            flow,
+            offers: Default::default(),
+            info_relay: Default::default(),
+            transfers: Default::default(),
+            mobility: Default::default(),
             control: Default::default(),
-        })
+            emergency: Default::default(),
+            recorder: Default::default(),
+            streams: Default::default(),
+            diagnosis: Default::default(),
+            checkpoint_state: Default::default(),
+            node_handover: Default::default(),
+            monitoring: None,
+            deferred_input: None,
+        }
     }
 }
 

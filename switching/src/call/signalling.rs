@@ -6,6 +6,7 @@ pub(super) mod carrier_rejection;
 pub(super) mod challenge;
 pub(super) mod connected_line;
 pub(super) mod dial;
+mod dispatch;
 pub(super) mod endpoint;
 pub(super) mod fork;
 pub(super) mod info;

@@ -14,9 +14,17 @@ use tandem_state::{Cause, Command, Flow, NodeId, Refusal, Reply};
 use crate::call::{Call, Effect, Input, Output, Phase, Proposal};
 use crate::machine::{Machine, Now};
 
+/// A call's handover to another node.
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct NodeHandover {
+    frozen: Option<Frozen>,
+    /// The node to which this one has handed the call over.
+    successor: Option<NodeId>,
+}
+
 /// The state of a call whose `MoveCall` proposal is undecided.
 #[derive(Debug, Clone)]
-pub(in crate::call) struct Frozen {
+struct Frozen {
     to: NodeId,
     queued: Vec<Input>,
     /// When to propose the move again after an unknown outcome.
@@ -32,20 +40,24 @@ const RETRY_MS: u64 = 1_000;
 /// The parties get their audio back if the move is undecided for this long, as without a quorum.
 const MUTED_MAX_MS: u64 = 1_000;
 
-impl Frozen {
+impl NodeHandover {
     pub(in crate::call) fn poll_timeout(&self) -> Option<u64> {
-        self.retry_ms.into_iter().chain(self.muted_until_ms).min()
+        let frozen = self.frozen.as_ref()?;
+        frozen.retry_ms.into_iter().chain(frozen.muted_until_ms).min()
     }
 
     /// Stops the RTP to the parties. ICE ties a browser to one address, so it gets relayed audio until it has moved.
     /// Generated audio stops, or the browser would hear two nodes at once.
     pub(in crate::call) fn mute(&self, plan: &mut MediaPlan) {
+        let is_muted = self.frozen.as_ref().is_some_and(|frozen| frozen.muted_until_ms.is_some());
         let is_relayed = !plan.links.is_empty();
-        for end in plan.ends.iter_mut().filter(|_| self.muted_until_ms.is_some()) {
+        for end in plan.ends.iter_mut().filter(|_| is_muted) {
             end.may_receive &= is_relayed && end.ice.is_some();
         }
     }
+}
 
+impl Frozen {
     /// The queued inputs that the new owner must handle: SIP requests, and the cause of a hang-up, if any.
     fn into_forwarded(self) -> (Vec<(ServerKey, Message, Flow)>, Option<Cause>) {
         let hang_up = self.queued.iter().find_map(|input| match input {
@@ -60,65 +72,15 @@ impl Frozen {
     }
 }
 
-impl Call {
-    /// Starts the handover if the call is answered and has no pending transaction. Otherwise does nothing, and the
-    /// requester must try again.
-    pub(in crate::call) fn hand_over(&mut self, now: Now, to: NodeId) {
-        let is_bridged = matches!(self.phase, Phase::Bridged { .. } | Phase::InFlow { .. });
-        let settled =
-            |leg: &crate::call::Leg| leg.unacknowledged.is_none() && leg.ack_due.is_none() && !leg.is_over();
-        let settled = settled(&self.caller) && self.winner().is_none_or(settled);
-        if !is_bridged
-            || self.creation != crate::call::Creation::Created
-            || !settled
-            || self.exchange.is_some()
-            || self.deferred_offer.is_some()
-            || !self.infos.is_empty()
-            || self.is_moving()
-            || self.is_handing_over()
-            || self.deferred_input.is_some()
-        {
-            return;
-        }
-        let muted_until_ms = Some(now.steady_ms.saturating_add(MUTED_MAX_MS));
-        self.frozen = Some(Frozen { to, queued: Vec::new(), retry_ms: None, muted_until_ms });
-        self.set_media();
-        self.propose_move();
-    }
-
-    /// Notes the node that hosts the caller's conference.
-    pub(in crate::call) fn set_conference_node(&mut self, node: NodeId) {
-        let running = self.flow_state.as_mut().filter(|running| running.participant.is_some());
-        running
-            .into_iter()
-            .for_each(|running| running.conference_node = Some(node).filter(|node| *node != self.node));
-    }
-
-    /// Moves the call to its conference's node as soon as it has no pending transaction.
-    pub(in crate::call) fn move_to_conference_node(&mut self, now: Now) {
-        if let Some(to) =
-            self.flow_state.as_ref().and_then(|running| running.conference_node).filter(|_| !self.is_frozen())
-        {
-            self.hand_over(now, to);
-        }
-    }
-
+impl NodeHandover {
     /// Whether a handover is proposed and not yet decided.
-    pub fn is_frozen(&self) -> bool {
+    pub(in crate::call) fn is_frozen(&self) -> bool {
         self.frozen.is_some()
     }
 
     /// The node to which the call is being handed over, or has been.
-    pub fn successor(&self) -> Option<NodeId> {
+    pub(in crate::call) fn successor(&self) -> Option<NodeId> {
         self.frozen.as_ref().map(|frozen| frozen.to).or(self.successor)
-    }
-
-    fn propose_move(&mut self) {
-        let Some(frozen) = &mut self.frozen else { return };
-        frozen.retry_ms = None;
-        let (call, epoch, to) = (self.id, self.epoch, frozen.to);
-        let command = Command::MoveCall { call, epoch, to, change: self.current_change(None) };
-        self.emit(Effect::Propose { kind: Proposal::Move, command: Box::new(command) });
     }
 
     /// Queues an input while the call is frozen, since another node may already own it. Returns the input if it must be
@@ -133,6 +95,47 @@ impl Call {
         }
         None
     }
+}
+
+impl Call {
+    /// Starts the handover if the call is answered and has no pending transaction. Otherwise does nothing, and the
+    /// requester must try again.
+    pub(in crate::call) fn hand_over(&mut self, now: Now, to: NodeId) {
+        let is_bridged = matches!(self.legs.phase, Phase::Bridged { .. } | Phase::InFlow { .. });
+        let settled =
+            |leg: &crate::call::Leg| leg.unacknowledged.is_none() && leg.ack_due.is_none() && !leg.is_over();
+        let settled = settled(&self.legs.caller) && self.legs.winner().is_none_or(settled);
+        if !is_bridged
+            || self.legs.creation != crate::call::Creation::Created
+            || !settled
+            || !self.offers.is_idle()
+            || !self.info_relay.is_idle()
+            || self.legs.is_moving()
+            || self.mobility.is_active()
+            || self.deferred_input.is_some()
+        {
+            return;
+        }
+        let muted_until_ms = Some(now.steady_ms.saturating_add(MUTED_MAX_MS));
+        self.node_handover.frozen = Some(Frozen { to, queued: Vec::new(), retry_ms: None, muted_until_ms });
+        self.set_media();
+        self.propose_move();
+    }
+
+    /// Moves the call to its conference's node as soon as it has no pending transaction.
+    pub(in crate::call) fn move_to_conference_node(&mut self, now: Now) {
+        if let Some(to) = self.flow.conference_node().filter(|_| !self.node_handover.is_frozen()) {
+            self.hand_over(now, to);
+        }
+    }
+
+    fn propose_move(&mut self) {
+        let Some(frozen) = &mut self.node_handover.frozen else { return };
+        frozen.retry_ms = None;
+        let (call, epoch, to) = (self.legs.info.id, self.legs.info.epoch, frozen.to);
+        let command = Command::MoveCall { call, epoch, to, change: self.record().current_change(None) };
+        self.legs.emit(Effect::Propose { kind: Proposal::Move, command: Box::new(command) });
+    }
 
     /// Handles the outcome of `MoveCall`.
     pub(in crate::call) fn on_move_outcome(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
@@ -140,11 +143,11 @@ impl Call {
             Some(Ok(_)) => self.on_ownership_lost_by_outcome(),
             // The move was refused: the call stays at this node.
             Some(Err(_)) => {
-                self.flow_state.iter_mut().for_each(|running| running.conference_node = None);
+                self.flow.set_conference_node(None);
                 self.unfreeze(now);
             }
             None => {
-                if let Some(frozen) = &mut self.frozen {
+                if let Some(frozen) = &mut self.node_handover.frozen {
                     frozen.retry_ms = Some(now.steady_ms.saturating_add(RETRY_MS));
                 }
             }
@@ -152,7 +155,7 @@ impl Call {
     }
 
     fn unfreeze(&mut self, now: Now) {
-        let Some(frozen) = self.frozen.take() else { return };
+        let Some(frozen) = self.node_handover.frozen.take() else { return };
         if frozen.muted_until_ms.is_some() {
             self.set_media();
         }
@@ -162,7 +165,7 @@ impl Call {
     }
 
     pub(in crate::call) fn on_move_timer(&mut self, now: Now) {
-        let Some(frozen) = &mut self.frozen else { return };
+        let Some(frozen) = &mut self.node_handover.frozen else { return };
         let is_retry_due = frozen.retry_ms.is_some_and(|at| now.steady_ms >= at);
         if frozen.muted_until_ms.take_if(|at| now.steady_ms >= *at).is_some() {
             self.set_media();
@@ -175,21 +178,21 @@ impl Call {
     /// Releases the media of a call that this node no longer owns. After a planned handover, the ports stay open
     /// until the phones have the new address, and queued requests are forwarded to the new owner.
     pub(in crate::call) fn release_to_successor(&mut self) {
-        if let Some(frozen) = &mut self.frozen {
+        if let Some(frozen) = &mut self.node_handover.frozen {
             frozen.muted_until_ms = Some(u64::MAX);
             self.set_media();
         }
-        match self.frozen.take() {
+        match self.node_handover.frozen.take() {
             Some(frozen) => {
-                self.successor = Some(frozen.to);
-                self.emit(Effect::CloseMediaAfterHandover);
+                self.node_handover.successor = Some(frozen.to);
+                self.legs.emit(Effect::CloseMediaAfterHandover);
                 let (requests, hang_up) = frozen.into_forwarded();
                 if !requests.is_empty() {
-                    self.emit(Output::Forward { requests });
+                    self.legs.emit(Output::Forward { requests });
                 }
-                hang_up.into_iter().for_each(|cause| self.emit(Effect::ForwardHangUp(cause)));
+                hang_up.into_iter().for_each(|cause| self.legs.emit(Effect::ForwardHangUp(cause)));
             }
-            None => self.emit(Effect::CloseMedia),
+            None => self.legs.emit(Effect::CloseMedia),
         }
     }
 }

@@ -8,11 +8,13 @@ use tandem_media::plan::{EndId, PayloadType};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::sdp::{Direction, Sdp, relay};
+use tandem_sip::sdp::{Direction, Media, Sdp, relay};
 use tandem_state::{Cause, Flow, LegDirection, LegId};
 
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
+use crate::call::signalling::reinvite::OfferAnswer;
 use crate::call::{Call, Effect};
 use crate::machine::Now;
 use crate::routing::Phone;
@@ -88,42 +90,36 @@ const AFTER_ANSWER_DELAY_MS: u64 = 200;
 /// A transport failure is treated as this status (RFC 3261 section 8.1.3.1).
 const UNAVAILABLE: u16 = 503;
 
-impl Call {
+impl OfferAnswer {
     /// Starts the re-INVITEs of a takeover. If the previous owner is known to be dead (`is_proven`), both legs get
     /// theirs at once. Otherwise it may still be relaying, so the leg that is harder to reach goes first.
-    pub(in crate::call) fn begin_refresh(&mut self, now: Now, exit_confirmed: bool) {
+    pub(in crate::call) fn begin_refresh(&mut self, legs: &mut Legs, now: Now, exit_confirmed: bool) {
         let hard = |leg: &Leg| leg.paths.is_empty() || leg.flow.is_connection();
-        let callee_first = self.callees.first().is_some_and(hard) && !hard(&self.caller);
+        let callee_first = legs.callees.first().is_some_and(hard) && !hard(&legs.caller);
         let due = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
         let later = if exit_confirmed { due } else { TargetRefresh::Waiting };
-        self.caller.refresh = match (callee_first, exit_confirmed) {
+        legs.caller.refresh = match (callee_first, exit_confirmed) {
             (true, false) => TargetRefresh::Waiting,
-            (true, true) | (false, _) => self.schedule_caller_refresh(now),
+            (true, true) | (false, _) => legs.schedule_caller_refresh(now),
         };
         let callees = if callee_first { due } else { later };
-        self.callees.iter_mut().for_each(|callee| callee.refresh = callees);
-        self.send_due_refreshes(now);
+        legs.callees.iter_mut().for_each(|callee| callee.refresh = callees);
+        self.send_due_refreshes(legs, now);
     }
 
     /// Starts with the caller's re-INVITE, because the callee's ACK needs the caller's SDP answer.
-    pub(in crate::call) fn begin_refresh_with_caller(&mut self, now: Now) {
-        self.caller.refresh = self.schedule_caller_refresh(now);
-        self.callees.iter_mut().for_each(|callee| callee.refresh = TargetRefresh::Waiting);
-        self.send_due_refreshes(now);
-    }
-
-    /// Schedules the caller's re-INVITE, slightly later if its 200 has only just been sent.
-    fn schedule_caller_refresh(&self, now: Now) -> TargetRefresh {
-        let wait_ms = if self.caller.unacknowledged.is_some() { AFTER_ANSWER_DELAY_MS } else { 0 };
-        TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 }
+    pub(in crate::call) fn begin_refresh_with_caller(&mut self, legs: &mut Legs, now: Now) {
+        legs.caller.refresh = legs.schedule_caller_refresh(now);
+        legs.callees.iter_mut().for_each(|callee| callee.refresh = TargetRefresh::Waiting);
+        self.send_due_refreshes(legs, now);
     }
 
     /// Sends each re-INVITE that is due.
-    pub(in crate::call) fn send_due_refreshes(&mut self, now: Now) {
-        let ids: Vec<LegId> = self.leg_ids().collect();
+    pub(in crate::call) fn send_due_refreshes(&mut self, legs: &mut Legs, now: Now) {
+        let ids: Vec<LegId> = legs.leg_ids().collect();
         for id in ids {
-            let busy = self.is_busy(id);
-            let Some(leg) = self.leg_mut(id) else { continue };
+            let busy = self.is_busy(legs, id);
+            let Some(leg) = legs.leg_mut(id) else { continue };
             let TargetRefresh::Due { at_ms, tries } = leg.refresh else { continue };
             if at_ms > now.steady_ms {
                 continue;
@@ -135,11 +131,103 @@ impl Call {
             leg.unanswered.since_ms.get_or_insert(now.steady_ms);
             let offer = leg.switchover_offer().or_else(|| leg.renewed_offer());
             let body = offer.as_deref().map(|offer| ("application/sdp", offer));
-            match self.send_request(id, &Method::Invite, body) {
-                Some(cseq) => self.set_refresh(id, TargetRefresh::Sent { cseq, tries }),
-                None => self.schedule_refresh_retry(now, id, tries, None),
+            match legs.send_request(id, &Method::Invite, body) {
+                Some(cseq) => legs.set_refresh(id, TargetRefresh::Sent { cseq, tries }),
+                None => legs.schedule_refresh_retry(now, id, tries, None),
             }
         }
+    }
+
+    /// Repeats the offer under a new SDP version, with the new port if there is one. A browser gets an ICE restart. The
+    /// former port stays open, so a phone may reject the offer.
+    pub(in crate::call) fn repeat_offer(
+        &mut self,
+        legs: &mut Legs,
+        now: Now,
+        end: EndId,
+        address: Option<SocketAddr>,
+    ) {
+        let settings = legs.settings.clone();
+        let Some(leg) = legs.moved_leg_at(end).and_then(|id| legs.leg_mut(id)) else { return };
+        leg.media.local_address = address.unwrap_or(leg.media.local_address);
+        leg.media.version += 1;
+        (leg.media_move, leg.refresh) =
+            (MediaMove::OfferedAgain, TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 });
+        if leg.media.webrtc.is_some() {
+            leg.restore_webrtc(&settings);
+            legs.request(Due::Media);
+        }
+        self.send_due_refreshes(legs, now);
+    }
+
+    fn is_busy(&mut self, legs: &mut Legs, id: LegId) -> bool {
+        self.is_exchanging() || legs.leg_mut(id).is_none_or(|leg| leg.awaits_ack())
+    }
+
+    /// Handles a re-INVITE that got no final response: it is retried, over the next path if there is one.
+    pub(in crate::call) fn on_refresh_timeout(&mut self, legs: &mut Legs, now: Now, id: LegId) {
+        let Some(TargetRefresh::Sent { tries, .. }) = legs.leg_mut(id).map(|leg| leg.refresh) else { return };
+        if let Some(leg) = legs.leg_mut(id) {
+            leg.rotate_path();
+            leg.unanswered.timeouts = leg.unanswered.timeouts.saturating_add(1);
+        }
+        legs.schedule_refresh_retry(now, id, tries, None);
+        self.end_if_all_unresponsive(legs, now);
+    }
+
+    /// Ends a call whose phones have all stopped responding. On hold and in a call flow no media timeout does that, so
+    /// the call would last until the maximum duration. If only one phone is gone, the leg that was waiting for it gets
+    /// its re-INVITE, since there is no conversation to disturb.
+    fn end_if_all_unresponsive(&mut self, legs: &mut Legs, now: Now) {
+        let is_unresponsive = |leg: &Leg| leg.unanswered.is_unresponsive();
+        let is_gone = |leg: &Leg| leg.refresh != TargetRefresh::Done && leg.unanswered.is_gone(now);
+        if !(legs.is_held() || legs.is_in_flow()) || !legs.legs_awaiting_refresh().any(is_unresponsive) {
+            return;
+        }
+        let mut all = std::iter::once(&legs.caller).chain(&legs.callees);
+        if all.all(|leg| leg.stage != Stage::Confirmed || is_gone(leg)) {
+            return legs.request_end(Cause::Unreachable);
+        }
+        self.schedule_waiting_refreshes(legs, now);
+    }
+
+    /// The leg's phone has become reachable over this path. An outstanding target refresh is sent at once.
+    pub(in crate::call) fn on_reachable(
+        &mut self,
+        legs: &mut Legs,
+        now: Now,
+        id: LegId,
+        path: SignallingPath,
+    ) {
+        let Some(leg) = legs.leg_mut(id) else { return };
+        // Teams does not register, so the new path is that of another phone of its extension.
+        if leg.is_teams() || matches!(leg.refresh, TargetRefresh::Done | TargetRefresh::Waiting) {
+            return;
+        }
+        leg.paths.retain(|known| *known != path);
+        leg.paths.push_front(path);
+        leg.apply_path();
+        leg.unanswered = Unanswered::default();
+        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        self.send_due_refreshes(legs, now);
+    }
+
+    /// Sends the re-INVITEs that were waiting for the other leg's.
+    pub(in crate::call) fn schedule_waiting_refreshes(&mut self, legs: &mut Legs, now: Now) {
+        for leg in std::iter::once(&mut legs.caller).chain(&mut legs.callees) {
+            if leg.refresh == TargetRefresh::Waiting {
+                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+            }
+        }
+        self.send_due_refreshes(legs, now);
+    }
+}
+
+impl Legs {
+    /// Schedules the caller's re-INVITE, slightly later if its 200 has only just been sent.
+    fn schedule_caller_refresh(&self, now: Now) -> TargetRefresh {
+        let wait_ms = if self.caller.unacknowledged.is_some() { AFTER_ANSWER_DELAY_MS } else { 0 };
+        TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 }
     }
 
     /// The leg at this end, if it has accepted this node's media address and has no re-INVITE pending.
@@ -158,24 +246,8 @@ impl Call {
         }
     }
 
-    /// Repeats the offer under a new SDP version, with the new port if there is one. A browser gets an ICE restart. The
-    /// former port stays open, so a phone may reject the offer.
-    pub(in crate::call) fn repeat_offer(&mut self, now: Now, end: EndId, address: Option<SocketAddr>) {
-        let settings = self.settings.clone();
-        let Some(leg) = self.moved_leg_at(end).and_then(|id| self.leg_mut(id)) else { return };
-        leg.media.local_address = address.unwrap_or(leg.media.local_address);
-        leg.media.version += 1;
-        (leg.media_move, leg.refresh) =
-            (MediaMove::OfferedAgain, TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 });
-        if leg.media.webrtc.is_some() {
-            leg.restore_webrtc(&settings);
-            self.set_media();
-        }
-        self.send_due_refreshes(now);
-    }
-
     /// The media ends of the parties that are expected to send audio. None is while the call is on hold.
-    pub fn sending_ends(&self) -> Vec<EndId> {
+    pub(in crate::call) fn sending_ends(&self) -> Vec<EndId> {
         let legs = std::iter::once(&self.caller).chain(self.winner());
         let legs = legs.filter(|leg| leg.stage == Stage::Confirmed && !self.is_held());
         let sends_audio = |sdp: &Sdp| {
@@ -183,10 +255,6 @@ impl Call {
             matches!(direction, Some(Direction::SendRecv | Direction::SendOnly))
         };
         legs.filter(|leg| leg.media.remote_sdp().is_some_and(sends_audio)).map(|leg| leg.media.end).collect()
-    }
-
-    fn is_busy(&mut self, id: LegId) -> bool {
-        self.exchange.is_some() || self.leg_mut(id).is_none_or(|leg| leg.awaits_ack())
     }
 
     fn set_refresh(&mut self, id: LegId, refresh: TargetRefresh) {
@@ -199,80 +267,6 @@ impl Call {
     pub(in crate::call) fn is_pending_refresh(&mut self, id: LegId, number: u32) -> bool {
         self.leg_mut(id)
             .is_some_and(|leg| matches!(leg.refresh, TargetRefresh::Sent { cseq, .. } if cseq == number))
-    }
-
-    /// Handles a response to a target refresh.
-    pub(in crate::call) fn on_refresh_response(&mut self, now: Now, id: LegId, message: &Message) {
-        let Some(leg) = self.leg_mut(id) else { return };
-        let TargetRefresh::Sent { tries, .. } = leg.refresh else { return };
-        leg.unanswered = Unanswered::default();
-        let is_optional = leg.reinvite_is_optional;
-        leg.reinvite_is_optional &= message.status() < Some(200);
-        match message.status().unwrap_or(500) {
-            0..=199 => {}
-            200..=299 => self.on_refresh_accepted(now, id, message),
-            // The phone may not have received the 200 yet. It is retransmitted before the next re-INVITE.
-            481 if tries == 0 && self.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) => {
-                self.schedule_refresh_retry(now, id, tries, None);
-            }
-            // The phone hung up during the outage.
-            481 => {
-                if tries > 0 && self.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) {
-                    // The time spent on retrying after the first 481 is not billed.
-                    self.outage_ms += AFTER_ANSWER_DELAY_MS + RETRY_MS;
-                }
-                self.terminate_leg(id);
-                self.finish(now, Cause::NormalClearing);
-            }
-            401 | 407 if self.leg_mut(id).is_some_and(|leg| leg.accept_challenge(message)) => {
-                self.set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms, tries });
-                self.send_due_refreshes(now);
-            }
-            491 => {
-                let wait_ms = self.leg_mut(id).map_or(0, |leg| leg.glare_ms(tries));
-                self.set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries + 1 });
-            }
-            // The re-INVITE only asked for another codec or for T.38. The phone already has the right target.
-            _ if is_optional => {
-                self.leg_mut(id).map(|leg| leg.settle_switchover(None));
-                self.set_refresh(id, TargetRefresh::Done);
-                if self.is_faxing() {
-                    self.offer_switchover(now);
-                }
-                self.set_media();
-            }
-            _ => {
-                let after_s = message.header(Header::RetryAfter).and_then(|text| text.trim().parse().ok());
-                self.schedule_refresh_retry(now, id, tries, after_s);
-            }
-        }
-    }
-
-    /// Handles a re-INVITE that got no final response: it is retried, over the next path if there is one.
-    pub(in crate::call) fn on_refresh_timeout(&mut self, now: Now, id: LegId) {
-        let Some(TargetRefresh::Sent { tries, .. }) = self.leg_mut(id).map(|leg| leg.refresh) else { return };
-        if let Some(leg) = self.leg_mut(id) {
-            leg.rotate_path();
-            leg.unanswered.timeouts = leg.unanswered.timeouts.saturating_add(1);
-        }
-        self.schedule_refresh_retry(now, id, tries, None);
-        self.end_if_all_unresponsive(now);
-    }
-
-    /// Ends a call whose phones have all stopped responding. On hold and in a call flow no media timeout does that, so
-    /// the call would last until the maximum duration. If only one phone is gone, the leg that was waiting for it gets
-    /// its re-INVITE, since there is no conversation to disturb.
-    fn end_if_all_unresponsive(&mut self, now: Now) {
-        let is_unresponsive = |leg: &Leg| leg.unanswered.is_unresponsive();
-        let is_gone = |leg: &Leg| leg.refresh != TargetRefresh::Done && leg.unanswered.is_gone(now);
-        if !(self.is_held() || self.is_in_flow()) || !self.legs_awaiting_refresh().any(is_unresponsive) {
-            return;
-        }
-        let mut legs = std::iter::once(&self.caller).chain(&self.callees);
-        if legs.all(|leg| leg.stage != Stage::Confirmed || is_gone(leg)) {
-            return self.finish(now, Cause::Unreachable);
-        }
-        self.schedule_waiting_refreshes(now);
     }
 
     fn schedule_refresh_retry(&mut self, now: Now, id: LegId, tries: u32, after_s: Option<u64>) {
@@ -290,15 +284,77 @@ impl Call {
         );
     }
 
+    /// The legs whose target refresh has not succeeded yet.
+    pub(in crate::call) fn legs_awaiting_refresh(&self) -> impl Iterator<Item = &Leg> {
+        let talking = self.is_answered();
+        let legs = std::iter::once(&self.caller).chain(&self.callees).filter(move |_| talking);
+        legs.filter(|leg| leg.refresh != TargetRefresh::Done)
+    }
+
+    pub(in crate::call) fn is_moving(&self) -> bool {
+        self.legs_awaiting_refresh().next().is_some()
+    }
+}
+
+impl Call {
+    /// Handles a response to a target refresh.
+    pub(in crate::call) fn on_refresh_response(&mut self, now: Now, id: LegId, message: &Message) {
+        let Some(leg) = self.legs.leg_mut(id) else { return };
+        let TargetRefresh::Sent { tries, .. } = leg.refresh else { return };
+        leg.unanswered = Unanswered::default();
+        let is_optional = leg.reinvite_is_optional;
+        leg.reinvite_is_optional &= message.status() < Some(200);
+        match message.status().unwrap_or(500) {
+            0..=199 => {}
+            200..=299 => self.on_refresh_accepted(now, id, message),
+            // The phone may not have received the 200 yet. It is retransmitted before the next re-INVITE.
+            481 if tries == 0 && self.legs.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) => {
+                self.legs.schedule_refresh_retry(now, id, tries, None);
+            }
+            // The phone hung up during the outage.
+            481 => {
+                if tries > 0 && self.legs.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) {
+                    // The time spent on retrying after the first 481 is not billed.
+                    self.attempts.outage_ms += AFTER_ANSWER_DELAY_MS + RETRY_MS;
+                }
+                self.legs.terminate_leg(id);
+                self.finish(now, Cause::NormalClearing);
+            }
+            401 | 407 if self.legs.leg_mut(id).is_some_and(|leg| leg.accept_challenge(message)) => {
+                self.legs.set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms, tries });
+                self.offers.send_due_refreshes(&mut self.legs, now);
+            }
+            491 => {
+                let wait_ms = self.legs.leg_mut(id).map_or(0, |leg| leg.glare_ms(tries));
+                self.legs
+                    .set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries + 1 });
+            }
+            // The re-INVITE only asked for another codec or for T.38. The phone already has the right target.
+            _ if is_optional => {
+                self.legs.leg_mut(id).map(|leg| leg.settle_switchover(None));
+                self.legs.set_refresh(id, TargetRefresh::Done);
+                if self.flow.is_faxing() {
+                    self.flow.offer_switchover(&mut self.legs, now);
+                }
+                self.set_media();
+            }
+            _ => {
+                let after_s = message.header(Header::RetryAfter).and_then(|text| text.trim().parse().ok());
+                self.legs.schedule_refresh_retry(now, id, tries, after_s);
+            }
+        }
+    }
+
     /// Handles the loss of a leg's flow node: the phone gets a new Contact over another path. Its media is unchanged.
     pub(in crate::call) fn on_flow_lost(&mut self, now: Now, id: LegId, paths: Vec<SignallingPath>) {
-        if self.leg_mut(id).is_some_and(|leg| matches!(leg.stage, Stage::Inviting { cancel: None, .. })) {
-            return self.redial_after_flow_lost(now, id, paths);
+        if self.legs.leg_mut(id).is_some_and(|leg| matches!(leg.stage, Stage::Inviting { cancel: None, .. }))
+        {
+            return self.dialling.redial_after_flow_lost(&mut self.legs, &mut self.attempts, now, id, paths);
         }
-        if !self.is_answered() {
+        if !self.legs.is_answered() {
             return;
         }
-        let Some(leg) = self.leg_mut(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
+        let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
         leg.paths = paths.into();
         leg.apply_path();
         (leg.refresh, leg.reinvite_is_optional) =
@@ -307,57 +363,33 @@ impl Call {
             leg.media_move = MediaMove::Accepted;
         }
         self.fail_pending_requests(now, id);
-        self.send_due_refreshes(now);
+        self.offers.send_due_refreshes(&mut self.legs, now);
     }
 
     /// Fails the requests that were pending on a lost flow with 503. Their timeout would say nothing about the phone,
     /// and must not end its dialog.
     fn fail_pending_requests(&mut self, now: Now, id: LegId) {
-        if let Some(exchange) = self.exchange_awaiting(id) {
-            self.on_exchange_rejected(now, exchange, UNAVAILABLE);
+        if let Some(exchange) = self.offers.exchange_awaiting(id) {
+            self.offers.on_rejected(&mut self.legs, exchange, UNAVAILABLE);
         }
-        for cseq in self.pending_info_cseqs(id) {
-            self.complete_info(now, id, cseq, UNAVAILABLE);
+        self.follow_up(now);
+        for cseq in self.info_relay.pending_cseqs(id) {
+            self.info_relay.complete(&mut self.legs, id, cseq, UNAVAILABLE);
+            self.follow_up(now);
         }
-        self.leg_mut(id).into_iter().for_each(|leg| leg.pending_ping = None);
-    }
-
-    /// The legs that are confirmed or ringing.
-    pub fn legs_in_use(&self) -> impl Iterator<Item = &Leg> {
-        let legs = std::iter::once(&self.caller).chain(&self.callees);
-        legs.filter(|leg| matches!(leg.stage, Stage::Confirmed | Stage::Inviting { cancel: None, .. }))
-    }
-
-    pub fn confirmed_legs(&self) -> impl Iterator<Item = &Leg> {
-        let legs = std::iter::once(&self.caller).chain(&self.callees);
-        legs.filter(|leg| leg.stage == Stage::Confirmed)
-    }
-
-    /// The leg's phone has become reachable over this path. An outstanding target refresh is sent at once.
-    pub(in crate::call) fn on_reachable(&mut self, now: Now, id: LegId, path: SignallingPath) {
-        let Some(leg) = self.leg_mut(id) else { return };
-        // Teams does not register, so the new path is that of another phone of its extension.
-        if leg.is_teams() || matches!(leg.refresh, TargetRefresh::Done | TargetRefresh::Waiting) {
-            return;
-        }
-        leg.paths.retain(|known| *known != path);
-        leg.paths.push_front(path);
-        leg.apply_path();
-        leg.unanswered = Unanswered::default();
-        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
-        self.send_due_refreshes(now);
+        self.legs.leg_mut(id).into_iter().for_each(|leg| leg.pending_ping = None);
     }
 
     /// Handles the 2xx to a target refresh.
     fn on_refresh_accepted(&mut self, now: Now, id: LegId, message: &Message) {
         let answer = crate::call::signalling::messages::sdp_body(message);
-        let Some(leg) = self.leg_mut(id) else { return };
+        let Some(leg) = self.legs.leg_mut(id) else { return };
         leg.refresh_target(message);
         leg.update_session_from_2xx(now, message);
         if !leg.settle_switchover(answer.as_deref()) {
             // The phone declined the only media stream: offer it the previous SDP again.
             leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
-            return self.send_ack(id, None);
+            return self.legs.send_ack(id, None);
         }
         leg.media.remote = answer.clone().or(leg.media.remote.take());
         leg.store_negotiated_codec();
@@ -366,46 +398,28 @@ impl Call {
         if leg.media_move != MediaMove::None {
             leg.media_move = MediaMove::Accepted;
         }
-        self.send_ack(id, None);
-        let held =
-            self.peer_of(id).filter(|peer| self.leg_mut(*peer).is_some_and(|leg| leg.ack_due.is_some()));
+        self.legs.send_ack(id, None);
+        let held = self
+            .legs
+            .peer_of(id)
+            .filter(|peer| self.legs.leg_mut(*peer).is_some_and(|leg| leg.ack_due.is_some()));
         match held {
-            Some(peer) => self.relay_answer_in_ack(now, id, peer, answer),
-            None if self.is_in_flow() => {
-                self.update_hold();
-                self.on_media_established(now);
+            Some(peer) => self.legs.relay_answer_in_ack(id, peer, answer),
+            None if self.legs.is_in_flow() => {
+                self.legs.update_hold();
+                self.flow.on_media_established(&mut self.legs, now);
             }
             None => {
-                self.update_hold();
+                self.legs.update_hold();
                 self.set_media();
             }
         }
-        self.schedule_waiting_refreshes(now);
-        if !self.is_moving() {
-            self.outage_ms = 0;
+        self.follow_up(now);
+        self.offers.schedule_waiting_refreshes(&mut self.legs, now);
+        if !self.legs.is_moving() {
+            self.attempts.outage_ms = 0;
             self.checkpoint(None);
         }
-    }
-
-    /// Sends the re-INVITEs that were waiting for the other leg's.
-    pub(in crate::call) fn schedule_waiting_refreshes(&mut self, now: Now) {
-        for leg in std::iter::once(&mut self.caller).chain(&mut self.callees) {
-            if leg.refresh == TargetRefresh::Waiting {
-                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
-            }
-        }
-        self.send_due_refreshes(now);
-    }
-
-    /// The legs whose target refresh has not succeeded yet.
-    pub fn legs_awaiting_refresh(&self) -> impl Iterator<Item = &Leg> {
-        let talking = self.is_answered();
-        let legs = std::iter::once(&self.caller).chain(&self.callees).filter(move |_| talking);
-        legs.filter(|leg| leg.refresh != TargetRefresh::Done)
-    }
-
-    pub(in crate::call) fn is_moving(&self) -> bool {
-        self.legs_awaiting_refresh().next().is_some()
     }
 }
 
@@ -470,5 +484,24 @@ impl Leg {
         let text: SdpText = sdp.to_string().into();
         self.media.local = Some(text.clone());
         Some(text)
+    }
+}
+
+impl OfferAnswer {
+    /// Lets a party send audio and DTMF again after the phone that had put it on hold has left the call.
+    pub(in crate::call) fn take_off_hold(&mut self, legs: &mut Legs, now: Now, id: LegId) {
+        let Some(leg) = legs.leg_mut(id) else { return };
+        let Some(mut sdp) = leg.media.local.as_deref().and_then(|text| Sdp::parse(text).ok()) else {
+            return;
+        };
+        let is_held = |line: &Media| matches!(sdp.direction(line), Direction::SendOnly | Direction::Inactive);
+        let Some(at) = relay::main_line(&sdp).filter(|at| sdp.media.get(*at).is_some_and(is_held)) else {
+            return;
+        };
+        sdp.media.get_mut(at).into_iter().for_each(|line| line.set_direction(Direction::SendRecv));
+        leg.set_local_sdp(sdp);
+        leg.reinvite_is_optional = true;
+        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        self.send_due_refreshes(legs, now);
     }
 }

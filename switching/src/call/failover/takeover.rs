@@ -4,7 +4,6 @@
 //! The replicated dialogs may lack the latest CSeq and SDP version. Each call epoch therefore has its own block of
 //! numbers, above anything that the previous owner can have sent.
 
-use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -19,11 +18,14 @@ use tandem_state as state;
 use tandem_state::{Attempt, AttemptEnd, Cause, LegDirection, LegId, LegRecord, NodeEpoch, NodeId, State};
 
 use super::retarget::{MediaMove, SignallingPath};
-use crate::call::flow::FlowState;
+use crate::call::attempts::Attempts;
+use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::{Hold, Leg, LegMedia, Stage};
+use crate::call::legs::{CallInfo, Legs};
 use crate::call::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
-use crate::call::{Call, CheckpointState, Creation, Effect, Monitoring, Output, Phase, Settings};
+use crate::call::signalling::dial::Dialling;
+use crate::call::{Call, Creation, Effect, Monitoring, Output, Phase, Settings};
 use crate::machine::Now;
 use crate::routing::caller_id;
 use crate::routing::trunks::TrunkLine;
@@ -72,154 +74,7 @@ pub struct TakeoverLeg {
 /// For this long after the answer, the 2xx or its ACK may still be missing (RFC 3261 section 13.3.1.4: 64*T1).
 const UNSETTLED_MS: u64 = 32_000;
 
-impl Call {
-    /// Rebuilds the call at this node, with its first outputs queued. Returns `None` if the call is neither a two-party
-    /// bridge nor in a call flow.
-    pub fn take_over(now: Now, takeover: Takeover) -> Option<Call> {
-        let Takeover {
-            call: record,
-            legs,
-            node,
-            node_epoch,
-            exit_confirmed,
-            settings,
-            invite,
-            position,
-            ringing_legs,
-            monitoring,
-            spare_ends,
-        } = takeover;
-        let (caller, callee) = split_caller_and_peer(legs)?;
-        if callee.is_none() && position.is_none() {
-            return None;
-        }
-        let attempt = record.attempts.values().rev().find(|attempt| attempt.answer.is_some())?.clone();
-        let epoch = record.epoch;
-        let block = u32::try_from(epoch.0).unwrap_or(u32::MAX);
-        let answered_cseq = callee.as_ref().map_or(0, |callee| callee.record.dialog.local_cseq);
-        let restore = |taken, end| {
-            let leg = restore_leg(taken, end, block);
-            let is_private = |invite: &Message| {
-                invite.call_id() == leg.dialog.call_id && caller_id::requests_privacy(invite)
-            };
-            Leg { is_private: invite.as_ref().is_some_and(is_private), ..leg }
-        };
-        let mut caller = restore(caller, EndId(0));
-        let callee = callee.map(|callee| restore(callee, EndId(1)));
-        // An INVITE that was too long to replicate has left its privacy only in the callee's `From`.
-        caller.is_private |= callee.as_ref().is_some_and(|callee| {
-            callee.direction == LegDirection::Out
-                && callee.trunk_line.is_none()
-                && callee.dialog.local.contains(&caller_id::anonymous().uri)
-        });
-        let flow_state = position
-            .filter(|_| callee.is_none())
-            .map(|(position, domain)| Box::new(FlowState::new(position, caller.identity(&domain), domain)));
-        let elapsed_ms = now.cluster.since_ms(record.answer.unwrap_or(record.start));
-        let until_ms = now.steady_ms + settings.duration_max_ms.saturating_sub(elapsed_ms);
-        let mut call = Call {
-            id: record.id,
-            interaction: record.interaction,
-            tenant: record.tenant,
-            node,
-            node_epoch,
-            epoch,
-            direction: record.direction,
-            from: record.from,
-            to: record.to,
-            start: record.start,
-            steps_ms: now.steps_ms,
-            settings: settings.into(),
-            phase: match &callee {
-                Some(callee) => Phase::Bridged { winner: callee.id, until_ms },
-                None => Phase::InFlow { until_ms },
-            },
-            creation: Creation::Created,
-            is_end_committed: false,
-            best_cause: state::Cause::Unreachable,
-            max_forwards: 70,
-            caller,
-            callees: callee.into_iter().collect(),
-            attempt: attempt.into(),
-            other_attempts: Vec::new(),
-            inbound: None,
-            outage_ms: record.owner_lost_at.map_or(0, |lost| now.cluster.since_ms(lost)),
-            flow_state,
-            early_media_leg: None,
-            exchange: None,
-            deferred_offer: None,
-            infos: Vec::new(),
-            outputs: VecDeque::new(),
-            discarded_legs: Vec::new(),
-            replicates_invite: true,
-            checkpoint_state: CheckpointState::Idle,
-            frozen: None,
-            successor: None,
-            is_emergency: false,
-            emergency_timer_ms: None,
-            is_answer_uncommitted: false,
-            streams: Default::default(),
-            early_audio: Default::default(),
-            spare_ends,
-            deferred_input: None,
-            transfer: None,
-            left_queue: None,
-            credit: Default::default(),
-            carrier_rejection: None,
-            diagnosis: Default::default(),
-            recorder: Default::default(),
-            language: Default::default(),
-            monitoring,
-            originate_to: None,
-            control: Default::default(),
-        };
-        if record.recording.is_some_and(|recording| recording.since.is_some()) {
-            call.recorder
-                .enable(record.queued.map(|queued| queued.queue).unwrap_or_default(), call.interaction);
-        }
-        let mut attempts = record.attempts;
-        for (leg, _) in
-            ringing_legs.iter().filter(|(leg, _)| call.flow_state.is_some() && leg.answered.is_some())
-        {
-            let is_same_party =
-                |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == leg.party.number;
-            let end = AttemptEnd { at: now.cluster, cause: Cause::NodeLost };
-            attempts.values_mut().filter(is_same_party).for_each(|attempt| attempt.end = Some(end.clone()));
-        }
-        call.restore_attempts(attempts);
-        call.restore_connected_lines();
-        let ids: Vec<LegId> = call.leg_ids().collect();
-        for id in ids {
-            call.emit(Output::RegisterLeg(id));
-            let settings = call.settings.clone();
-            if let Some(leg) = call.leg_mut(id) {
-                leg.restore_srtp_key();
-                leg.restore_webrtc(&settings);
-            }
-            let local_sdp = call.leg_mut(id).and_then(|leg| leg.media.local.clone());
-            local_sdp.into_iter().for_each(|local_sdp| call.assign_extra_streams(id, &local_sdp));
-        }
-        call.set_media();
-        let is_unanswered = call.defer_ack_for_offer(answered_cseq);
-        if elapsed_ms < UNSETTLED_MS {
-            if !is_unanswered {
-                call.resend_ack(answered_cseq);
-            }
-            // After a transfer, the INVITE may belong to the transferor, who has left.
-            let is_callers = |invite: &Message| invite.call_id() == call.caller.dialog.call_id;
-            invite.filter(is_callers).into_iter().for_each(|invite| call.resend_answer(now, invite));
-        }
-        match is_unanswered {
-            true => call.begin_refresh_with_caller(now),
-            false => call.begin_refresh(now, exit_confirmed),
-        }
-        call.resume_transfer(&ringing_legs);
-        call.resume_handover(now, &ringing_legs);
-        call.resume_flow(now, ringing_legs);
-        call.update_paid_time(now);
-        Some(call)
-    }
-
+impl Legs {
     /// Delayed offer: holds back the callee's ACK if its first 2xx has an offer that the caller has not answered,
     /// according to the replicated state. Returns true in that case.
     fn defer_ack_for_offer(&mut self, cseq: u32) -> bool {
@@ -264,7 +119,7 @@ impl Call {
     /// lost node, so the CANCEL is sent only once. If it is lost, the INVITE's `Expires` ends the ringing.
     pub(in crate::call) fn cancel_previous_legs(&mut self, ringing_legs: Vec<(LegRecord, SignallingPath)>) {
         let product = self.settings.product.clone();
-        let block = u32::try_from(self.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
+        let block = u32::try_from(self.info.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         for (record, path) in ringing_legs {
             self.discarded_legs.push(record.id);
             let (flow, sent_by) = (path.flow, host_port_of(&record.dialog.contact));
@@ -292,6 +147,128 @@ impl Call {
                 self.emit(Effect::Send { message, flow });
             }
         }
+    }
+}
+
+impl Call {
+    /// Rebuilds the call at this node, with its first outputs queued. Returns `None` if the call is neither a two-party
+    /// bridge nor in a call flow.
+    pub fn take_over(now: Now, takeover: Takeover) -> Option<Call> {
+        let Takeover {
+            call: record,
+            legs,
+            node,
+            node_epoch,
+            exit_confirmed,
+            settings,
+            invite,
+            position,
+            ringing_legs,
+            monitoring,
+            spare_ends,
+        } = takeover;
+        let (caller, callee) = split_caller_and_peer(legs)?;
+        if callee.is_none() && position.is_none() {
+            return None;
+        }
+        let attempt = record.attempts.values().rev().find(|attempt| attempt.answer.is_some())?.clone();
+        let epoch = record.epoch;
+        let block = u32::try_from(epoch.0).unwrap_or(u32::MAX);
+        let answered_cseq = callee.as_ref().map_or(0, |callee| callee.record.dialog.local_cseq);
+        let restore = |taken, end| {
+            let leg = restore_leg(taken, end, block);
+            let is_private = |invite: &Message| {
+                invite.call_id() == leg.dialog.call_id && caller_id::requests_privacy(invite)
+            };
+            Leg { is_private: invite.as_ref().is_some_and(is_private), ..leg }
+        };
+        let mut caller = restore(caller, EndId(0));
+        let callee = callee.map(|callee| restore(callee, EndId(1)));
+        // An INVITE that was too long to replicate has left its privacy only in the callee's `From`.
+        caller.is_private |= callee.as_ref().is_some_and(|callee| {
+            callee.direction == LegDirection::Out
+                && callee.trunk_line.is_none()
+                && callee.dialog.local.contains(&caller_id::anonymous().uri)
+        });
+        let flow = position.filter(|_| callee.is_none());
+        let flow = flow.map(|(position, domain)| FlowRunner::at(position, caller.identity(&domain), domain));
+        let elapsed_ms = now.cluster.since_ms(record.answer.unwrap_or(record.start));
+        let until_ms = now.steady_ms + settings.duration_max_ms.saturating_sub(elapsed_ms);
+        let info = CallInfo {
+            id: record.id,
+            interaction: record.interaction,
+            tenant: record.tenant,
+            node,
+            node_epoch,
+            epoch,
+            direction: record.direction,
+            from: record.from,
+            to: record.to,
+            start: record.start,
+            steps_ms: now.steps_ms,
+            is_emergency: false,
+            replicates_invite: true,
+        };
+        let phase = match &callee {
+            Some(callee) => Phase::Bridged { winner: callee.id, until_ms },
+            None => Phase::InFlow { until_ms },
+        };
+        let legs = Legs::new(info, settings, caller, callee.into_iter().collect(), spare_ends);
+        let mut call = Call::of_parts(
+            legs,
+            Attempts::new(attempt, None),
+            Dialling::new(70, None),
+            flow.unwrap_or_default(),
+        );
+        (call.legs.phase, call.legs.creation, call.monitoring) = (phase, Creation::Created, monitoring);
+        call.attempts.outage_ms = record.owner_lost_at.map_or(0, |lost| now.cluster.since_ms(lost));
+        if record.recording.is_some_and(|recording| recording.since.is_some()) {
+            call.recorder.enable(
+                record.queued.map(|queued| queued.queue).unwrap_or_default(),
+                call.legs.info.interaction,
+            );
+        }
+        let mut attempts = record.attempts;
+        for (leg, _) in
+            ringing_legs.iter().filter(|(leg, _)| call.flow.is_running() && leg.answered.is_some())
+        {
+            let is_same_party =
+                |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == leg.party.number;
+            let end = AttemptEnd { at: now.cluster, cause: Cause::NodeLost };
+            attempts.values_mut().filter(is_same_party).for_each(|attempt| attempt.end = Some(end.clone()));
+        }
+        call.attempts.restore(attempts, call.flow.is_running());
+        call.legs.restore_connected_lines(&call.attempts);
+        let ids: Vec<LegId> = call.legs.leg_ids().collect();
+        for id in ids {
+            call.legs.emit(Output::RegisterLeg(id));
+            let settings = call.legs.settings.clone();
+            if let Some(leg) = call.legs.leg_mut(id) {
+                leg.restore_srtp_key();
+                leg.restore_webrtc(&settings);
+            }
+            let local_sdp = call.legs.leg_mut(id).and_then(|leg| leg.media.local.clone());
+            local_sdp.into_iter().for_each(|local_sdp| call.legs.assign_extra_streams(id, &local_sdp));
+        }
+        call.set_media();
+        let is_unanswered = call.legs.defer_ack_for_offer(answered_cseq);
+        if elapsed_ms < UNSETTLED_MS {
+            if !is_unanswered {
+                call.legs.resend_ack(answered_cseq);
+            }
+            // After a transfer, the INVITE may belong to the transferor, who has left.
+            let is_callers = |invite: &Message| invite.call_id() == call.legs.caller.dialog.call_id;
+            invite.filter(is_callers).into_iter().for_each(|invite| call.legs.resend_answer(now, invite));
+        }
+        match is_unanswered {
+            true => call.offers.begin_refresh_with_caller(&mut call.legs, now),
+            false => call.offers.begin_refresh(&mut call.legs, now, exit_confirmed),
+        }
+        call.transfers.resume(&call.legs, call.flow.position(), &ringing_legs);
+        call.attempts.resume_handover(&mut call.legs, now, &ringing_legs);
+        call.resume_flow(now, ringing_legs);
+        call.attempts.update_paid_time(now);
+        Some(call)
     }
 }
 

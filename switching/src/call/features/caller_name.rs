@@ -1,15 +1,16 @@
 //! A caller's name that a CRM supplies after the call has begun.
 
-use crate::call::Call;
+use crate::call::flow::FlowRunner;
+use crate::call::legs::Legs;
 
-impl Call {
+impl FlowRunner {
     /// Presents the name to the phones that ring from now on.
-    pub(in crate::call) fn on_caller_named(&mut self, name: String) {
+    pub(in crate::call) fn on_caller_named(&mut self, legs: &mut Legs, name: String) {
         // After a transfer, the caller's leg may belong to somebody else.
-        if self.caller.party == self.from && !self.caller.is_private {
-            self.caller.party.name.clone_from(&name);
-            self.flow_state.iter_mut().for_each(|running| running.caller_identity.name.clone_from(&name));
+        if legs.caller.party == legs.info.from && !legs.caller.is_private {
+            legs.caller.party.name.clone_from(&name);
+            self.rename_caller(&name);
         }
-        self.from.name = name;
+        legs.info.from.name = name;
     }
 }

@@ -4,10 +4,13 @@
 use tandem_media::plan::{AudioSegment, Clip, EndId, EndPlan, ProcessorPlan};
 use tandem_state::{CallId, Cause, LegId};
 
+use crate::call::attempts::Attempts;
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::{Due, Legs};
+use crate::call::media::plan::MediaPlanner;
+use crate::call::signalling::dial::Dialling;
 use crate::call::{Call, Phase};
 use crate::machine::Now;
-use crate::refusal;
 
 /// The answer confirmation state of a leg.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -47,86 +50,62 @@ impl Leg {
     }
 }
 
-impl Call {
-    /// Starts the confirmation prompt on a leg that has answered. An originated call skips the prompt.
-    pub(in crate::call) fn start_confirmation(&mut self, now: Now, id: LegId) {
-        self.send_ack(id, None);
-        if self.originate_to.is_some() {
-            return self.enter_originated_flow(now);
-        }
-        let until_ms = now.steady_ms.saturating_add(CONFIRM_TIMEOUT_MS);
-        let Some(leg) = self.leg_mut(id) else { return };
-        leg.confirmation = AnswerConfirmation::PendingUntil(until_ms);
-        let (number, is_handover) = (leg.party.number.clone(), leg.control.is_handover_target);
-        if leg.media.remote.is_none() {
-            return self.fail_confirmation(now, id, Cause::MediaNotAcceptable);
-        }
-        self.answer_unconfirmed_attempt(now, &number);
-        if is_handover {
-            return self.on_handover_answered(now, id, until_ms);
-        }
-        // The other targets keep ringing until the callee has decided.
-        if let Phase::Dialling { ring_until_ms, .. } = &mut self.phase {
-            *ring_until_ms = (*ring_until_ms).max(until_ms);
-        }
-        self.flow_state.iter_mut().for_each(|running| running.needs_checkpoint = true);
-        self.set_media();
-        self.checkpoint_progress();
-    }
-
-    /// The leg at this media end, if it has yet to confirm.
-    pub(in crate::call) fn confirming_leg_at(&self, end: EndId) -> Option<LegId> {
-        self.callees.iter().find(|leg| leg.media.end == end && leg.awaits_confirmation()).map(|leg| leg.id)
-    }
-
-    /// Handles DTMF during confirmation: 1 accepts the call, any other digit declines it.
-    pub(in crate::call) fn on_confirmation_dtmf(&mut self, now: Now, id: LegId, digit: char) {
-        if self.is_handing_over() {
-            return self.on_handover_dtmf(now, id, digit);
-        }
-        if digit != '1' {
-            return self.fail_confirmation(now, id, Cause::Declined);
-        }
-        self.leg_mut(id).into_iter().for_each(|leg| leg.confirmation = AnswerConfirmation::NotRequired);
-        self.select_winner(now, id);
-    }
-
+impl Dialling {
     /// Fails a leg whose callee did not accept the call or has hung up.
-    pub(in crate::call) fn fail_confirmation(&mut self, now: Now, id: LegId, cause: Cause) {
-        self.release_leg(now, id, cause);
-        let Some(leg) = self.leg_mut(id) else { return };
+    pub(in crate::call) fn fail_confirmation(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+        cause: Cause,
+    ) {
+        legs.release_leg(attempts, now, id, cause);
+        let Some(leg) = legs.leg_mut(id) else { return };
         leg.failed = Some(cause);
         if leg.control.is_handover_target {
             return;
         }
-        if refusal::weight(cause) >= refusal::weight(self.best_cause) {
-            self.best_cause = cause;
+        self.note_failure(cause);
+        attempts.end_of_leg(legs, now, id);
+        if !legs.callees.iter().any(Leg::is_open_attempt) {
+            return legs.request(Due::DialFailed(self.best_cause()));
         }
-        self.end_attempt_of_leg(now, id);
-        if !self.callees.iter().any(Leg::is_open_attempt) {
-            return self.on_dial_failed(now, self.best_cause);
-        }
-        self.set_media();
+        legs.request(Due::Media);
     }
 
     /// Fails the legs whose confirmation has timed out.
-    pub(in crate::call) fn expire_confirmations(&mut self, now: Now) {
+    pub(in crate::call) fn expire_confirmations(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+    ) {
         let is_due =
             |leg: &&Leg| leg.confirmation_deadline_ms().is_some_and(|until_ms| until_ms <= now.steady_ms);
-        let due: Vec<LegId> = self.callees.iter().filter(is_due).map(|leg| leg.id).collect();
+        let due: Vec<LegId> = legs.callees.iter().filter(is_due).map(|leg| leg.id).collect();
         for id in due {
-            self.fail_confirmation(now, id, Cause::NoAnswer);
+            self.fail_confirmation(legs, attempts, now, id, Cause::NoAnswer);
         }
     }
+}
 
+impl Legs {
+    /// The leg at this media end, if it has yet to confirm.
+    pub(in crate::call) fn confirming_leg_at(&self, end: EndId) -> Option<LegId> {
+        self.callees.iter().find(|leg| leg.media.end == end && leg.awaits_confirmation()).map(|leg| leg.id)
+    }
+}
+
+impl MediaPlanner<'_> {
     /// The media ends, prompt players and DTMF detectors of the legs that have yet to confirm.
     pub(in crate::call) fn confirmation_plans(&self) -> (Vec<EndPlan>, Vec<ProcessorPlan>) {
-        let confirming = self.callees.iter().filter(|leg| leg.awaits_confirmation());
+        let confirming = self.legs.callees.iter().filter(|leg| leg.awaits_confirmation());
         let ends: Vec<EndPlan> =
             confirming.map(|leg| EndPlan { payloads: leg.payloads(), ..leg.end_plan() }).collect();
         let prompts = ["call-from", CALLER_NAME_SOURCE, "accept-call"];
         // A handover has no caller to name.
-        let prompts = prompts.into_iter().skip(if self.is_handing_over() { 2 } else { 0 });
+        let prompts = prompts.into_iter().skip(if self.mobility.is_active() { 2 } else { 0 });
         let segments = prompts.map(|name| AudioSegment { name: name.to_owned(), samples: None }).collect();
         let clip = Clip { id: CLIP, segments, repeats: true };
         let nodes = ends.iter().flat_map(|end| {
@@ -137,5 +116,64 @@ impl Call {
         });
         let nodes = nodes.collect();
         (ends, nodes)
+    }
+}
+
+impl Call {
+    /// Starts the confirmation prompt on a leg that has answered. An originated call skips the prompt.
+    pub(in crate::call) fn start_confirmation(&mut self, now: Now, id: LegId) {
+        self.legs.send_ack(id, None);
+        if self.dialling.is_originating() {
+            return self.enter_originated_flow(now);
+        }
+        let until_ms = now.steady_ms.saturating_add(CONFIRM_TIMEOUT_MS);
+        let Some(leg) = self.legs.leg_mut(id) else { return };
+        leg.confirmation = AnswerConfirmation::PendingUntil(until_ms);
+        let (number, is_handover) = (leg.party.number.clone(), leg.control.is_handover_target);
+        if leg.media.remote.is_none() {
+            return self.dialling.fail_confirmation(
+                &mut self.legs,
+                &mut self.attempts,
+                now,
+                id,
+                Cause::MediaNotAcceptable,
+            );
+        }
+        self.attempts.answer_unconfirmed(now, &number);
+        if is_handover {
+            return self.mobility.on_answered(&mut self.legs, now, id, until_ms);
+        }
+        // The other targets keep ringing until the callee has decided.
+        if let Phase::Dialling { ring_until_ms, .. } = &mut self.legs.phase {
+            *ring_until_ms = (*ring_until_ms).max(until_ms);
+        }
+        self.flow.mark_changed();
+        self.set_media();
+        self.checkpoint_progress();
+    }
+
+    /// Handles DTMF during confirmation: 1 accepts the call, any other digit declines it.
+    pub(in crate::call) fn on_confirmation_dtmf(&mut self, now: Now, id: LegId, digit: char) {
+        if self.mobility.is_active() {
+            return self.mobility.on_dtmf(
+                &mut self.legs,
+                &mut self.attempts,
+                &mut self.dialling,
+                now,
+                id,
+                digit,
+            );
+        }
+        if digit != '1' {
+            return self.dialling.fail_confirmation(
+                &mut self.legs,
+                &mut self.attempts,
+                now,
+                id,
+                Cause::Declined,
+            );
+        }
+        self.legs.leg_mut(id).into_iter().for_each(|leg| leg.confirmation = AnswerConfirmation::NotRequired);
+        self.select_winner(now, id);
     }
 }

@@ -12,8 +12,8 @@ use tandem_state::calls::{
 };
 use tandem_state::{CallEvent, LegId};
 
-use super::mobile::MobileHandover;
 use crate::call::leg::Leg;
+use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Phase};
 use crate::machine::Now;
 use crate::routing::feature_codes::{self, FeatureCode};
@@ -21,7 +21,6 @@ use crate::routing::feature_codes::{self, FeatureCode};
 /// The state of call control that is not replicated.
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct Control {
-    pub(super) handover: Option<Box<MobileHandover>>,
     /// The number of playbacks that began at this node.
     playbacks: u32,
     /// The number of the last playback of each bridged leg.
@@ -31,15 +30,59 @@ pub(in crate::call) struct Control {
 /// Playbacks have clip IDs from here upwards. Call flows count theirs from 1.
 const FIRST_CLIP: u32 = 1 << 31;
 
+impl Legs {
+    /// Changes the control of these legs, and applies and replicates the result.
+    pub(super) fn change_controls(&mut self, legs: &[LegId], change: impl Fn(&mut LegControl)) {
+        let was_held = self.is_held();
+        for id in legs {
+            self.leg_mut(*id).into_iter().for_each(|leg| change(&mut leg.control));
+        }
+        let event = if was_held { CallEvent::Resumed } else { CallEvent::Held };
+        self.request(Due::Media);
+        self.request(Due::Checkpoint((was_held != self.is_held()).then_some(event)));
+    }
+}
+
+impl Control {
+    fn play_to_parties(&mut self, legs: &mut Legs, ids: &[LegId], playback: Option<&Playback>) {
+        let bridged: Vec<LegId> = legs.bridged_legs().map(|leg| leg.id).collect();
+        self.last_playbacks.retain(|(id, _)| bridged.contains(id) && !ids.contains(id));
+        for id in ids {
+            self.playbacks = self.playbacks.wrapping_add(1);
+            self.last_playbacks.push((*id, self.playbacks));
+        }
+        legs.change_controls(ids, |control| control.playback = playback.cloned());
+    }
+
+    /// The clip ID of a leg's playback. The two parties have different ones, also after a takeover.
+    fn playback_clip(&self, legs: &Legs, leg: &Leg) -> u32 {
+        let last = self.last_playbacks.iter().find(|(id, _)| *id == leg.id);
+        let by_role = u32::from(leg.id == legs.caller.id);
+        FIRST_CLIP.saturating_add(last.map_or(by_role, |(_, number)| number.saturating_add(1)))
+    }
+
+    /// Reconnects the party whose playback has ended. False if the clip was another one.
+    pub(in crate::call) fn on_playback_ended(&mut self, legs: &mut Legs, clip: u32) -> bool {
+        let is_playing = |leg: &&Leg| leg.control.playback.is_some() && self.playback_clip(legs, leg) == clip;
+        let Some(id) = legs.bridged_legs().find(is_playing).map(|leg| leg.id) else { return false };
+        if legs.is_replicated() {
+            legs.change_controls(&[id], |control| control.playback = None);
+        }
+        true
+    }
+}
+
 impl Call {
     /// Tells whether the call takes this order now.
     pub fn check_control(&self, order: &ControlOrder) -> Result<(), ControlRefusal> {
-        let is_answering = matches!(self.phase, Phase::Answering { .. } | Phase::AnsweringLocally { .. });
-        require(!self.is_frozen() && !is_answering, ControlRefusal::Unsettled)?;
-        require(self.is_answered(), ControlRefusal::NotAnswered)?;
-        let parties = || self.bridged_legs().filter(|leg| order.legs.contains(&leg.id) && !leg.is_over());
+        let is_answering =
+            matches!(self.legs.phase, Phase::Answering { .. } | Phase::AnsweringLocally { .. });
+        require(!self.node_handover.is_frozen() && !is_answering, ControlRefusal::Unsettled)?;
+        require(self.legs.is_answered(), ControlRefusal::NotAnswered)?;
+        let parties =
+            || self.legs.bridged_legs().filter(|leg| order.legs.contains(&leg.id) && !leg.is_over());
         require(parties().count() == order.legs.len(), ControlRefusal::PartyGone)?;
-        require(!self.is_faxing() && self.caller.t38().is_none(), ControlRefusal::Fax)?;
+        require(!self.flow.is_faxing() && self.legs.caller.t38().is_none(), ControlRefusal::Fax)?;
         match (&order.action, parties().next()) {
             (ControlAction::Play(Some(_)), _) => {
                 require(parties().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
@@ -64,15 +107,15 @@ impl Call {
     }
 
     fn check_move(&self) -> Result<(), ControlRefusal> {
-        require(self.transfer.is_none() && !self.is_handing_over(), ControlRefusal::MoveInProgress)?;
+        require(!self.transfers.is_active() && !self.mobility.is_active(), ControlRefusal::MoveInProgress)?;
         require(!self.is_unsettled(), ControlRefusal::Unsettled)?;
-        require(self.next_attempt() < ATTEMPTS_MAX, ControlRefusal::TooManyAttempts)
+        require(self.attempts.next_number() < ATTEMPTS_MAX, ControlRefusal::TooManyAttempts)
     }
 
     fn check_handover(&self) -> Result<(), ControlRefusal> {
         self.check_move()?;
-        require(self.winner().is_some(), ControlRefusal::InFlow)?;
-        require(self.bridged_legs().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
+        require(self.legs.winner().is_some(), ControlRefusal::InFlow)?;
+        require(self.legs.bridged_legs().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
     }
 
     /// Carries out an order, unless the call has changed so that it does not take it any more.
@@ -82,58 +125,16 @@ impl Call {
         };
         let legs = &order.legs;
         match order.action {
-            ControlAction::Hold(on) => self.change_controls(legs, |control| control.is_on_hold = on),
-            ControlAction::Mute(on) => self.change_controls(legs, |control| control.is_muted = on),
-            ControlAction::Play(playback) => self.play_to_parties(legs, playback.as_ref()),
-            ControlAction::Dtmf(digits) => legs.iter().for_each(|id| self.send_dtmf(*id, &digits)),
+            ControlAction::Hold(on) => self.legs.change_controls(legs, |control| control.is_on_hold = on),
+            ControlAction::Mute(on) => self.legs.change_controls(legs, |control| control.is_muted = on),
+            ControlAction::Play(playback) => {
+                self.control.play_to_parties(&mut self.legs, legs, playback.as_ref())
+            }
+            ControlAction::Dtmf(digits) => legs.iter().for_each(|id| self.legs.send_dtmf(*id, &digits)),
             ControlAction::Transfer { to, domain } => self.transfer_party(now, first, &to, domain),
             ControlAction::ToMobile(number) => self.start_handover(now, first, Some(number)),
             ControlAction::ToPhones => self.start_handover(now, first, None),
         }
-    }
-
-    /// The caller, and its peer if it has one.
-    pub(in crate::call) fn bridged_legs(&self) -> impl Iterator<Item = &Leg> {
-        std::iter::once(&self.caller).chain(self.winner())
-    }
-
-    /// Changes the control of these legs, and applies and replicates the result.
-    pub(super) fn change_controls(&mut self, legs: &[LegId], change: impl Fn(&mut LegControl)) {
-        let was_held = self.is_held();
-        for id in legs {
-            self.leg_mut(*id).into_iter().for_each(|leg| change(&mut leg.control));
-        }
-        let event = if was_held { CallEvent::Resumed } else { CallEvent::Held };
-        self.set_media();
-        self.checkpoint((was_held != self.is_held()).then_some(event));
-    }
-
-    fn play_to_parties(&mut self, legs: &[LegId], playback: Option<&Playback>) {
-        let bridged: Vec<LegId> = self.bridged_legs().map(|leg| leg.id).collect();
-        let control = &mut self.control;
-        control.last_playbacks.retain(|(id, _)| bridged.contains(id) && !legs.contains(id));
-        for id in legs {
-            control.playbacks = control.playbacks.wrapping_add(1);
-            control.last_playbacks.push((*id, control.playbacks));
-        }
-        self.change_controls(legs, |control| control.playback = playback.cloned());
-    }
-
-    /// The clip ID of a leg's playback. The two parties have different ones, also after a takeover.
-    fn playback_clip(&self, leg: &Leg) -> u32 {
-        let last = self.control.last_playbacks.iter().find(|(id, _)| *id == leg.id);
-        let by_role = u32::from(leg.id == self.caller.id);
-        FIRST_CLIP.saturating_add(last.map_or(by_role, |(_, number)| number.saturating_add(1)))
-    }
-
-    /// Reconnects the party whose playback has ended. False if the clip was another one.
-    pub(in crate::call) fn on_playback_ended(&mut self, clip: u32) -> bool {
-        let is_playing = |leg: &&Leg| leg.control.playback.is_some() && self.playback_clip(leg) == clip;
-        let Some(id) = self.bridged_legs().find(is_playing).map(|leg| leg.id) else { return false };
-        if self.is_replicated() {
-            self.change_controls(&[id], |control| control.playback = None);
-        }
-        true
     }
 }
 

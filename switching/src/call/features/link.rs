@@ -8,9 +8,11 @@ use tandem_sip::sdp::{Direction, Sdp};
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{LegDirection, LegId};
 
+use crate::call::Output;
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::Leg;
-use crate::call::{Call, Output};
+use crate::call::legs::{Due, Legs};
+use crate::call::signalling::reinvite::OfferAnswer;
 use crate::features::linked_calls;
 use crate::machine::Now;
 
@@ -46,12 +48,19 @@ impl Leg {
     }
 }
 
-impl Call {
-    pub(in crate::call) fn on_link_retarget(&mut self, now: Now, id: LegId, key: ServerKey, offer: &Message) {
-        let product = self.settings.product.clone();
-        let Some(leg) = self.leg_mut(id) else { return };
+impl OfferAnswer {
+    pub(in crate::call) fn on_link_retarget(
+        &mut self,
+        legs: &mut Legs,
+        now: Now,
+        id: LegId,
+        key: ServerKey,
+        offer: &Message,
+    ) {
+        let product = legs.settings.product.clone();
+        let Some(leg) = legs.leg_mut(id) else { return };
         if leg.awaits_ack() {
-            return self.respond_without_body(id, key, offer, 491, None);
+            return legs.respond_without_body(id, key, offer, 491, None);
         }
         let own = leg.media.local.clone().unwrap_or_default();
         leg.media.remote = crate::call::signalling::messages::sdp_body(offer);
@@ -61,7 +70,7 @@ impl Call {
         let direction = direction.unwrap_or(Direction::SendRecv);
         let sdp = leg.answer_with_direction(&own, direction).then(|| leg.media.local.clone()).flatten();
         let Some(message) = sdp.and_then(|sdp| leg.response(offer, 200, None, Some(&sdp), &product)) else {
-            return self.respond_without_body(id, key, offer, 488, None);
+            return legs.respond_without_body(id, key, offer, 488, None);
         };
         if *offer.method() == Method::Invite {
             leg.await_ack(now.steady_ms, key.clone(), message.clone(), offer.cseq().number);
@@ -71,9 +80,9 @@ impl Call {
         if !matches!(leg.refresh, TargetRefresh::Sent { .. }) {
             leg.refresh = TargetRefresh::Done;
         }
-        self.emit(Output::Respond { key, message });
-        self.set_media();
-        self.schedule_waiting_refreshes(now);
-        self.checkpoint(None);
+        legs.emit(Output::Respond { key, message });
+        legs.request(Due::Media);
+        self.schedule_waiting_refreshes(legs, now);
+        legs.request(Due::Checkpoint(None));
     }
 }

@@ -11,16 +11,26 @@ use tandem_state::calls::{ControlAction, ControlOrder, MoveKind, MoveOutcome};
 use tandem_state::{Attempt, AttemptEnd, CallDirection, Cause, LegId};
 
 use super::confirmation::AnswerConfirmation;
+use crate::call::attempts::Attempts;
+use crate::call::features::recording::Recorder;
 use crate::call::leg::Leg;
+use crate::call::legs::{Due, Legs};
 use crate::call::setup::callee_leg;
+use crate::call::signalling::dial::Dialling;
 use crate::call::{Call, Effect, Phase, ResolveRequest, ResolvedTarget};
 use crate::features::Request;
 use crate::machine::Now;
 use crate::refusal;
 
+/// The fixed-mobile handovers of a call, one at a time.
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct Mobility {
+    handover: Option<Box<MobileHandover>>,
+}
+
 /// A handover in progress.
 #[derive(Debug, Clone)]
-pub(in crate::call) struct MobileHandover {
+struct MobileHandover {
     /// The leg that the extension leaves.
     former: LegId,
     /// The number of the mobile; `None` if the extension's phones ring.
@@ -52,51 +62,22 @@ const TONE_MS: u64 = 300;
 /// The prompt that tells the extension that the handover has failed.
 const FAILED_PROMPT: &str = "not-available";
 
-impl Call {
-    pub(in crate::call) fn is_handing_over(&self) -> bool {
-        self.control.handover.is_some()
-    }
-
-    /// The party on this leg has entered the handover code.
-    pub(super) fn on_handover_code(&mut self, now: Now, id: LegId) {
-        let Some(leg) = self.find_leg(id) else { return };
-        if leg.control.is_mobile() {
-            return self.on_control(now, ControlOrder { legs: vec![id], action: ControlAction::ToPhones });
-        }
-        let extension = leg.party.number.clone();
-        self.emit(Request::HandOver { leg: id, extension });
-    }
-
-    /// Starts the handover of leg `id` to this mobile, or else to the extension's phones.
-    pub(super) fn start_handover(&mut self, now: Now, id: LegId, mobile: Option<String>) {
-        let peer = self.peer_of(id).and_then(|peer| self.find_leg(peer));
-        let Some((peer, is_private)) = peer.map(|peer| (peer.party.clone(), peer.is_private)) else { return };
-        let Some(leg) = self.leg_mut(id) else { return };
-        let (from, to) = (leg.party.clone(), mobile.clone().unwrap_or_else(|| leg.party.number.clone()));
-        leg.begin_move(MoveKind::Handover, &to);
-        let (stage, until_ms) = (HandoverStage::Resolving, now.steady_ms.saturating_add(RING_MS));
-        self.control.handover =
-            Some(Box::new(MobileHandover { former: id, mobile, attempt: None, stage, until_ms }));
-        if to == peer.number {
-            return self.fail_handover(now, Cause::Busy);
-        }
-        let is_internal = self.direction == CallDirection::Internal
-            && self.legs_in_use().all(|leg| leg.trunk_line.is_none());
-        let request = ResolveRequest {
-            is_own_call: is_internal && from.number == self.from.number,
-            from,
-            original_caller: Some(peer),
-            is_private,
-            forwarding: Forwarding::Ignored,
-            is_handover: true,
-            ..self.resolve_request(vec![to])
-        };
-        self.emit(Effect::ResolveTargets(Box::new(request)));
+impl Mobility {
+    pub(in crate::call) fn is_active(&self) -> bool {
+        self.handover.is_some()
     }
 
     /// Rings the mobile or the phones.
-    pub(in crate::call) fn ring_handover_target(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
-        let handover = self.control.handover.as_deref_mut();
+    pub(in crate::call) fn ring_target(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        dialling: &mut Dialling,
+        recorder: &mut Recorder,
+        now: Now,
+        resolved: Vec<ResolvedTarget>,
+    ) {
+        let handover = self.handover.as_deref_mut();
         let Some(handover) = handover.filter(|handover| handover.stage == HandoverStage::Resolving) else {
             return;
         };
@@ -105,91 +86,91 @@ impl Call {
         // A number of the tenant's own leads to an extension or a call flow, and so is no mobile.
         let target = resolved.into_iter().find(|target| !is_to_mobile || target.to.number.starts_with('+'));
         let Some(target) = target.filter(|target| target.position.is_none()) else {
-            return self.fail_handover(now, Cause::UnknownNumber);
+            return self.fail(legs, attempts, recorder, now, Cause::UnknownNumber);
         };
-        let first = self.callees.len();
-        self.add_handover_legs(former, &target);
+        let first = legs.callees.len();
+        legs.add_handover_legs(former, &target);
         if is_to_mobile {
-            self.begin_mobile_attempt(now, former, &target);
+            self.begin_mobile_attempt(legs, attempts, now, former, &target);
         }
         if target.phones.is_empty() {
-            return self.fail_handover(now, target.cause);
+            return self.fail(legs, attempts, recorder, now, target.cause);
         }
-        for index in first..self.callees.len() {
-            self.send_invite(now, index);
+        for index in first..legs.callees.len() {
+            dialling.send_invite(legs, attempts, now, index);
         }
-        self.propose_reservations();
-        self.checkpoint(None);
+        attempts.propose_reservations(legs);
+        legs.request(Due::Checkpoint(None));
     }
 
-    /// The targets see the other party as their caller. They are offered Tandem's codecs, so that its SDP stays.
-    fn add_handover_legs(&mut self, former: LegId, target: &ResolvedTarget) {
-        let domain = self.find_leg(former).map(Leg::domain).unwrap_or_default();
-        let Some(peer) = self.peer_of(former).and_then(|peer| self.find_leg(peer)) else { return };
-        let identity = peer.identity(&domain);
-        for phone in &target.phones {
-            let mut leg = callee_leg(&identity, &domain, &target.to, phone);
-            leg.use_epoch_blocks(self.epoch);
-            (leg.confirmation, leg.offers_own_codecs) = (AnswerConfirmation::Required, true);
-            leg.control.is_handover_target = true;
-            self.callees.push(leg);
-        }
-    }
-
-    fn begin_mobile_attempt(&mut self, now: Now, former: LegId, target: &ResolvedTarget) {
+    fn begin_mobile_attempt(
+        &mut self,
+        legs: &Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        former: LegId,
+        target: &ResolvedTarget,
+    ) {
         let line = target.phones.first().and_then(|phone| phone.target.trunk_line.as_ref());
         let attempt = Attempt {
-            number: self.next_attempt(),
+            number: attempts.next_number(),
             to: target.to.clone(),
             start: now.cluster,
             answer: None,
             end: None,
             quality: None,
             trunk: line.map(|line| line.trunk.clone()).unwrap_or_default(),
-            by: self.find_leg(former).map(|leg| leg.party.clone()),
+            by: legs.find_leg(former).map(|leg| leg.party.clone()),
             charge: line.and_then(|line| line.charge.clone()),
             carriers: Vec::new(),
         };
-        self.require_reservation(&attempt);
-        self.control.handover.iter_mut().for_each(|handover| handover.attempt = Some(attempt.number));
-        self.other_attempts.push(attempt);
+        attempts.require_reservation(legs, &attempt);
+        self.handover.iter_mut().for_each(|handover| handover.attempt = Some(attempt.number));
+        attempts.others.push(attempt);
     }
 
     /// A target has answered. A phone takes the call at once, and a mobile has until `until_ms` to confirm.
-    pub(super) fn on_handover_answered(&mut self, now: Now, id: LegId, until_ms: u64) {
-        let Some(handover) = &mut self.control.handover else { return };
+    pub(super) fn on_answered(&mut self, legs: &mut Legs, now: Now, id: LegId, until_ms: u64) {
+        let Some(handover) = &mut self.handover else { return };
         handover.until_ms = handover.until_ms.max(until_ms);
         if handover.mobile.is_none() {
-            return self.accept_handover(id, now.steady_ms);
+            return self.accept(id, now.steady_ms);
         }
-        self.set_media();
-        self.checkpoint(None);
+        legs.request(Due::Media);
+        legs.request(Due::Checkpoint(None));
     }
 
     /// Handles the mobile's digit: 1 takes the call, and any other declines it.
-    pub(super) fn on_handover_dtmf(&mut self, now: Now, id: LegId, digit: char) {
+    pub(super) fn on_dtmf(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        dialling: &mut Dialling,
+        now: Now,
+        id: LegId,
+        digit: char,
+    ) {
         match digit {
-            _ if self.has_accepted_handover() => {}
-            '1' => self.accept_handover(id, now.steady_ms.saturating_add(TONE_MS)),
-            _ => self.fail_confirmation(now, id, Cause::Declined),
+            _ if self.has_accepted() => {}
+            '1' => self.accept(id, now.steady_ms.saturating_add(TONE_MS)),
+            _ => dialling.fail_confirmation(legs, attempts, now, id, Cause::Declined),
         }
     }
 
-    fn accept_handover(&mut self, leg: LegId, at_ms: u64) {
-        let ringing =
-            self.control.handover.as_mut().filter(|handover| handover.stage == HandoverStage::Ringing);
+    fn accept(&mut self, leg: LegId, at_ms: u64) {
+        let ringing = self.handover.as_mut().filter(|handover| handover.stage == HandoverStage::Ringing);
         if let Some(handover) = ringing {
             handover.stage = HandoverStage::Accepted { leg, at_ms: Some(at_ms) };
         }
     }
 
-    fn has_accepted_handover(&self) -> bool {
-        let stage = self.control.handover.as_ref().map(|handover| handover.stage);
+    fn has_accepted(&self) -> bool {
+        let stage = self.handover.as_ref().map(|handover| handover.stage);
         matches!(stage, Some(HandoverStage::Accepted { .. }))
     }
 
-    pub(in crate::call) fn handover_timer_ms(&self) -> Option<u64> {
-        let handover = self.control.handover.as_ref()?;
+    pub(in crate::call) fn poll_timeout(&self) -> Option<u64> {
+        let handover = self.handover.as_ref()?;
         match handover.stage {
             HandoverStage::Accepted { at_ms: Some(at_ms), .. } => Some(at_ms),
             HandoverStage::Committing => None,
@@ -197,76 +178,169 @@ impl Call {
         }
     }
 
-    /// Advances the handover after each input and timer.
-    pub(in crate::call) fn update_handover(&mut self, now: Now) {
-        if self.is_frozen() {
-            return;
-        }
-        if matches!(self.phase, Phase::Ending { .. } | Phase::Over) {
-            return self.control.handover = None;
-        }
-        match self.control.handover.as_ref().map(|handover| (handover.stage, handover.until_ms)) {
-            None => {}
-            Some((HandoverStage::Committing, _)) => self.release_former_leg(now),
-            Some(_) if !matches!(self.phase, Phase::Bridged { .. }) => {
-                self.fail_handover(now, Cause::Cancelled)
-            }
-            Some((_, until_ms)) if now.steady_ms >= until_ms => self.fail_handover(now, Cause::NoAnswer),
-            Some((HandoverStage::Resolving, _)) => {}
-            Some(_) => self.watch_handover_targets(now),
-        }
-        if self.end_attempts_of_left_mobiles(now) && self.is_answered() {
-            self.checkpoint(None);
-        }
-    }
-
-    fn watch_handover_targets(&mut self, now: Now) {
-        self.expire_push_waits(now);
-        self.fail_unresponsive_targets(now);
-        self.expire_confirmations(now);
-        let targets = || self.callees.iter().filter(|leg| leg.control.is_handover_target);
-        if targets().any(Leg::is_open_attempt) {
-            return self.switch_when_ready(now);
-        }
-        let cause = targets().filter_map(|leg| leg.failed).max_by_key(|cause| refusal::weight(*cause));
-        self.fail_handover(now, cause.unwrap_or(Cause::Unreachable));
-    }
-
     /// Gives up the handover if its target is not bridged yet. Returns whether it did.
-    pub(in crate::call) fn abandon_handover(&mut self, now: Now, cause: Cause) -> bool {
-        let is_open =
-            self.control.handover.as_ref().is_some_and(|one| one.stage != HandoverStage::Committing);
+    pub(in crate::call) fn abandon(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        recorder: &mut Recorder,
+        now: Now,
+        cause: Cause,
+    ) -> bool {
+        let is_open = self.handover.as_ref().is_some_and(|one| one.stage != HandoverStage::Committing);
         if is_open {
-            self.fail_handover(now, cause);
+            self.fail(legs, attempts, recorder, now, cause);
         }
         is_open
     }
 
     /// Releases the targets, and leaves the call as it was.
-    fn fail_handover(&mut self, now: Now, cause: Cause) {
-        let Some(handover) = self.control.handover.take() else { return };
-        self.release_handover_targets(now, cause);
-        let attempts =
-            self.other_attempts.iter_mut().filter(|attempt| Some(attempt.number) == handover.attempt);
+    fn fail(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        recorder: &mut Recorder,
+        now: Now,
+        cause: Cause,
+    ) {
+        let Some(handover) = self.handover.take() else { return };
+        legs.release_handover_targets(attempts, now, cause);
+        let attempts = attempts.others.iter_mut().filter(|attempt| Some(attempt.number) == handover.attempt);
         for attempt in attempts {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
-        if let Some(leg) = self.leg_mut(handover.former) {
+        if let Some(leg) = legs.leg_mut(handover.former) {
             leg.settle_move(MoveKind::Handover, MoveOutcome::Failed(cause));
         }
-        if matches!(self.phase, Phase::Bridged { .. }) {
-            self.recorder.announce(handover.former, FAILED_PROMPT);
-            self.set_media();
+        if matches!(legs.phase, Phase::Bridged { .. }) {
+            recorder.announce(handover.former, FAILED_PROMPT);
+            legs.request(Due::Media);
+            legs.request(Due::Checkpoint(None));
+        }
+    }
+}
+
+impl Legs {
+    /// The targets see the other party as their caller. They are offered Tandem's codecs, so that its SDP stays.
+    fn add_handover_legs(&mut self, former: LegId, target: &ResolvedTarget) {
+        let domain = self.find_leg(former).map(Leg::domain).unwrap_or_default();
+        let Some(peer) = self.peer_of(former).and_then(|peer| self.find_leg(peer)) else { return };
+        let identity = peer.identity(&domain);
+        for phone in &target.phones {
+            let mut leg = callee_leg(&identity, &domain, &target.to, phone);
+            leg.use_epoch_blocks(self.info.epoch);
+            (leg.confirmation, leg.offers_own_codecs) = (AnswerConfirmation::Required, true);
+            leg.control.is_handover_target = true;
+            self.callees.push(leg);
+        }
+    }
+
+    fn release_handover_targets(&mut self, attempts: &mut Attempts, now: Now, cause: Cause) {
+        let targets = self.callees.iter().filter(|leg| leg.control.is_handover_target);
+        for id in targets.map(|leg| leg.id).collect::<Vec<_>>() {
+            self.release_leg(attempts, now, id, cause);
+            // A later handover must not report this leg's failure as its own.
+            self.leg_mut(id).into_iter().for_each(|leg| leg.failed = None);
+        }
+    }
+}
+
+impl Call {
+    /// The party on this leg has entered the handover code.
+    pub(super) fn on_handover_code(&mut self, now: Now, id: LegId) {
+        let Some(leg) = self.legs.find_leg(id) else { return };
+        if leg.control.is_mobile() {
+            return self.on_control(now, ControlOrder { legs: vec![id], action: ControlAction::ToPhones });
+        }
+        let extension = leg.party.number.clone();
+        self.legs.emit(Request::HandOver { leg: id, extension });
+    }
+
+    /// Starts the handover of leg `id` to this mobile, or else to the extension's phones.
+    pub(super) fn start_handover(&mut self, now: Now, id: LegId, mobile: Option<String>) {
+        let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
+        let Some((peer, is_private)) = peer.map(|peer| (peer.party.clone(), peer.is_private)) else { return };
+        let Some(leg) = self.legs.leg_mut(id) else { return };
+        let (from, to) = (leg.party.clone(), mobile.clone().unwrap_or_else(|| leg.party.number.clone()));
+        leg.begin_move(MoveKind::Handover, &to);
+        let (stage, until_ms) = (HandoverStage::Resolving, now.steady_ms.saturating_add(RING_MS));
+        self.mobility.handover =
+            Some(Box::new(MobileHandover { former: id, mobile, attempt: None, stage, until_ms }));
+        if to == peer.number {
+            return self.mobility.fail(
+                &mut self.legs,
+                &mut self.attempts,
+                &mut self.recorder,
+                now,
+                Cause::Busy,
+            );
+        }
+        let is_internal = self.legs.info.direction == CallDirection::Internal
+            && self.legs.legs_in_use().all(|leg| leg.trunk_line.is_none());
+        let request = ResolveRequest {
+            is_own_call: is_internal && from.number == self.legs.info.from.number,
+            from,
+            original_caller: Some(peer),
+            is_private,
+            forwarding: Forwarding::Ignored,
+            is_handover: true,
+            ..self.flow.resolve_request(&mut self.legs, vec![to])
+        };
+        self.legs.emit(Effect::ResolveTargets(Box::new(request)));
+    }
+
+    /// Advances the handover after each input and timer.
+    pub(in crate::call) fn update_handover(&mut self, now: Now) {
+        if self.node_handover.is_frozen() {
+            return;
+        }
+        if matches!(self.legs.phase, Phase::Ending { .. } | Phase::Over) {
+            return self.mobility.handover = None;
+        }
+        match self.mobility.handover.as_ref().map(|handover| (handover.stage, handover.until_ms)) {
+            None => {}
+            Some((HandoverStage::Committing, _)) => self.release_former_leg(now),
+            Some(_) if !matches!(self.legs.phase, Phase::Bridged { .. }) => self.mobility.fail(
+                &mut self.legs,
+                &mut self.attempts,
+                &mut self.recorder,
+                now,
+                Cause::Cancelled,
+            ),
+            Some((_, until_ms)) if now.steady_ms >= until_ms => self.mobility.fail(
+                &mut self.legs,
+                &mut self.attempts,
+                &mut self.recorder,
+                now,
+                Cause::NoAnswer,
+            ),
+            Some((HandoverStage::Resolving, _)) => {}
+            Some(_) => self.watch_handover_targets(now),
+        }
+        self.follow_up(now);
+        if self.attempts.end_left_mobiles(&mut self.legs, now) && self.legs.is_answered() {
             self.checkpoint(None);
         }
     }
 
-    fn release_handover_targets(&mut self, now: Now, cause: Cause) {
-        let targets = self.callees.iter().filter(|leg| leg.control.is_handover_target);
-        for id in targets.map(|leg| leg.id).collect::<Vec<_>>() {
-            self.release_leg(now, id, cause);
-            // A later handover must not report this leg's failure as its own.
-            self.leg_mut(id).into_iter().for_each(|leg| leg.failed = None);
+    fn watch_handover_targets(&mut self, now: Now) {
+        self.dialling.expire_push_waits(&mut self.legs, &mut self.attempts, now);
+        self.follow_up(now);
+        self.dialling.fail_unresponsive_targets(&mut self.legs, &mut self.attempts, now);
+        self.follow_up(now);
+        self.dialling.expire_confirmations(&mut self.legs, &mut self.attempts, now);
+        self.follow_up(now);
+        let targets = || self.legs.callees.iter().filter(|leg| leg.control.is_handover_target);
+        if targets().any(Leg::is_open_attempt) {
+            return self.switch_when_ready(now);
         }
+        let cause = targets().filter_map(|leg| leg.failed).max_by_key(|cause| refusal::weight(*cause));
+        self.mobility.fail(
+            &mut self.legs,
+            &mut self.attempts,
+            &mut self.recorder,
+            now,
+            cause.unwrap_or(Cause::Unreachable),
+        );
     }
 }

@@ -4,9 +4,9 @@ use tandem_callflow::MonitorMode;
 use tandem_media::plan::{ConferenceId, ListenMode, MediaPlan, ProcessorPlan, SpeakMode};
 use tandem_state::{CallId, LegId};
 
-use super::transfer::Transfer;
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::Leg;
+use crate::call::media::plan::MediaPlanner;
 use crate::call::{Call, Phase};
 use crate::machine::Now;
 
@@ -26,25 +26,7 @@ pub(in crate::call) fn monitoring_conference(call: CallId) -> ConferenceId {
     ConferenceId(format!("call {call}").into())
 }
 
-impl Call {
-    /// Starts, changes or stops the monitoring of this call.
-    pub(in crate::call) fn set_monitoring(&mut self, monitoring: Option<Monitoring>) {
-        if self.monitoring == monitoring {
-            return;
-        }
-        let begins = self.monitoring.is_none();
-        self.monitoring = monitoring;
-        let with_beep = self.monitoring.as_ref().filter(|monitoring| monitoring.plays_beep && begins);
-        let agent = with_beep
-            .and_then(|monitoring| self.confirmed_legs().find(|leg| leg.party.number == monitoring.agent));
-        if let Some(id) = agent.map(|leg| leg.id) {
-            self.recorder.announce(id, "beep");
-        }
-        if matches!(self.phase, Phase::Bridged { .. }) {
-            self.set_media();
-        }
-    }
-
+impl MediaPlanner<'_> {
     /// Adds both parties to the supervisor's conference. A party that hears the supervisor also gets its peer's audio
     /// from the mix; otherwise the direct relay stays.
     pub(in crate::call) fn add_monitoring_to(
@@ -70,7 +52,7 @@ impl Call {
             }
             plan.processors.push(ProcessorPlan::Participant {
                 end,
-                conference: monitoring_conference(self.id),
+                conference: monitoring_conference(self.legs.info.id),
                 says: SpeakMode::All,
                 hears,
                 chimes: false,
@@ -78,13 +60,34 @@ impl Call {
             });
         }
     }
+}
+
+impl Call {
+    /// Starts, changes or stops the monitoring of this call.
+    pub(in crate::call) fn set_monitoring(&mut self, monitoring: Option<Monitoring>) {
+        if self.monitoring == monitoring {
+            return;
+        }
+        let begins = self.monitoring.is_none();
+        self.monitoring = monitoring;
+        let with_beep = self.monitoring.as_ref().filter(|monitoring| monitoring.plays_beep && begins);
+        let agent = with_beep.and_then(|monitoring| {
+            self.legs.confirmed_legs().find(|leg| leg.party.number == monitoring.agent)
+        });
+        if let Some(id) = agent.map(|leg| leg.id) {
+            self.recorder.announce(id, "beep");
+        }
+        if matches!(self.legs.phase, Phase::Bridged { .. }) {
+            self.set_media();
+        }
+    }
 
     /// Makes this call's caller replace `leg` in another call, as when a supervisor takes over from an agent.
     pub(in crate::call) fn replace_in_other_call(&mut self, now: Now, leg: LegId) {
-        let Some(domain) = self.flow_state.take().map(|running| running.domain()) else { return };
-        let party = self.caller.party.clone();
+        let Some(domain) = self.flow.stop() else { return };
+        let party = self.legs.caller.party.clone();
         let Some(position) = FlowPosition::transfer(&party.number) else { return };
-        self.transfer = Some(Transfer::replacing(leg, party));
+        self.transfers.begin_replacing(leg, party);
         self.transfer_to_flow(now, position, domain);
     }
 }

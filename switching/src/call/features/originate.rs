@@ -3,8 +3,8 @@
 use tandem_state::{CallEvent, Cause};
 
 use super::confirmation::AnswerConfirmation;
+use crate::call::Call;
 use crate::call::leg::{Leg, Stage};
-use crate::call::{Call, Creation};
 use crate::machine::Now;
 
 impl Call {
@@ -13,24 +13,30 @@ impl Call {
     pub(in crate::call) fn enter_originated_flow(&mut self, now: Now) {
         let is_answered_leg =
             |leg: &&Leg| leg.stage == Stage::Confirmed && leg.confirmation == AnswerConfirmation::Required;
-        let Some(id) = self.callees.iter().find(is_answered_leg).map(|leg| leg.id) else { return };
-        let Some(position) = self.originate_to.take_if(|_| self.creation == Creation::Created) else {
+        let Some(id) = self.legs.callees.iter().find(is_answered_leg).map(|leg| leg.id) else { return };
+        let Some(position) = self.dialling.take_originated_flow(&self.legs) else {
             return;
         };
-        if let Some(leg) = self.leg_mut(id) {
+        if let Some(leg) = self.legs.leg_mut(id) {
             leg.confirmation = AnswerConfirmation::NotRequired;
             leg.store_negotiated_codec();
         }
-        self.promote_winning_attempt(now, id);
-        self.attempt.answer.get_or_insert(now.cluster);
-        self.release_callees(now, Some(id), Cause::AnsweredElsewhere);
-        let placeholder = self.caller.id;
-        self.swap_with_caller(id);
-        self.terminate_leg(placeholder);
-        if self.caller.media.remote.is_none() {
+        self.attempts.promote_winner(&mut self.legs, now, id, self.transfers.transferor());
+        self.attempts.current.answer.get_or_insert(now.cluster);
+        self.transfers.release_callees(
+            &mut self.legs,
+            &mut self.attempts,
+            now,
+            Some(id),
+            Cause::AnsweredElsewhere,
+        );
+        let placeholder = self.legs.caller.id;
+        self.legs.swap_with_caller(id);
+        self.legs.terminate_leg(placeholder);
+        if self.legs.caller.media.remote.is_none() {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
-        let domain = self.flow_state.take().map(|running| running.domain()).unwrap_or_default();
+        let domain = self.flow.stop().unwrap_or_default();
         self.transfer_to_flow(now, position, domain);
         self.checkpoint(Some(CallEvent::Answered));
     }

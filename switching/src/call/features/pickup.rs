@@ -9,9 +9,13 @@ use tandem_sip::sdp::{Direction, Sdp, relay};
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Attempt, Cause, Flow, LegDirection, LegId, Party};
 
+use crate::call::attempts::Attempts;
 use crate::call::failover::retarget::TargetRefresh;
+use crate::call::flow::FlowRunner;
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::{Due, Legs};
 use crate::call::setup::{CSEQ_BLOCK, leg, leg_media};
+use crate::call::signalling::dial::Dialling;
 use crate::call::signalling::messages;
 use crate::call::{Call, Creation, Output, Phase, Settings};
 use crate::endpoint::nat::request_flow;
@@ -45,122 +49,7 @@ impl Pickup {
     }
 }
 
-impl Call {
-    /// Connects the caller to the new leg, or rejects that leg if the call cannot be picked up any more.
-    pub(in crate::call) fn on_pickup(&mut self, now: Now, pickup: Pickup) {
-        let id = pickup.leg;
-        if let Some(former) = pickup.replaces_leg {
-            return self.replace_party(now, pickup, former);
-        }
-        let number = self.next_attempt();
-        let (to, start, trunk) = (pickup.party.clone(), now.cluster, self.attempt.trunk.clone());
-        let Some(mut leg) = pickup_leg(pickup, &self.settings) else { return };
-        leg.use_epoch_blocks(self.epoch);
-        self.callees.push(leg);
-        let waits = matches!(self.phase, Phase::Dialling { .. } | Phase::InFlow { .. });
-        let can_pick_up = waits && self.creation == Creation::Created && !self.is_moving();
-        if !can_pick_up {
-            return self.release_leg(now, id, Cause::UnknownNumber);
-        }
-        if !self.negotiate_pickup(id) {
-            return self.release_leg(now, id, Cause::MediaNotAcceptable);
-        }
-        let (answer, end, quality, by) = (None, None, None, None);
-        self.other_attempts.push(Attempt {
-            number,
-            to,
-            start,
-            answer,
-            end,
-            quality,
-            trunk,
-            by,
-            charge: None,
-            carriers: Vec::new(),
-        });
-        self.promote_winning_attempt(now, id);
-        self.answer_attempt(now);
-        self.phase = Phase::Answering { winner: id };
-        self.release_callees(now, Some(id), Cause::AnsweredElsewhere);
-        self.caller.store_negotiated_codec();
-        self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
-        self.complete_pickup();
-    }
-
-    fn complete_pickup(&mut self) {
-        self.update_hold();
-        self.set_media();
-        if self.checkpoint_state == crate::call::CheckpointState::Idle {
-            self.propose_answer();
-        }
-    }
-
-    /// Replaces one party of a connected call. The called party stays the same, so there is no new attempt.
-    fn replace_party(&mut self, now: Now, pickup: Pickup, former: LegId) {
-        let id = pickup.leg;
-        let Some(mut leg) = pickup_leg(pickup, &self.settings) else { return };
-        leg.use_epoch_blocks(self.epoch);
-        self.callees.push(leg);
-        if former == self.caller.id && matches!(self.caller.stage, Stage::Invited { .. }) {
-            return self.replace_ringing_caller(now, id);
-        }
-        // The replaced leg's pending target refresh does not matter.
-        let is_moving = self.legs_awaiting_refresh().any(|leg| leg.id != former);
-        let is_free = !self.is_negotiating() && self.transfer.is_none() && !is_moving;
-        let winner = match self.phase {
-            Phase::Bridged { winner, .. } if is_free && [winner, self.caller.id].contains(&former) => winner,
-            _ => return self.release_leg(now, id, Cause::Unreachable),
-        };
-        let has_called = former == self.caller.id;
-        if has_called {
-            self.swap_with_caller(winner);
-        }
-        if !self.negotiate_pickup(id) {
-            if has_called {
-                self.swap_with_caller(former);
-            }
-            return self.release_leg(now, id, Cause::MediaNotAcceptable);
-        }
-        self.inherit_controls(id, former);
-        self.phase = Phase::Answering { winner: id };
-        self.leg_mut(former).into_iter().for_each(|leg| leg.refresh = TargetRefresh::Done);
-        self.release_callees(now, Some(id), Cause::NormalClearing);
-        self.end_attempts_of_left_mobiles(now);
-        self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
-        self.complete_pickup();
-    }
-
-    /// Semi-attended transfer: the link from the transferee's call becomes the caller, and the targets keep ringing.
-    fn replace_ringing_caller(&mut self, now: Now, id: LegId) {
-        let has_offers = self.caller.media.remote.is_some()
-            && self.find_leg(id).is_some_and(|leg| leg.media.remote.is_some());
-        let is_ringing = matches!(self.phase, Phase::Dialling { .. }) && self.creation == Creation::Created;
-        if !(is_ringing && has_offers && self.find_leg(id).is_some_and(Leg::is_link)) || self.is_emergency {
-            return self.release_leg(now, id, Cause::Unreachable);
-        }
-        let transferor = self.caller.id;
-        self.swap_with_caller(id);
-        self.release_leg(now, transferor, Cause::Cancelled);
-        // The targets have the transferor's offer, so their answer is matched to the link's codecs or transcoded.
-        self.callees
-            .iter_mut()
-            .filter(|leg| leg.is_open_attempt())
-            .for_each(|leg| leg.offers_own_codecs = true);
-        self.early_media_leg = None;
-        if let Some(running) = &mut self.flow_state {
-            running.caller_identity = self.caller.identity(&running.domain);
-        }
-        self.send_provisional(now, 180, None);
-        self.checkpoint(None);
-    }
-
-    /// Swaps the roles of this callee and the caller.
-    pub(in crate::call) fn swap_with_caller(&mut self, id: LegId) {
-        if let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) {
-            std::mem::swap(&mut self.caller, leg);
-        }
-    }
-
+impl Legs {
     /// Answers the new leg's offer, and the caller's if it is still open, with the codecs that both share, or
     /// else with codecs that Tandem transcodes. Returns false if there are none.
     fn negotiate_pickup(&mut self, id: LegId) -> bool {
@@ -190,12 +79,151 @@ impl Call {
         let Stage::Invited { key, invite } = leg.stage.clone() else { return };
         let offer_sdp = leg.media.local.clone();
         let Some(message) = leg.response(&invite, 200, None, offer_sdp.as_deref(), &product) else {
-            return self.finish(now, Cause::Internal);
+            return self.request_end(Cause::Internal);
         };
         leg.stage = Stage::Confirmed;
         leg.answered = Some(now.cluster);
         leg.await_ack(now.steady_ms, key.clone(), message.clone(), invite.cseq().number);
         self.emit(Output::Respond { key, message });
+    }
+}
+
+impl Dialling {
+    /// Semi-attended transfer: the link from the transferee's call becomes the caller, and the targets keep ringing.
+    fn replace_ringing_caller(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        flow: &mut FlowRunner,
+        now: Now,
+        id: LegId,
+    ) {
+        let has_offers = legs.caller.media.remote.is_some()
+            && legs.find_leg(id).is_some_and(|leg| leg.media.remote.is_some());
+        let is_ringing = matches!(legs.phase, Phase::Dialling { .. }) && legs.creation == Creation::Created;
+        if !(is_ringing && has_offers && legs.find_leg(id).is_some_and(Leg::is_link))
+            || legs.info.is_emergency
+        {
+            return legs.release_leg(attempts, now, id, Cause::Unreachable);
+        }
+        let transferor = legs.caller.id;
+        legs.swap_with_caller(id);
+        legs.release_leg(attempts, now, transferor, Cause::Cancelled);
+        // The targets have the transferor's offer, so their answer is matched to the link's codecs or transcoded.
+        legs.callees
+            .iter_mut()
+            .filter(|leg| leg.is_open_attempt())
+            .for_each(|leg| leg.offers_own_codecs = true);
+        self.end_early_media();
+        flow.present_caller(&legs.caller);
+        legs.send_provisional(now, 180, None);
+        legs.request(Due::Checkpoint(None));
+    }
+}
+
+impl Call {
+    /// Connects the caller to the new leg, or rejects that leg if the call cannot be picked up any more.
+    pub(in crate::call) fn on_pickup(&mut self, now: Now, pickup: Pickup) {
+        let id = pickup.leg;
+        if let Some(former) = pickup.replaces_leg {
+            return self.replace_party(now, pickup, former);
+        }
+        let number = self.attempts.next_number();
+        let (to, start, trunk) = (pickup.party.clone(), now.cluster, self.attempts.current.trunk.clone());
+        let Some(mut leg) = pickup_leg(pickup, &self.legs.settings) else { return };
+        leg.use_epoch_blocks(self.legs.info.epoch);
+        self.legs.callees.push(leg);
+        let waits = matches!(self.legs.phase, Phase::Dialling { .. } | Phase::InFlow { .. });
+        let can_pick_up = waits && self.legs.creation == Creation::Created && !self.legs.is_moving();
+        if !can_pick_up {
+            return self.legs.release_leg(&mut self.attempts, now, id, Cause::UnknownNumber);
+        }
+        if !self.legs.negotiate_pickup(id) {
+            return self.legs.release_leg(&mut self.attempts, now, id, Cause::MediaNotAcceptable);
+        }
+        let (answer, end, quality, by) = (None, None, None, None);
+        self.attempts.others.push(Attempt {
+            number,
+            to,
+            start,
+            answer,
+            end,
+            quality,
+            trunk,
+            by,
+            charge: None,
+            carriers: Vec::new(),
+        });
+        self.attempts.promote_winner(&mut self.legs, now, id, self.transfers.transferor());
+        self.attempts.answer(now);
+        self.legs.phase = Phase::Answering { winner: id };
+        self.transfers.release_callees(
+            &mut self.legs,
+            &mut self.attempts,
+            now,
+            Some(id),
+            Cause::AnsweredElsewhere,
+        );
+        self.legs.caller.store_negotiated_codec();
+        self.legs.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
+        self.complete_pickup();
+    }
+
+    fn complete_pickup(&mut self) {
+        self.legs.update_hold();
+        self.set_media();
+        if self.checkpoint_state == crate::call::CheckpointState::Idle {
+            self.propose_answer();
+        }
+    }
+
+    /// Replaces one party of a connected call. The called party stays the same, so there is no new attempt.
+    fn replace_party(&mut self, now: Now, pickup: Pickup, former: LegId) {
+        let id = pickup.leg;
+        let Some(mut leg) = pickup_leg(pickup, &self.legs.settings) else { return };
+        leg.use_epoch_blocks(self.legs.info.epoch);
+        self.legs.callees.push(leg);
+        if former == self.legs.caller.id && matches!(self.legs.caller.stage, Stage::Invited { .. }) {
+            return self.dialling.replace_ringing_caller(
+                &mut self.legs,
+                &mut self.attempts,
+                &mut self.flow,
+                now,
+                id,
+            );
+        }
+        // The replaced leg's pending target refresh does not matter.
+        let is_moving = self.legs.legs_awaiting_refresh().any(|leg| leg.id != former);
+        let is_free = !self.offers.is_negotiating() && !self.transfers.is_active() && !is_moving;
+        let winner = match self.legs.phase {
+            Phase::Bridged { winner, .. } if is_free && [winner, self.legs.caller.id].contains(&former) => {
+                winner
+            }
+            _ => return self.legs.release_leg(&mut self.attempts, now, id, Cause::Unreachable),
+        };
+        let has_called = former == self.legs.caller.id;
+        if has_called {
+            self.legs.swap_with_caller(winner);
+        }
+        if !self.legs.negotiate_pickup(id) {
+            if has_called {
+                self.legs.swap_with_caller(former);
+            }
+            return self.legs.release_leg(&mut self.attempts, now, id, Cause::MediaNotAcceptable);
+        }
+        self.legs.inherit_controls(id, former);
+        self.legs.phase = Phase::Answering { winner: id };
+        self.legs.leg_mut(former).into_iter().for_each(|leg| leg.refresh = TargetRefresh::Done);
+        self.transfers.release_callees(
+            &mut self.legs,
+            &mut self.attempts,
+            now,
+            Some(id),
+            Cause::NormalClearing,
+        );
+        self.attempts.end_left_mobiles(&mut self.legs, now);
+        self.legs.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
+        self.complete_pickup();
     }
 }
 

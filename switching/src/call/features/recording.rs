@@ -13,97 +13,102 @@ use tandem_state::{LegId, Party};
 
 use self::recorder::NewPart;
 pub(in crate::call) use self::recorder::Recorder;
+use crate::call::flow::FlowRunner;
 use crate::call::leg::Stage;
-use crate::call::{Call, Effect, Phase};
+use crate::call::legs::{Due, Legs};
+use crate::call::media::plan::MediaPlanner;
+use crate::call::{Effect, Phase};
 use crate::features::Request;
 use crate::machine::Now;
 
-impl Call {
-    pub(in crate::call) fn on_recording_decision(&mut self, decision: RecordingEventKind) {
-        if self.recorder.apply_decision(decision) {
-            self.set_media();
-        }
-    }
-
-    /// An extension pressed `*1`. A party on a trunk cannot control the recording.
-    pub(in crate::call) fn toggle_recording(&mut self, id: LegId) {
-        let extension =
-            self.leg_mut(id).filter(|leg| leg.may_use_feature_codes()).map(|leg| leg.party.number.clone());
-        if let Some(extension) = extension {
-            self.recorder.requested_by(id);
-            self.emit(Request::ToggleRecording { extension });
-        }
-    }
-
-    /// Begins and ends parts to match the call's current parties.
-    pub(in crate::call) fn update_recording(&mut self, now: Now) {
-        let peer = match self.phase {
-            _ if !self.recorder.is_enabled() => None,
-            Phase::Bridged { winner, .. } => Some(winner),
-            _ => self.conference().map(|_| self.caller.id),
-        };
-        if self.recorder.is_current(now, peer) {
-            return;
-        }
-        self.end_recording_part();
-        if let Some(peer) = peer {
-            self.begin_recording_part(now, peer);
-        }
-        self.set_media();
-    }
-
-    fn begin_recording_part(&mut self, now: Now, peer: LegId) {
-        let Some(part) = self.recorder.begin_part(now, self.id, peer) else { return };
-        let NewPart { recording, number, queue, interaction } = part;
-        let conference = self
-            .conference()
-            .map(|conference| conference.0.split_once('/').map_or("", |(_, name)| name).to_owned());
-        let callee = match conference {
-            Some(name) => Party { number: String::new(), name },
-            None => self.leg_mut(peer).map(|leg| leg.party.clone()).unwrap_or_default(),
-        };
-        let metadata = StoredAudio::Call(Recording {
-            id: Recording::id_of(now.cluster, self.id, self.epoch, number),
-            call: self.id,
-            interaction,
-            start: now.cluster,
-            parties: [&self.caller.party, &callee].map(truncate_party).into(),
-            queue,
-            ..Recording::default()
-        });
-        self.emit(Effect::Record { recording, epoch: self.epoch, metadata: Box::new(metadata) });
-    }
-
-    pub(in crate::call) fn end_recording_part(&mut self) {
-        if let Some(recording) = self.recorder.end_part() {
-            self.emit(Effect::RecordingEnded(recording));
-        }
-    }
-
+impl MediaPlanner<'_> {
     /// The processor that records the caller's conference.
     pub(in crate::call) fn conference_recorder(&self) -> Option<ProcessorPlan> {
-        let (recording, _) = self.recorder.part().filter(|(_, peer)| *peer == self.caller.id)?;
-        Some(ProcessorPlan::CallRecorder { of: [self.caller.media.end, EndId::CONFERENCE], recording })
+        let (recording, _) = self.recorder.part().filter(|(_, peer)| *peer == self.legs.caller.id)?;
+        Some(ProcessorPlan::CallRecorder { of: [self.legs.caller.media.end, EndId::CONFERENCE], recording })
     }
 
     /// Adds the recorder and a pending announcement to the plan of a two-party call.
     pub(in crate::call) fn add_recording_to(&self, plan: &mut MediaPlan, peer: LegId) {
-        let ends = [self.caller.id, peer].map(|id| self.find_leg(id).map(|leg| leg.media.end));
+        let ends = [self.legs.caller.id, peer].map(|id| self.legs.find_leg(id).map(|leg| leg.media.end));
         if let (Some((recording, _)), [Some(left), Some(right)]) = (self.recorder.part(), ends) {
             plan.processors.push(ProcessorPlan::CallRecorder { of: [left, right], recording });
         }
         let announcement =
-            self.recorder.announcement().and_then(|(id, clip)| Some((self.find_leg(id)?, clip)));
+            self.recorder.announcement().and_then(|(id, clip)| Some((self.legs.find_leg(id)?, clip)));
         if let Some((leg, clip)) = announcement.filter(|(leg, _)| leg.stage == Stage::Confirmed) {
             plan.play_to(leg.media.end, clip);
         }
     }
+}
+
+impl Recorder {
+    pub(in crate::call) fn on_decision(&mut self, legs: &mut Legs, decision: RecordingEventKind) {
+        if self.apply_decision(decision) {
+            legs.request(Due::Media);
+        }
+    }
+
+    /// An extension pressed `*1`. A party on a trunk cannot control the recording.
+    pub(in crate::call) fn toggle(&mut self, legs: &mut Legs, id: LegId) {
+        let extension =
+            legs.leg_mut(id).filter(|leg| leg.may_use_feature_codes()).map(|leg| leg.party.number.clone());
+        if let Some(extension) = extension {
+            self.requested_by(id);
+            legs.emit(Request::ToggleRecording { extension });
+        }
+    }
+
+    /// Begins and ends parts to match the call's current parties.
+    pub(in crate::call) fn update(&mut self, legs: &mut Legs, flow: &FlowRunner, now: Now) {
+        let peer = match legs.phase {
+            _ if !self.is_enabled() => None,
+            Phase::Bridged { winner, .. } => Some(winner),
+            _ => flow.conference(legs).map(|_| legs.caller.id),
+        };
+        if self.is_current(now, peer) {
+            return;
+        }
+        self.finish_part(legs);
+        if let Some(peer) = peer {
+            self.start_part(legs, flow, now, peer);
+        }
+        legs.request(Due::Media);
+    }
+
+    fn start_part(&mut self, legs: &mut Legs, flow: &FlowRunner, now: Now, peer: LegId) {
+        let Some(part) = self.begin_part(now, legs.info.id, peer) else { return };
+        let NewPart { recording, number, queue, interaction } = part;
+        let conference = flow
+            .conference(legs)
+            .map(|conference| conference.0.split_once('/').map_or("", |(_, name)| name).to_owned());
+        let callee = match conference {
+            Some(name) => Party { number: String::new(), name },
+            None => legs.leg_mut(peer).map(|leg| leg.party.clone()).unwrap_or_default(),
+        };
+        let metadata = StoredAudio::Call(Recording {
+            id: Recording::id_of(now.cluster, legs.info.id, legs.info.epoch, number),
+            call: legs.info.id,
+            interaction,
+            start: now.cluster,
+            parties: [&legs.caller.party, &callee].map(truncate_party).into(),
+            queue,
+            ..Recording::default()
+        });
+        legs.emit(Effect::Record { recording, epoch: legs.info.epoch, metadata: Box::new(metadata) });
+    }
+
+    pub(in crate::call) fn finish_part(&mut self, legs: &mut Legs) {
+        if let Some(recording) = self.end_part() {
+            legs.emit(Effect::RecordingEnded(recording));
+        }
+    }
 
     /// Reconnects the parties after an announcement. False if the clip was another one.
-    pub(in crate::call) fn on_announcement_played(&mut self, clip: u32) -> bool {
-        let is_announcement = self.recorder.on_played(clip);
+    pub(in crate::call) fn on_announcement_played(&mut self, legs: &mut Legs, clip: u32) -> bool {
+        let is_announcement = self.on_played(clip);
         if is_announcement {
-            self.set_media();
+            legs.request(Due::Media);
         }
         is_announcement
     }

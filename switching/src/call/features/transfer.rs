@@ -10,34 +10,34 @@ use tandem_callflow::Event;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
-use tandem_sip::sdp::{Direction, Media, Sdp, relay};
 use tandem_sip::status::reason_phrase;
 use tandem_sip::transaction::ServerKey;
 use tandem_sip::uri::{Uri, unescape};
 use tandem_state::calls::{MoveKind, MoveOutcome};
-use tandem_state::{Cause, LegId, LegRecord, Party};
+use tandem_state::{CallId, Cause, LegId, LegRecord, Party};
 
-use crate::call::failover::retarget::{SignallingPath, TargetRefresh};
-use crate::call::flow::FlowState;
+use crate::call::attempts::Attempts;
+use crate::call::failover::retarget::SignallingPath;
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::{Leg, Stage};
-use crate::call::{Call, Consultation, Creation, Phase};
+use crate::call::legs::{Due, Legs};
+use crate::call::{Call, Consultation, Creation, Phase, ResolveRequest};
 use crate::machine::Now;
 use crate::refusal;
 
 /// A transfer in progress.
 #[derive(Debug, Clone)]
-pub(in crate::call) struct Transfer {
+struct Transfer {
     /// The transferor's leg.
     transferor_leg: LegId,
     /// The transferor.
-    pub(in crate::call) transferor: Party,
+    transferor: Party,
     /// The CSeq of the REFER; `None` for a transfer by DTMF.
     refer_cseq: Option<u32>,
     /// Attended transfer: the transferor's leg in the consultation call, whose peer is the target.
-    pub(in crate::call) replaces: Option<LegId>,
+    replaces: Option<LegId>,
     /// The phone's own tag in the consultation call, which only that phone knows.
-    pub(in crate::call) consultation_tag: String,
+    consultation_tag: String,
     /// The target did not answer, and the transferor is being recalled.
     is_recall: bool,
     /// Semi-attended transfer: the number to dial if the consultation call cannot be joined. Some phones cancel that
@@ -69,30 +69,79 @@ impl Transfer {
     }
 
     /// The party whose permissions, limits and credit apply to the call to the target.
-    pub(in crate::call) fn payer(&self) -> &Party {
+    fn payer(&self) -> &Party {
         self.payer.as_ref().unwrap_or(&self.transferor)
     }
 
-    /// A transfer in which the caller replaces `leg` in another call. If it fails, the caller's own call ends.
-    pub(in crate::call) fn replacing(leg: LegId, transferor: Party) -> Transfer {
-        Transfer { replaces: Some(leg), is_recall: true, ..Transfer::by(leg, transferor) }
+    fn is_by_supervisor(&self) -> bool {
+        self.replaces.is_some() && self.refer_cseq.is_none()
+    }
+}
+
+/// The transfers of a call, one at a time.
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct Transfers {
+    current: Option<Transfer>,
+}
+
+/// Where the transferee goes when the target has not answered.
+enum AfterFailure {
+    /// Back to the call flow that it has left.
+    Return(Box<FlowPosition>),
+    /// Back to the transferor on this leg.
+    Reconnect(LegId),
+    /// To this flow, which rings the target again or recalls the transferor.
+    Dial(Box<FlowPosition>),
+    End,
+}
+
+impl Transfers {
+    pub(in crate::call) fn is_active(&self) -> bool {
+        self.current.is_some()
     }
 
-    pub(in crate::call) fn is_by_supervisor(&self) -> bool {
-        self.replaces.is_some() && self.refer_cseq.is_none()
+    /// The transferor's number.
+    pub(in crate::call) fn transferor(&self) -> Option<&str> {
+        self.current.as_ref().map(|transfer| transfer.transferor.number.as_str())
+    }
+
+    pub(in crate::call) fn payer(&self) -> Option<&Party> {
+        self.current.as_ref().map(Transfer::payer)
+    }
+
+    /// Begins a transfer in which the caller replaces `leg` in another call. If it fails, the caller's own call ends.
+    pub(in crate::call) fn begin_replacing(&mut self, leg: LegId, transferor: Party) {
+        self.current =
+            Some(Transfer { replaces: Some(leg), is_recall: true, ..Transfer::by(leg, transferor) });
+    }
+
+    /// Adds the consultation call of an attended transfer to a request of the call `id`.
+    pub(in crate::call) fn with_consultation(&self, id: CallId, request: ResolveRequest) -> ResolveRequest {
+        let Some(transfer) = &self.current else { return request };
+        ResolveRequest {
+            replaces_leg: transfer.replaces.map(|leg| (id, leg)),
+            consultation_tag: transfer.consultation_tag.clone(),
+            is_supervisor: transfer.is_by_supervisor(),
+            ..request
+        }
     }
 
     /// Notes that the consultation call has reached no person yet.
     pub(in crate::call) fn note_consultation(&mut self, consultation: Consultation, to: &Party) {
+        let Some(transfer) = &mut self.current else { return };
         if consultation != Consultation::Ringing {
-            self.replaces = None;
+            transfer.replaces = None;
         }
-        self.fallback = (consultation == Consultation::Ringing).then(|| to.number.clone());
+        transfer.fallback = (consultation == Consultation::Ringing).then(|| to.number.clone());
+    }
+
+    pub(in crate::call) fn forget_consultation(&mut self) {
+        self.current.iter_mut().for_each(|transfer| transfer.replaces = None);
     }
 
     /// Notes that the target rings for the transferee.
     pub(in crate::call) fn note_ringing(&mut self) {
-        self.fallback = None;
+        self.current.iter_mut().for_each(|transfer| transfer.fallback = None);
     }
 }
 
@@ -155,194 +204,121 @@ struct ReferTarget {
     consultation_tag: String,
 }
 
-impl Call {
-    pub(in crate::call) fn on_refer(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
+impl Transfers {
+    /// Responds to a REFER. If the transfer begins, returns the flow that rings its target.
+    fn accept_refer(
+        &mut self,
+        legs: &mut Legs,
+        id: LegId,
+        key: ServerKey,
+        request: &Message,
+        is_unsettled: bool,
+    ) -> Option<FlowPosition> {
         let Some(refer_target) = refer_target(request) else {
-            return self.respond_without_body(id, key, request, 400, None);
+            legs.respond_without_body(id, key, request, 400, None);
+            return None;
         };
-        let Some(leg) = self.leg_mut(id) else { return };
+        let leg = legs.find_leg(id)?;
         if leg.trunk_line.is_some() {
             // Carriers may not transfer calls.
-            return self.respond_without_body(id, key, request, 403, None);
+            legs.respond_without_body(id, key, request, 403, None);
+            return None;
         }
         let transferor = leg.party.clone();
-        let Phase::Bridged { winner, .. } = self.phase else {
+        let Phase::Bridged { .. } = legs.phase else {
             // A caller in a call flow has no peer to transfer.
-            let (status, retry_after) = if self.is_in_flow() { (403, None) } else { (500, Some(1)) };
-            return self.respond_without_body(id, key, request, status, retry_after);
+            let (status, retry_after) = if legs.is_in_flow() { (403, None) } else { (500, Some(1)) };
+            legs.respond_without_body(id, key, request, status, retry_after);
+            return None;
         };
-        let (Some(position), false) = (FlowPosition::transfer(&refer_target.number), self.is_unsettled())
-        else {
-            return self.respond_without_body(id, key, request, 500, Some(1));
+        let (Some(position), false) = (FlowPosition::transfer(&refer_target.number), is_unsettled) else {
+            legs.respond_without_body(id, key, request, 500, Some(1));
+            return None;
         };
-        self.respond_without_body(id, key, request, 202, None);
+        legs.respond_without_body(id, key, request, 202, None);
         let (refer_cseq, ReferTarget { replaces, consultation_tag, .. }) =
             (Some(request.cseq().number), refer_target);
-        self.transfer =
+        self.current =
             Some(Transfer { refer_cseq, replaces, consultation_tag, ..Transfer::by(id, transferor) });
-        self.notify_transfer_status("100 Trying", false);
-        self.start_transfer(now, id, winner, position);
-    }
-
-    pub(super) fn is_unsettled(&self) -> bool {
-        self.is_negotiating()
-            || self.is_moving()
-            || self.is_handing_over()
-            || self.creation != Creation::Created
-    }
-
-    /// Handles DTMF from a connected party.
-    pub(in crate::call) fn on_in_call_dtmf(&mut self, now: Now, id: LegId, digit: char) {
-        let Some(leg) = self.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) else { return };
-        let number = match leg.dtmf.push_digit(now, digit) {
-            Some(InCallCode::Transfer(number)) => number,
-            Some(InCallCode::ToggleRecording) => return self.toggle_recording(id),
-            Some(InCallCode::Handover) => return self.on_handover_code(now, id),
-            None => return,
-        };
-        let transferor = leg.party.clone();
-        let Phase::Bridged { winner, .. } = self.phase else { return };
-        if let Some(position) = FlowPosition::transfer(&number).filter(|_| !self.is_unsettled()) {
-            self.transfer = Some(Transfer::by(id, transferor));
-            self.start_transfer(now, id, winner, position);
-        }
-    }
-
-    /// Starts the transfer of the peer of leg `id`.
-    fn start_transfer(&mut self, now: Now, id: LegId, winner: LegId, position: FlowPosition) {
-        let domain = self.find_leg(id).map(Leg::domain).unwrap_or_default();
-        if id == self.caller.id {
-            self.swap_with_caller(winner);
-        }
-        self.transfer_to_flow(now, position, domain);
-        self.end_transferee_hold();
-    }
-
-    /// Sends the answered caller into the call flow at `position`.
-    pub(in crate::call) fn transfer_to_flow(&mut self, now: Now, position: FlowPosition, domain: String) {
-        let caller_identity = self.caller.identity(&domain);
-        // A successor recalls the transferor by this, after the transferor's leg is gone.
-        let position = match self.transfer.as_ref().filter(|transfer| !transfer.is_by_supervisor()) {
-            Some(transfer) => position.paid_by(Some(transfer.payer())),
-            None => position,
-        };
-        self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) };
-        self.flow_state = Some(Box::new(FlowState::with_media(position, caller_identity, domain)));
-        self.run_step(now, Event::Started);
+        self.notify(legs, "100 Trying", false);
+        Some(position)
     }
 
     /// Whether this leg is the transferor of a transfer in progress.
     pub(in crate::call) fn is_transferor(&self, id: LegId) -> bool {
-        self.transfer.as_ref().is_some_and(|transfer| transfer.transferor_leg == id && !transfer.is_recall)
+        self.current.as_ref().is_some_and(|transfer| transfer.transferor_leg == id && !transfer.is_recall)
     }
 
     /// The transferor has hung up, and the call continues. If the transferor was the callee, its attempt ends.
-    pub(in crate::call) fn on_transferor_hangup(&mut self, now: Now, id: LegId) {
-        self.terminate_leg(id);
-        self.end_transferor_attempts(now);
-        if !matches!(self.phase, Phase::Answering { .. }) {
-            self.checkpoint(None);
+    pub(in crate::call) fn on_transferor_hangup(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+    ) {
+        legs.terminate_leg(id);
+        self.end_transferor_attempts(legs, attempts, now);
+        if !matches!(legs.phase, Phase::Answering { .. }) {
+            legs.request(Due::Checkpoint(None));
         }
     }
 
-    pub(in crate::call) fn end_transferor_attempts(&mut self, now: Now) {
-        if let Some(number) = self.transfer.as_ref().map(|transfer| transfer.transferor.number.clone()) {
-            self.end_answered_attempts(now.cluster, |to| to.number == number);
+    pub(in crate::call) fn end_transferor_attempts(
+        &mut self,
+        legs: &Legs,
+        attempts: &mut Attempts,
+        now: Now,
+    ) {
+        if let Some(number) = self.transferor().map(str::to_owned) {
+            attempts.end_answered(legs, now.cluster, |to| to.number == number);
         }
     }
 
-    /// Completes a transfer whose target has forwarded the caller to voicemail.
-    pub(in crate::call) fn complete_transfer_at_voicemail(&mut self, now: Now) {
-        let position =
-            self.flow_state.as_ref().map(|running| &running.position).filter(|_| self.transfer.is_some());
-        let Some(target) = position.and_then(|position| position.forwarder().and(position.payer.clone()))
-        else {
-            return;
-        };
-        self.end_transferor_attempts(now);
-        self.begin_flow_attempt(now, target);
-        self.complete_transfer(now);
-    }
-
-    /// Completes a transfer: sends the final NOTIFY and hangs up the transferor.
-    pub(in crate::call) fn complete_transfer(&mut self, now: Now) {
-        if let Some(transfer) = &self.transfer {
-            let by = transfer.transferor_leg;
-            self.notify_transfer_status("200 OK", true);
-            self.transfer = None;
-            self.caller.settle_move(MoveKind::Transfer, MoveOutcome::Done);
-            self.release_leg(now, by, Cause::NormalClearing);
-            // The transferor's BLF is lit until its leg has left the replicated state.
-            match &mut self.flow_state {
-                Some(running) => running.needs_checkpoint = true,
-                None => return self.checkpoint(None),
-            }
-            self.take_off_hold(now, self.caller.id);
+    /// Ends a transfer whose target has not answered. A semi-attended transfer first becomes a blind one, and a
+    /// transferor that has hung up is recalled once.
+    fn fail(&mut self, legs: &mut Legs, cause: Cause) -> Option<AfterFailure> {
+        let transfer = self.current.as_mut()?;
+        if let Some(position) = transfer.fallback.take().and_then(|number| FlowPosition::transfer(&number)) {
+            transfer.replaces = None;
+            return Some(AfterFailure::Dial(Box::new(position)));
         }
-    }
-
-    /// Lets a party send audio and DTMF again after the phone that had put it on hold has left the call.
-    pub(super) fn take_off_hold(&mut self, now: Now, id: LegId) {
-        let Some(leg) = self.leg_mut(id) else { return };
-        let Some(mut sdp) = leg.media.local.as_deref().and_then(|text| Sdp::parse(text).ok()) else {
-            return;
-        };
-        let is_held = |line: &Media| matches!(sdp.direction(line), Direction::SendOnly | Direction::Inactive);
-        let Some(at) = relay::main_line(&sdp).filter(|at| sdp.media.get(*at).is_some_and(is_held)) else {
-            return;
-        };
-        sdp.media.get_mut(at).into_iter().for_each(|line| line.set_direction(Direction::SendRecv));
-        leg.set_local_sdp(sdp);
-        leg.reinvite_is_optional = true;
-        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
-        self.send_due_refreshes(now);
-    }
-
-    /// The target did not answer: reconnects the transferor, or recalls it once if it has hung up.
-    pub(in crate::call) fn on_transfer_failed(&mut self, now: Now, cause: Cause) {
-        if self.dial_consultation_target(now) {
-            return;
-        }
-        let status = refusal::response_for_direction(self.direction, cause).status;
-        self.notify_transfer_status(&format!("{status} {}", reason_phrase(status)), true);
-        let Some(mut transfer) = self.transfer.take() else { return };
-        self.caller.settle_move(MoveKind::Transfer, MoveOutcome::Failed(cause));
+        let status = refusal::response_for_direction(legs.info.direction, cause).status;
+        self.notify(legs, &format!("{status} {}", reason_phrase(status)), true);
+        let mut transfer = self.current.take()?;
+        legs.caller.settle_move(MoveKind::Transfer, MoveOutcome::Failed(cause));
         if let Some(origin) = transfer.origin.take() {
-            return self.restart_flow_at(now, *origin);
+            return Some(AfterFailure::Return(origin));
         }
-        let by = transfer.transferor_leg;
-        if self.leg_mut(by).is_some_and(|leg| leg.stage == Stage::Confirmed) {
-            self.flow_state = None;
-            self.phase = Phase::Bridged { winner: by, until_ms: self.max_duration_deadline_ms(now) };
-            self.update_hold();
-            self.set_media();
-            return self.checkpoint(None);
+        if legs.find_leg(transfer.transferor_leg).is_some_and(|leg| leg.stage == Stage::Confirmed) {
+            return Some(AfterFailure::Reconnect(transfer.transferor_leg));
         }
         // An outside party is not recalled at another party's expense.
         let may_recall = !transfer.is_recall && transfer.payer.is_none();
-        let position = FlowPosition::transfer(&transfer.transferor.number).filter(|_| may_recall);
-        let domain = self.flow_state.take().map(|running| running.domain());
-        let (Some(position), Some(domain)) = (position, domain) else { return self.finish(now, cause) };
-        self.transfer = Some(Transfer { replaces: None, is_recall: true, ..transfer });
-        self.transfer_to_flow(now, position, domain);
+        let Some(position) = FlowPosition::transfer(&transfer.transferor.number).filter(|_| may_recall)
+        else {
+            return Some(AfterFailure::End);
+        };
+        self.current = Some(Transfer { replaces: None, is_recall: true, ..transfer });
+        Some(AfterFailure::Dial(Box::new(position)))
     }
 
-    /// Turns a semi-attended transfer into a blind one. Returns false if the transfer has no such fallback.
-    fn dial_consultation_target(&mut self, now: Now) -> bool {
-        let Some(transfer) = &mut self.transfer else { return false };
-        let Some(position) = transfer.fallback.take().and_then(|number| FlowPosition::transfer(&number))
-        else {
-            return false;
-        };
-        transfer.replaces = None;
-        let domain = self.flow_state.take().map(|running| running.domain()).unwrap_or_default();
-        self.transfer_to_flow(now, position, domain);
+    /// Sends the final NOTIFY and hangs up the transferor. Returns false if no transfer is in progress.
+    fn succeed(&mut self, legs: &mut Legs, attempts: &mut Attempts, now: Now) -> bool {
+        self.notify(legs, "200 OK", true);
+        let Some(transfer) = self.current.take() else { return false };
+        legs.caller.settle_move(MoveKind::Transfer, MoveOutcome::Done);
+        legs.release_leg(attempts, now, transfer.transferor_leg, Cause::NormalClearing);
         true
     }
 
     /// Resumes a transfer after a takeover. The transferor is hung up, and recalled if the target does not answer.
-    pub(in crate::call) fn resume_transfer(&mut self, ringing_legs: &[(LegRecord, SignallingPath)]) {
-        let position = self.flow_state.as_ref().map(|running| &running.position);
+    pub(in crate::call) fn resume(
+        &mut self,
+        legs: &Legs,
+        position: Option<&FlowPosition>,
+        ringing_legs: &[(LegRecord, SignallingPath)],
+    ) {
         let Some(position) = position.filter(|position| position.only_dials()) else { return };
         let present = ringing_legs.iter().find(|(leg, _)| leg.answered.is_some());
         let present = present.map(|(leg, _)| Transfer::by(leg.id, leg.party.clone()));
@@ -353,25 +329,133 @@ impl Call {
         let gone = || {
             let transferor = position.payer.clone()?;
             let is_recall =
-                [position.progress.step(), &self.caller.party.number].contains(&transferor.number.as_str());
+                [position.progress.step(), &legs.caller.party.number].contains(&transferor.number.as_str());
             Some(Transfer { is_recall, ..Transfer::by(LegId(0), transferor) })
         };
-        self.transfer = present.or_else(gone);
+        self.current = present.or_else(gone);
     }
 
-    fn notify_transfer_status(&mut self, status: &str, is_last: bool) {
-        let Some(Transfer { transferor_leg, refer_cseq: Some(refer), is_recall: false, .. }) = self.transfer
+    fn notify(&mut self, legs: &mut Legs, status: &str, is_last: bool) {
+        let Some(Transfer { transferor_leg, refer_cseq: Some(refer), is_recall: false, .. }) = self.current
         else {
             return;
         };
-        let product = self.settings.product.clone();
-        let Some(leg) = self.leg_mut(transferor_leg).filter(|leg| leg.stage == Stage::Confirmed) else {
+        let product = legs.settings.product.clone();
+        let Some(leg) = legs.leg_mut(transferor_leg).filter(|leg| leg.stage == Stage::Confirmed) else {
             return;
         };
         let (message, flow) = (leg.notify(refer, status, is_last, &product), leg.flow.clone());
         message
             .into_iter()
-            .for_each(|message| self.emit(crate::call::Output::Request { message, flow: flow.clone() }));
+            .for_each(|message| legs.emit(crate::call::Output::Request { message, flow: flow.clone() }));
+    }
+}
+
+impl Call {
+    pub(in crate::call) fn on_refer(&mut self, now: Now, id: LegId, key: ServerKey, request: &Message) {
+        let is_unsettled = self.is_unsettled();
+        if let Some(position) = self.transfers.accept_refer(&mut self.legs, id, key, request, is_unsettled) {
+            self.start_transfer(now, id, position);
+        }
+    }
+
+    pub(super) fn is_unsettled(&self) -> bool {
+        self.offers.is_negotiating()
+            || self.legs.is_moving()
+            || self.mobility.is_active()
+            || self.legs.creation != Creation::Created
+    }
+
+    /// Handles DTMF from a connected party.
+    pub(in crate::call) fn on_in_call_dtmf(&mut self, now: Now, id: LegId, digit: char) {
+        let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) else { return };
+        let number = match leg.dtmf.push_digit(now, digit) {
+            Some(InCallCode::Transfer(number)) => number,
+            Some(InCallCode::ToggleRecording) => return self.recorder.toggle(&mut self.legs, id),
+            Some(InCallCode::Handover) => return self.on_handover_code(now, id),
+            None => return,
+        };
+        let transferor = leg.party.clone();
+        let Phase::Bridged { .. } = self.legs.phase else { return };
+        if let Some(position) = FlowPosition::transfer(&number).filter(|_| !self.is_unsettled()) {
+            self.transfers.current = Some(Transfer::by(id, transferor));
+            self.start_transfer(now, id, position);
+        }
+    }
+
+    /// Starts the transfer of the peer of leg `id`.
+    fn start_transfer(&mut self, now: Now, id: LegId, position: FlowPosition) {
+        let domain = self.legs.find_leg(id).map(Leg::domain).unwrap_or_default();
+        if let Some(winner) = self.legs.peer_of(id).filter(|_| id == self.legs.caller.id) {
+            self.legs.swap_with_caller(winner);
+        }
+        self.transfer_to_flow(now, position, domain);
+        self.legs.end_transferee_hold();
+    }
+
+    /// Sends the answered caller into the call flow at `position`.
+    pub(in crate::call) fn transfer_to_flow(&mut self, now: Now, position: FlowPosition, domain: String) {
+        let caller_identity = self.legs.caller.identity(&domain);
+        // A successor recalls the transferor by this, after the transferor's leg is gone.
+        let position = match self.transfers.current.as_ref().filter(|transfer| !transfer.is_by_supervisor()) {
+            Some(transfer) => position.paid_by(Some(transfer.payer())),
+            None => position,
+        };
+        self.legs.phase = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        self.flow.start_with_media(position, caller_identity, domain);
+        self.run_step(now, Event::Started);
+    }
+
+    /// Completes a transfer whose target has forwarded the caller to voicemail.
+    pub(in crate::call) fn complete_transfer_at_voicemail(&mut self, now: Now) {
+        let position = self.flow.position().filter(|_| self.transfers.is_active());
+        let Some(target) = position.and_then(|position| position.forwarder().and(position.payer.clone()))
+        else {
+            return;
+        };
+        self.transfers.end_transferor_attempts(&self.legs, &mut self.attempts, now);
+        self.attempts.begin_flow(&self.legs, now, target);
+        self.complete_transfer(now);
+    }
+
+    /// Completes the transfer in progress, if there is one.
+    pub(in crate::call) fn complete_transfer(&mut self, now: Now) {
+        if !self.transfers.succeed(&mut self.legs, &mut self.attempts, now) {
+            return;
+        }
+        // The transferor's BLF is lit until its leg has left the replicated state.
+        if !self.flow.is_running() {
+            return self.checkpoint(None);
+        }
+        self.flow.mark_changed();
+        let caller = self.legs.caller.id;
+        self.offers.take_off_hold(&mut self.legs, now, caller);
+    }
+
+    /// The target did not answer: reconnects the transferor, or recalls it once if it has hung up.
+    pub(in crate::call) fn on_transfer_failed(&mut self, now: Now, cause: Cause) {
+        match self.transfers.fail(&mut self.legs, cause) {
+            None => {}
+            Some(AfterFailure::Return(origin)) => self.restart_flow_at(now, *origin),
+            Some(AfterFailure::Reconnect(winner)) => {
+                self.flow.stop();
+                self.legs.phase = Phase::Bridged {
+                    winner,
+                    until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now),
+                };
+                self.legs.update_hold();
+                self.set_media();
+                self.checkpoint(None);
+            }
+            Some(AfterFailure::Dial(position)) => {
+                let domain = self.flow.stop().unwrap_or_default();
+                self.transfer_to_flow(now, *position, domain);
+            }
+            Some(AfterFailure::End) => {
+                self.flow.stop();
+                self.finish(now, cause);
+            }
+        }
     }
 }
 

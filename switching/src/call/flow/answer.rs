@@ -1,105 +1,27 @@
 //! Answers the caller for a call flow, handles its offers, and plans its media.
 
 use super::*;
+use crate::call::legs::Due;
 use crate::call::media::SdpText;
+use crate::call::media::plan::MediaPlanner;
 
-impl Call {
-    /// Answers the caller locally, unless it is already answered. The 200 waits for the checkpoint to commit.
-    pub(in crate::call) fn answer_locally(&mut self, now: Now) {
-        self.offer_switchover(now);
-        if !matches!(self.caller.stage, Stage::Invited { .. })
-            || matches!(self.phase, Phase::AnsweringLocally { .. })
-        {
-            return;
-        }
-        if self.originate_to.is_some() {
-            // An originated call has no caller yet to play anything to.
-            return self.finish(now, Cause::NoAnswer);
-        }
-        let accepts_t38 = self.accepts_t38();
-        let preference = if self.is_faxing() { Preference::Narrowband } else { Preference::Theirs };
-        if self
-            .caller
-            .own_sdp(preference)
-            .or_else(|| accepts_t38.then(|| self.caller.answer_t38())?)
-            .is_none()
-        {
-            return self.finish(now, Cause::MediaNotAcceptable);
-        }
-        self.caller.store_negotiated_codec();
-        self.attempt.number = self.next_attempt();
-        self.answer_attempt(now);
-        self.phase = Phase::AnsweringLocally { is_proposed: false };
-        if self.creation == Creation::Created && self.checkpoint_state == CheckpointState::Idle {
-            self.propose_answer();
-        }
-    }
-
+impl FlowRunner {
     /// The media session with the caller is established: starts the playback.
-    pub(in crate::call) fn on_media_established(&mut self, now: Now) {
-        let Some(running) = &mut self.flow_state else { return };
+    pub(in crate::call) fn on_media_established(&mut self, legs: &mut Legs, now: Now) {
+        let Some(running) = &mut self.running else { return };
         running.has_media = true;
         if running.t38_policy.is_some() {
-            self.offer_switchover(now);
+            self.offer_switchover(legs, now);
         }
-        self.set_media();
+        legs.request(Due::Media);
     }
+}
 
-    /// Handles the caller's ACK to a local 2xx. With a delayed offer, the ACK carries the SDP answer.
-    pub(in crate::call) fn on_local_answer_acked(&mut self, now: Now, answer: Option<SdpText>) {
-        if self.caller.media.remote.is_none() {
-            if answer.is_none() {
-                return self.finish(now, Cause::MediaNotAcceptable);
-            }
-            self.caller.media.remote = answer;
-            self.caller.store_negotiated_codec();
-        } else if answer.is_some() && self.caller.t38().is_some() {
-            self.caller.media.remote = answer;
-        }
-        self.on_media_established(now);
-        self.resume_bot_input(now);
-    }
-
-    /// Answers a re-INVITE or UPDATE locally, for a caller in a call flow or for a transcoded leg. A re-INVITE without
-    /// SDP gets an offer.
-    pub(in crate::call) fn answer_offer_locally(
-        &mut self,
-        now: Now,
-        id: LegId,
-        key: ServerKey,
-        request: &Message,
-    ) {
-        let (product, is_invite) = (self.settings.product.clone(), *request.method() == Method::Invite);
-        let (accepts_t38, is_faxing) = (self.accepts_t38(), self.is_faxing());
-        let Some(leg) = self.leg_mut(id) else { return };
-        let preference = if is_faxing { Preference::Narrowband } else { leg.band() };
-        if leg.awaits_ack() || matches!(leg.refresh, TargetRefresh::Sent { .. }) {
-            return self.respond_without_body(id, key, request, 491, None);
-        }
-        let Some(local) = leg.own_sdp_for_reoffer(
-            crate::call::signalling::messages::sdp_body(request),
-            accepts_t38,
-            preference,
-        ) else {
-            return self.respond_without_body(id, key, request, 488, None);
-        };
-        leg.refresh_target(request);
-        let response = leg.response(request, 200, None, Some(&local), &product);
-        let Some(message) = response else { return self.respond_without_body(id, key, request, 500, None) };
-        if is_invite {
-            leg.await_ack(now.steady_ms, key.clone(), message.clone(), request.cseq().number);
-        }
-        leg.store_negotiated_codec();
-        self.emit(Output::Respond { key, message });
-        let note = self.update_hold();
-        self.set_media();
-        self.checkpoint(note);
-    }
-
+impl MediaPlanner<'_> {
     /// The media plan of a caller in a call flow.
     pub(in crate::call) fn flow_media_plan(&self) -> Option<MediaPlan> {
-        let running = self.flow_state.as_deref().filter(|_| self.is_in_flow())?;
-        let mut end = EndPlan { payloads: self.caller.payloads(), ..self.caller.end_plan() };
+        let running = self.flow.running.as_deref().filter(|_| self.legs.is_in_flow())?;
+        let mut end = EndPlan { payloads: self.legs.caller.payloads(), ..self.legs.caller.end_plan() };
         let (to, clip) = (end.end, running.clip.clone().filter(|_| running.has_media));
         let participant =
             running.participant.as_ref().map(|ConferenceMembership { conference, says, chimes }| {
@@ -118,8 +40,9 @@ impl Call {
             });
         // The fax modem sends continuously, so it needs no player for silence.
         let is_wired = running.t38_policy.is_some() && running.has_media;
-        end.keepalive = self.caller.keepalive().filter(|_| end.may_receive && !is_wired);
-        let wired = is_wired.then(|| ProcessorPlan::External { end: to, link: None, t38: self.caller.t38() });
+        end.keepalive = self.legs.caller.keepalive().filter(|_| end.may_receive && !is_wired);
+        let wired =
+            is_wired.then(|| ProcessorPlan::External { end: to, link: None, t38: self.legs.caller.t38() });
         let is_silent = participant.is_none() && wired.is_none();
         let player = (clip.is_some() || is_silent).then_some(ProcessorPlan::Player { to, clip });
         let recorder = running.recording.map(|recording| ProcessorPlan::Recorder { of: to, recording });
@@ -136,7 +59,95 @@ impl Call {
             .collect();
         let ends = [end].into_iter().chain(confirming).collect();
         // The receiver of a long page is silent; a fax has timers of its own (ITU-T T.30).
-        let detect_media_timeout = self.caller.hold != Hold::Held && !is_wired;
+        let detect_media_timeout = self.legs.caller.hold != Hold::Held && !is_wired;
         Some(MediaPlan { ends, processors, detect_media_timeout, ..MediaPlan::default() })
+    }
+}
+
+impl Call {
+    /// Answers the caller locally, unless it is already answered. The 200 waits for the checkpoint to commit.
+    pub(in crate::call) fn answer_locally(&mut self, now: Now) {
+        self.flow.offer_switchover(&mut self.legs, now);
+        if !matches!(self.legs.caller.stage, Stage::Invited { .. })
+            || matches!(self.legs.phase, Phase::AnsweringLocally { .. })
+        {
+            return;
+        }
+        if self.dialling.is_originating() {
+            // An originated call has no caller yet to play anything to.
+            return self.finish(now, Cause::NoAnswer);
+        }
+        let accepts_t38 = self.flow.accepts_t38();
+        let preference = if self.flow.is_faxing() { Preference::Narrowband } else { Preference::Theirs };
+        if self
+            .legs
+            .caller
+            .own_sdp(preference)
+            .or_else(|| accepts_t38.then(|| self.legs.caller.answer_t38())?)
+            .is_none()
+        {
+            return self.finish(now, Cause::MediaNotAcceptable);
+        }
+        self.legs.caller.store_negotiated_codec();
+        self.attempts.current.number = self.attempts.next_number();
+        self.attempts.answer(now);
+        self.legs.phase = Phase::AnsweringLocally { is_proposed: false };
+        if self.legs.creation == Creation::Created && self.checkpoint_state == CheckpointState::Idle {
+            self.propose_answer();
+        }
+    }
+
+    /// Handles the caller's ACK to a local 2xx. With a delayed offer, the ACK carries the SDP answer.
+    pub(in crate::call) fn on_local_answer_acked(&mut self, now: Now, answer: Option<SdpText>) {
+        if self.legs.caller.media.remote.is_none() {
+            if answer.is_none() {
+                return self.finish(now, Cause::MediaNotAcceptable);
+            }
+            self.legs.caller.media.remote = answer;
+            self.legs.caller.store_negotiated_codec();
+        } else if answer.is_some() && self.legs.caller.t38().is_some() {
+            self.legs.caller.media.remote = answer;
+        }
+        self.flow.on_media_established(&mut self.legs, now);
+        self.follow_up(now);
+        self.resume_bot_input(now);
+    }
+
+    /// Answers a re-INVITE or UPDATE locally, for a caller in a call flow or for a transcoded leg. A re-INVITE without
+    /// SDP gets an offer.
+    pub(in crate::call) fn answer_offer_locally(
+        &mut self,
+        now: Now,
+        id: LegId,
+        key: ServerKey,
+        request: &Message,
+    ) {
+        let (product, is_invite) = (self.legs.settings.product.clone(), *request.method() == Method::Invite);
+        let (accepts_t38, is_faxing) = (self.flow.accepts_t38(), self.flow.is_faxing());
+        let Some(leg) = self.legs.leg_mut(id) else { return };
+        let preference = if is_faxing { Preference::Narrowband } else { leg.band() };
+        if leg.awaits_ack() || matches!(leg.refresh, TargetRefresh::Sent { .. }) {
+            return self.legs.respond_without_body(id, key, request, 491, None);
+        }
+        let Some(local) = leg.own_sdp_for_reoffer(
+            crate::call::signalling::messages::sdp_body(request),
+            accepts_t38,
+            preference,
+        ) else {
+            return self.legs.respond_without_body(id, key, request, 488, None);
+        };
+        leg.refresh_target(request);
+        let response = leg.response(request, 200, None, Some(&local), &product);
+        let Some(message) = response else {
+            return self.legs.respond_without_body(id, key, request, 500, None);
+        };
+        if is_invite {
+            leg.await_ack(now.steady_ms, key.clone(), message.clone(), request.cseq().number);
+        }
+        leg.store_negotiated_codec();
+        self.legs.emit(Output::Respond { key, message });
+        let note = self.legs.update_hold();
+        self.set_media();
+        self.checkpoint(note);
     }
 }

@@ -11,14 +11,16 @@ use tandem_sip::sdp::t38::T38Params;
 use tandem_sip::sdp::{Media, Sdp, own, relay};
 
 use crate::call::failover::retarget::TargetRefresh;
+use crate::call::flow::FlowRunner;
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::Legs;
 use crate::call::media::SdpText;
 use crate::call::{Call, Effect};
 use crate::machine::Now;
 
 /// Whether a fax in progress accepts or offers T.38.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::call) enum T38Policy {
+pub(super) enum T38Policy {
     Refuses,
     Accepts,
     /// Accepts T.38, and has yet to send its single offer.
@@ -37,25 +39,11 @@ pub(in crate::call) struct Switchover {
 /// The delay between the answer and the T.38 offer, so that the ACK has passed all intermediate carriers.
 const OFFER_AFTER_MS: u64 = 1_000;
 
-impl Call {
-    /// Starts sending or receiving a fax for a call flow step.
-    pub(in crate::call) fn begin_fax(&mut self, now: Now, fax: Fax) {
-        let is_encrypted = self.caller.media.key.is_some() || self.caller.media.webrtc.is_some();
-        let t38_policy = match (fax.g711_only || is_encrypted, fax.sends.is_empty()) {
-            (true, _) => T38Policy::Refuses,
-            (false, true) => T38Policy::Offers,
-            (false, false) => T38Policy::Accepts,
-        };
-        let Some(running) = &mut self.flow_state else { return };
-        (running.t38_policy, running.has_offered_g711, running.clip) = (Some(t38_policy), false, None);
-        self.answer_locally(now);
-        self.emit(Effect::Fax(fax));
-    }
-
+impl FlowRunner {
     /// Offers T.38 for an incoming fax, G.711 for a fax without T.38, or audio for the prompts that follow a fax.
-    pub(in crate::call) fn offer_switchover(&mut self, now: Now) {
-        let leg = &mut self.caller;
-        let Some(running) = self.flow_state.as_mut().filter(|running| running.has_media) else { return };
+    pub(in crate::call) fn offer_switchover(&mut self, legs: &mut Legs, now: Now) {
+        let leg = &mut legs.caller;
+        let Some(running) = self.running.as_mut().filter(|running| running.has_media) else { return };
         if leg.stage != Stage::Confirmed || leg.refresh != TargetRefresh::Done {
             return;
         }
@@ -79,20 +67,36 @@ impl Call {
     }
 
     /// The fax terminals have negotiated a modem over audio. A later switch to T.38 would break the fax.
-    pub(in crate::call) fn on_fax_negotiated(&mut self) {
-        if self.accepts_t38() && self.caller.t38().is_none() {
-            self.flow_state.iter_mut().for_each(|running| running.t38_policy = Some(T38Policy::Refuses));
-            self.caller.withdraw_switchover();
+    pub(in crate::call) fn on_fax_negotiated(&mut self, legs: &mut Legs) {
+        if self.accepts_t38() && legs.caller.t38().is_none() {
+            self.running.iter_mut().for_each(|running| running.t38_policy = Some(T38Policy::Refuses));
+            legs.caller.withdraw_switchover();
         }
     }
 
     pub(in crate::call) fn is_faxing(&self) -> bool {
-        self.flow_state.as_ref().is_some_and(|running| running.t38_policy.is_some())
+        self.running.as_ref().is_some_and(|running| running.t38_policy.is_some())
     }
 
     pub(in crate::call) fn accepts_t38(&self) -> bool {
-        let t38_policy = self.flow_state.as_ref().and_then(|running| running.t38_policy);
+        let t38_policy = self.running.as_ref().and_then(|running| running.t38_policy);
         matches!(t38_policy, Some(T38Policy::Accepts | T38Policy::Offers))
+    }
+}
+
+impl Call {
+    /// Starts sending or receiving a fax for a call flow step.
+    pub(in crate::call) fn begin_fax(&mut self, now: Now, fax: Fax) {
+        let is_encrypted = self.legs.caller.media.key.is_some() || self.legs.caller.media.webrtc.is_some();
+        let t38_policy = match (fax.g711_only || is_encrypted, fax.sends.is_empty()) {
+            (true, _) => T38Policy::Refuses,
+            (false, true) => T38Policy::Offers,
+            (false, false) => T38Policy::Accepts,
+        };
+        let Some(running) = &mut self.flow.running else { return };
+        (running.t38_policy, running.has_offered_g711, running.clip) = (Some(t38_policy), false, None);
+        self.answer_locally(now);
+        self.legs.emit(Effect::Fax(fax));
     }
 }
 

@@ -8,16 +8,18 @@ use tandem_media::plan::EndId;
 use tandem_state::bounds::ATTEMPTS_MAX;
 use tandem_state::{Attempt, AttemptEnd, CallDirection, CallId, Cause, LegDirection, LegId, Party};
 
+use super::RINGBACK;
 use super::position::FlowPosition;
-use super::{RINGBACK, UNNUMBERED};
+use crate::call::attempts::Attempts;
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::features::confirmation::AnswerConfirmation;
-use crate::call::features::transfer::Transfer;
+use crate::call::features::transfer::Transfers;
+use crate::call::flow::FlowRunner;
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::Legs;
 use crate::call::setup::{SetupTarget, callee_leg};
-use crate::call::{Call, Effect, Phase, Ringing};
+use crate::call::{Call, Effect, Phase};
 use crate::machine::Now;
-use crate::refusal;
 
 /// A request to resolve numbers to the targets that a call in progress rings.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -90,63 +92,16 @@ impl ResolvedTarget {
     }
 }
 
-impl Call {
-    pub(in crate::call) fn wait_for_targets(&mut self, now: Now, ring_ms: u64) {
-        let ring_until_ms = now.steady_ms.saturating_add(ring_ms);
-        self.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
-    }
-
-    /// Asks the node to resolve these numbers, so that their phones can be rung.
-    pub(in crate::call) fn resolve_targets(&mut self, now: Now, to: Vec<String>, ring_ms: u64) {
-        let until_ms = now.steady_ms.saturating_add(ring_ms);
-        match &mut self.phase {
-            // Other targets are already ringing.
-            Phase::Dialling { ring_until_ms, .. } if self.callees.iter().any(Leg::is_open_attempt) => {
-                *ring_until_ms = (*ring_until_ms).max(until_ms);
-            }
-            _ => {
-                self.best_cause = Cause::Unreachable;
-                self.early_media_leg = None;
-                self.wait_for_targets(now, ring_ms);
-                let is_up = self.caller.stage == Stage::Confirmed;
-                if let Some(running) =
-                    self.flow_state.as_mut().filter(|running| is_up && running.plays_ringback)
-                {
-                    running.play([RINGBACK.to_owned()].into_iter(), true);
-                }
-            }
-        }
-        let common = self.resolve_request(to);
-        let transfer = self.transfer.as_ref();
-        let payer = self.payer();
-        let original_caller = payer.as_ref().map(|_| self.caller.party.clone());
-        let from = payer.unwrap_or_else(|| self.from.clone());
-        let is_internal = self.direction == CallDirection::Internal
-            && self.legs_in_use().all(|leg| leg.trunk_line.is_none());
-        let position = self.flow_state.as_ref().map(|running| &running.position);
-        let request = ResolveRequest {
-            is_own_call: is_internal && from.number == self.from.number,
-            from,
-            original_caller,
-            forwarding: position.map(FlowPosition::step_forwarding).unwrap_or_default(),
-            is_pin_verified: position.is_some_and(FlowPosition::is_pin_protected),
-            replaces_leg: transfer.and_then(|transfer| transfer.replaces).map(|leg| (self.id, leg)),
-            consultation_tag: transfer.map(|transfer| transfer.consultation_tag.clone()).unwrap_or_default(),
-            is_supervisor: transfer.is_some_and(Transfer::is_by_supervisor),
-            ..common
-        };
-        self.emit(Effect::ResolveTargets(Box::new(request)));
-    }
-
+impl FlowRunner {
     /// The parts of a request that do not depend on who dials.
-    pub(in crate::call) fn resolve_request(&mut self, to: Vec<String>) -> ResolveRequest {
-        let ends = self.free_ends();
-        let running = self.flow_state.as_deref();
-        let ringing = self.callees.iter().filter(|leg| leg.is_open_attempt());
+    pub(in crate::call) fn resolve_request(&mut self, legs: &mut Legs, to: Vec<String>) -> ResolveRequest {
+        let ends = legs.free_ends();
+        let running = self.running.as_deref();
+        let ringing = legs.callees.iter().filter(|leg| leg.is_open_attempt());
         ResolveRequest {
             to,
             ends,
-            is_private: self.caller.is_private,
+            is_private: legs.caller.is_private,
             forwarded: running.map(|running| running.forwarded.clone()).unwrap_or_default(),
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
             flow: running.map(|running| running.position.name().to_owned()).unwrap_or_default(),
@@ -157,139 +112,195 @@ impl Call {
 
     /// The party that forwards or transfers the caller. Its permissions and limits apply to a resulting outbound call
     /// (decision 0044).
-    pub(in crate::call) fn payer(&self) -> Option<Party> {
-        let redirected = self.flow_state.as_ref().and_then(|running| running.redirected.0.clone());
+    pub(in crate::call) fn payer(
+        &self,
+        legs: &Legs,
+        attempts: &Attempts,
+        transfers: &Transfers,
+    ) -> Option<Party> {
+        let redirected = self.running.as_ref().and_then(|running| running.redirected.0.clone());
         let forwarded = || {
-            let position = &self.flow_state.as_deref()?.position;
+            let position = &self.running.as_deref()?.position;
             position.forwarder().and(position.payer.clone())
         };
-        let transferred = || self.transfer.as_ref().map(|transfer| transfer.payer().clone());
+        let transferred = || transfers.payer().cloned();
         let by_flow = || {
-            let position = &self.flow_state.as_deref()?.position;
-            let is_paid_by_callee = position.is_paid_by_callee() || self.direction == CallDirection::Inbound;
-            let first = if is_paid_by_callee { &self.to } else { &self.from };
+            let position = &self.running.as_deref()?.position;
+            let is_paid_by_callee =
+                position.is_paid_by_callee() || legs.info.direction == CallDirection::Inbound;
+            let first = if is_paid_by_callee { &legs.info.to } else { &legs.info.from };
             (!position.only_dials()).then(|| position.payer.as_ref().unwrap_or(first).clone())
         };
         // After a takeover, the payer is known only from earlier attempts.
-        let before = || self.other_attempts.iter().rev().find_map(|attempt| attempt.by.clone());
+        let before = || attempts.others.iter().rev().find_map(|attempt| attempt.by.clone());
         redirected.or_else(forwarded).or_else(transferred).or_else(by_flow).or_else(before)
     }
+}
 
-    /// Drops the legs that have ended, and returns their media ends for reuse.
-    pub(in crate::call) fn free_ends(&mut self) -> Vec<(EndId, SocketAddr)> {
-        let is_done = |leg: &mut Leg| leg.is_over() && leg.pending_bye.is_none();
-        let done: Vec<Leg> = self.callees.extract_if(.., is_done).collect();
-        for leg in &done {
-            self.discarded_legs.push(leg.id);
-            self.emit(Effect::UnregisterLeg(leg.id));
+impl Call {
+    /// Asks the node to resolve these numbers, so that their phones can be rung.
+    pub(in crate::call) fn resolve_targets(&mut self, now: Now, to: Vec<String>, ring_ms: u64) {
+        let until_ms = now.steady_ms.saturating_add(ring_ms);
+        match &mut self.legs.phase {
+            // Other targets are already ringing.
+            Phase::Dialling { ring_until_ms, .. } if self.legs.callees.iter().any(Leg::is_open_attempt) => {
+                *ring_until_ms = (*ring_until_ms).max(until_ms);
+            }
+            _ => {
+                self.dialling.begin_round();
+                self.legs.wait_for_targets(now, ring_ms);
+                let is_up = self.legs.caller.stage == Stage::Confirmed;
+                if let Some(running) =
+                    self.flow.running.as_mut().filter(|running| is_up && running.plays_ringback)
+                {
+                    running.play([RINGBACK.to_owned()].into_iter(), true);
+                }
+            }
         }
-        self.spare_ends.extend(
-            done.iter().flat_map(|leg| &leg.media.extra_streams).map(|line| (line.end, line.local_address)),
-        );
-        done.into_iter().map(|leg| (leg.media.end, leg.media.local_address)).collect()
+        let common = self.flow.resolve_request(&mut self.legs, to);
+        let payer = self.flow.payer(&self.legs, &self.attempts, &self.transfers);
+        let original_caller = payer.as_ref().map(|_| self.legs.caller.party.clone());
+        let from = payer.unwrap_or_else(|| self.legs.info.from.clone());
+        let is_internal = self.legs.info.direction == CallDirection::Internal
+            && self.legs.legs_in_use().all(|leg| leg.trunk_line.is_none());
+        let position = self.flow.position();
+        let request = ResolveRequest {
+            is_own_call: is_internal && from.number == self.legs.info.from.number,
+            from,
+            original_caller,
+            forwarding: position.map(FlowPosition::step_forwarding).unwrap_or_default(),
+            is_pin_verified: position.is_some_and(FlowPosition::is_pin_protected),
+            ..self.transfers.with_consultation(self.legs.info.id, common)
+        };
+        self.legs.emit(Effect::ResolveTargets(Box::new(request)));
     }
 
     pub(in crate::call) fn on_targets_resolved(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
-        if self.is_handing_over() {
-            return self.ring_handover_target(now, resolved);
+        if self.mobility.is_active() {
+            return self.mobility.ring_target(
+                &mut self.legs,
+                &mut self.attempts,
+                &mut self.dialling,
+                &mut self.recorder,
+                now,
+                resolved,
+            );
         }
         let consultation =
             resolved.first().and_then(|target| Some((target.consultation?, target.to.clone())));
-        if let Some((transfer, (consultation, to))) = self.transfer.as_mut().zip(consultation.as_ref()) {
-            transfer.note_consultation(*consultation, to);
+        if let Some((consultation, to)) = &consultation {
+            self.transfers.note_consultation(*consultation, to);
         }
         self.ring_targets(now, resolved);
         // A conference admits the transferee without a PIN only while the transferor is still in it.
         if let Some((Consultation::InFlow(call), _)) = consultation {
-            self.emit(Effect::HangUpConsultation(call));
+            self.legs.emit(Effect::HangUpConsultation(call));
         }
     }
 
     /// Rings the resolved targets. Each number is a separate attempt.
     fn ring_targets(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
-        let (Some(running), Phase::Dialling { .. }) = (self.flow_state.clone(), &self.phase) else { return };
+        let (Some(running), Phase::Dialling { .. }) = (self.flow.running.clone(), &self.legs.phase) else {
+            return;
+        };
         if let [ResolvedTarget { to, position: Some(position), .. }] = &resolved[..] {
             // If a tenant's flow is ringing other targets too, they keep ringing.
             let is_alone = running.position.only_dials();
-            if is_alone || !self.callees.iter().any(Leg::is_open_attempt) {
+            if is_alone || !self.legs.callees.iter().any(Leg::is_open_attempt) {
                 return self.jump_to_flow(now, to.clone(), position.clone());
             }
         }
-        let first = self.callees.len();
-        let others = self.callees.iter().filter(|leg| leg.is_open_attempt()).count();
+        let first = self.legs.callees.len();
+        let others = self.legs.callees.iter().filter(|leg| leg.is_open_attempt()).count();
         let rung = resolved.iter().filter(|target| !target.phones.is_empty()).count();
         // A mobile's voicemail must not take a call that somebody else could answer.
         let confirms_forwards = running.has_media && (others + rung > 1 || running.position.is_at_queue());
         for ResolvedTarget { to, phones, position, cause, forwarded_by, .. } in resolved {
             let is_confirmed = confirms_forwards && forwarded_by.is_some();
-            let number = self.next_attempt();
+            let number = self.attempts.next_number();
             // Leave one attempt for a later local answer.
             if number >= ATTEMPTS_MAX {
                 break;
             }
-            if phones.is_empty() && refusal::weight(cause) >= refusal::weight(self.best_cause) {
-                self.best_cause = cause;
+            if phones.is_empty() {
+                self.dialling.note_failure(cause);
             }
             let end = phones.is_empty().then_some(AttemptEnd { at: now.cluster, cause });
             let (start, answer, quality) = (now.cluster, None, None);
             let line = phones.first().and_then(|phone| phone.target.trunk_line.as_ref());
             // In an originated call, the party that Tandem called is responsible for the onward call.
-            let is_called = self.caller.direction == LegDirection::Out;
-            let maker =
-                || forwarded_by.or_else(|| self.payer()).or_else(|| is_called.then(|| self.from.clone()));
+            let is_called = self.legs.caller.direction == LegDirection::Out;
+            let maker = || {
+                forwarded_by
+                    .or_else(|| self.flow.payer(&self.legs, &self.attempts, &self.transfers))
+                    .or_else(|| is_called.then(|| self.legs.info.from.clone()))
+            };
             let is_external = line.is_some() || (to.number.starts_with('+') && position.is_none());
             let by = is_external.then(maker).flatten();
             let charge = line.and_then(|line| line.charge.clone());
-            let brought = self.caller.trunk_line.as_ref().filter(|_| !is_called && !is_external);
+            let brought = self.legs.caller.trunk_line.as_ref().filter(|_| !is_called && !is_external);
             let trunk = line.or(brought).map(|line| line.trunk.clone()).unwrap_or_default();
             for phone in phones {
                 let mut leg = callee_leg(&running.caller_identity, &running.domain, &to, &phone);
-                leg.use_epoch_blocks(self.epoch);
+                leg.use_epoch_blocks(self.legs.info.epoch);
                 let is_confirmed = is_confirmed && leg.trunk_line.is_some();
-                if is_confirmed || running.requires_confirmation(&leg) || self.originate_to.is_some() {
+                if is_confirmed || running.requires_confirmation(&leg) || self.dialling.is_originating() {
                     // The leg is first connected to Tandem, so it is offered Tandem's codecs.
                     (leg.confirmation, leg.offers_own_codecs) = (AnswerConfirmation::Required, true);
                 }
-                self.callees.push(leg);
+                self.legs.callees.push(leg);
             }
             let attempt =
                 Attempt { number, to, start, answer, end, quality, trunk, by, charge, carriers: Vec::new() };
-            self.require_reservation(&attempt);
-            self.other_attempts.push(attempt);
+            self.attempts.require_reservation(&self.legs, &attempt);
+            self.attempts.others.push(attempt);
         }
-        for index in first..self.callees.len() {
-            self.send_invite(now, index);
+        for index in first..self.legs.callees.len() {
+            self.dialling.send_invite(&mut self.legs, &mut self.attempts, now, index);
         }
-        self.propose_reservations();
-        if !self.callees.iter().any(Leg::is_open_attempt) {
-            return self.on_dial_failed(now, self.best_cause);
+        self.attempts.propose_reservations(&mut self.legs);
+        if !self.legs.callees.iter().any(Leg::is_open_attempt) {
+            return self.on_dial_failed(now, self.dialling.best_cause());
         }
-        self.flow_state.iter_mut().for_each(|running| running.needs_checkpoint = true);
+        self.flow.mark_changed();
         self.checkpoint_progress();
     }
 
     /// Sends the caller into another call flow. No phone has to answer for that.
     fn jump_to_flow(&mut self, now: Now, to: Party, position: FlowPosition) {
-        if !self.flow_state.as_mut().is_some_and(|running| running.count_jump(now)) {
+        if !self.flow.running.as_mut().is_some_and(|running| running.count_jump(now)) {
             return self.finish(now, Cause::Unreachable);
         }
-        let payer = if position.is_paid_by_callee() { Some(to.clone()) } else { self.payer() };
+        let payer = if position.is_paid_by_callee() {
+            Some(to.clone())
+        } else {
+            self.flow.payer(&self.legs, &self.attempts, &self.transfers)
+        };
         let position = position.paid_by(payer.as_ref());
-        self.transfer.iter_mut().for_each(|transfer| transfer.replaces = None);
-        self.release_callees(now, None, Cause::AnsweredElsewhere);
-        self.end_unanswered_attempts(now, Cause::AnsweredElsewhere);
-        let was_answered = self.caller.stage == Stage::Confirmed;
+        self.transfers.forget_consultation();
+        self.transfers.release_callees(
+            &mut self.legs,
+            &mut self.attempts,
+            now,
+            None,
+            Cause::AnsweredElsewhere,
+        );
+        self.attempts.end_unanswered(now, Cause::AnsweredElsewhere);
+        let was_answered = self.legs.caller.stage == Stage::Confirmed;
         // Call forwarding first rings phones, which have attempts of their own, and a transfer may still fail.
         let only_rings = was_answered && position.forwarder().is_some();
         if !only_rings {
-            self.end_transferor_attempts(now);
-            self.begin_flow_attempt(now, to);
+            self.transfers.end_transferor_attempts(&self.legs, &mut self.attempts, now);
+            self.attempts.begin_flow(&self.legs, now, to);
         }
         match was_answered {
-            true => self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) },
-            false => self.wait_for_targets(now, self.settings.ring_ms),
+            true => {
+                self.legs.phase =
+                    Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) }
+            }
+            false => self.legs.wait_for_targets(now, self.legs.settings.ring_ms),
         }
-        if let Some(running) = &mut self.flow_state {
+        if let Some(running) = &mut self.flow.running {
             running.forwarded.extend(position.forwarder().map(str::to_owned));
             (running.position, running.redirected.0, running.needs_checkpoint) = (position, None, true);
         }
@@ -299,63 +310,41 @@ impl Call {
         self.run_step(now, Event::Started);
     }
 
-    /// Makes a call flow the current attempt. An unanswered caller is answered when the flow first plays something.
-    pub(in crate::call) fn begin_flow_attempt(&mut self, now: Now, to: Party) {
-        let was_answered = self.caller.stage == Stage::Confirmed;
-        let (number, answer) =
-            if was_answered { (self.next_attempt(), Some(now.cluster)) } else { (UNNUMBERED, None) };
-        let (start, trunk) = (now.cluster, self.attempt.trunk.clone());
-        let own = Attempt {
-            number,
-            to,
-            start,
-            answer,
-            end: None,
-            quality: None,
-            trunk,
-            by: None,
-            charge: None,
-            carriers: Vec::new(),
-        };
-        let mut former = std::mem::replace(&mut *self.attempt, own);
-        if former.answer.is_none() {
-            former.end.get_or_insert(AttemptEnd { at: now.cluster, cause: Cause::AnsweredElsewhere });
-        }
-        self.other_attempts.extend(Some(former).filter(|former| former.number != UNNUMBERED));
-    }
-
     /// No target answered: a plain call ends, and a call flow continues.
     pub(in crate::call) fn on_dial_failed(&mut self, now: Now, cause: Cause) {
-        if self.is_handing_over() {
+        if self.mobility.is_active() {
             return;
         }
-        if self.flow_state.is_none() {
+        if !self.flow.is_running() {
             return self.finish(now, cause);
         }
-        if let Some(running) = self.flow_state.as_mut().filter(|one| one.position.is_emergency_callback()) {
+        if let Some(running) = self.flow.running.as_mut().filter(|one| one.position.is_emergency_callback()) {
             let has_rejected = |leg: &&Leg| {
                 leg.failed.is_some_and(|why| leg.is_ringing || matches!(why, Cause::Busy | Cause::Declined))
             };
             running
                 .rejected_by
-                .extend(self.callees.iter().filter(has_rejected).map(|leg| leg.party.number.clone()));
+                .extend(self.legs.callees.iter().filter(has_rejected).map(|leg| leg.party.number.clone()));
         }
-        self.release_callees(now, None, cause);
-        self.end_unanswered_attempts(now, cause);
+        self.transfers.release_callees(&mut self.legs, &mut self.attempts, now, None, cause);
+        self.attempts.end_unanswered(now, cause);
         let is_forwarding =
-            self.flow_state.as_ref().is_some_and(|running| running.position.forwarder().is_some());
-        if self.transfer.is_some() && !is_forwarding {
+            self.flow.running.as_ref().is_some_and(|running| running.position.forwarder().is_some());
+        if self.transfers.is_active() && !is_forwarding {
             return self.on_transfer_failed(now, cause);
         }
-        match self.caller.stage {
-            Stage::Confirmed => self.phase = Phase::InFlow { until_ms: self.max_duration_deadline_ms(now) },
-            _ => self.wait_for_targets(now, self.settings.ring_ms),
+        match self.legs.caller.stage {
+            Stage::Confirmed => {
+                self.legs.phase =
+                    Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) }
+            }
+            _ => self.legs.wait_for_targets(now, self.legs.settings.ring_ms),
         }
-        if let Some(running) = &mut self.flow_state {
+        if let Some(running) = &mut self.flow.running {
             running.clip = running.clip.take().filter(|_| !running.plays_ringback);
             running.cause = Some(cause);
         }
-        let is_pbx = self.flow_state.as_ref().is_some_and(|running| running.position.pbx().is_some());
+        let is_pbx = self.flow.running.as_ref().is_some_and(|running| running.position.pbx().is_some());
         let outcome = match cause {
             // A PBX that rejects the number is not down.
             Cause::UnknownNumber if is_pbx => "declined",
@@ -370,31 +359,34 @@ impl Call {
     /// Bridges an already answered caller to the leg that took the call. If their codecs differ, the caller gets a
     /// re-INVITE.
     pub(in crate::call) fn bridge_answered_caller(&mut self, now: Now, winner: LegId) {
-        self.send_ack_if_due(winner);
-        self.phase = Phase::Bridged { winner, until_ms: self.max_duration_deadline_ms(now) };
-        if self.winner().is_some_and(Leg::is_over) {
-            return self.check_agent_drop();
+        self.legs.send_ack_if_due(winner);
+        self.legs.phase =
+            Phase::Bridged { winner, until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
+        if self.legs.winner().is_some_and(Leg::is_over) {
+            return self.legs.check_agent_drop();
         }
-        self.flow_state = None;
-        self.answer_pickup(now, winner);
+        self.flow.stop();
+        self.legs.answer_pickup(now, winner);
+        self.follow_up(now);
         // A pickup leg was answered with the caller's codecs, but the caller may still be on hold.
-        let other_sdp = self.leg_mut(winner).and_then(|leg| match leg.direction {
+        let other_sdp = self.legs.leg_mut(winner).and_then(|leg| match leg.direction {
             LegDirection::Out => leg.media.remote.clone(),
             LegDirection::In => leg.media.local.clone(),
         });
         // A caller that lacks the winner's codec would reject it, and so keeps its own.
-        let other_sdp = other_sdp.map(|sdp| self.caller.sdp_for_transcoding(&sdp).unwrap_or(sdp));
-        let needs_confirmation = self.leg_mut(winner).is_some_and(|leg| leg.direction == LegDirection::Out);
+        let other_sdp = other_sdp.map(|sdp| self.legs.caller.sdp_for_transcoding(&sdp).unwrap_or(sdp));
+        let needs_confirmation =
+            self.legs.leg_mut(winner).is_some_and(|leg| leg.direction == LegDirection::Out);
         let is_fine = |other_sdp: &str| match needs_confirmation {
-            true => self.caller.is_compatible_with(other_sdp),
-            false => !self.caller.is_put_on_hold(),
+            true => self.legs.caller.is_compatible_with(other_sdp),
+            false => !self.legs.caller.is_put_on_hold(),
         };
         if let Some(other_sdp) = other_sdp.filter(|other_sdp| !is_fine(other_sdp)) {
-            self.assign_extra_streams(self.caller.id, &other_sdp);
-            self.caller.relay_sdp(&other_sdp);
-            self.caller.reinvite_is_optional = true;
-            self.caller.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
-            self.send_due_refreshes(now);
+            self.legs.assign_extra_streams(self.legs.caller.id, &other_sdp);
+            self.legs.caller.relay_sdp(&other_sdp);
+            self.legs.caller.reinvite_is_optional = true;
+            self.legs.caller.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+            self.offers.send_due_refreshes(&mut self.legs, now);
         }
         self.set_media();
         self.complete_transfer(now);

@@ -6,8 +6,9 @@ use tandem_media::plan::{OutgoingDtmf, PayloadType};
 use tandem_sip::method::Method;
 use tandem_state::LegId;
 
+use crate::call::Phase;
 use crate::call::leg::Leg;
-use crate::call::{Call, Phase};
+use crate::call::legs::{Due, Legs};
 
 /// The digits that a plan repeats, in case that the relay has not seen the plans before it.
 const LATEST_MAX: usize = tandem_state::calls::DTMF_DIGITS_MAX;
@@ -52,7 +53,7 @@ impl Leg {
     }
 }
 
-impl Call {
+impl Legs {
     /// Passes a digit that leg `id` sent as an RTP event to its peer, unless the relay has done so.
     pub(in crate::call) fn convert_dtmf_event(&mut self, id: LegId, digit: char) {
         let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. }));
@@ -81,7 +82,7 @@ impl Call {
         if generated.latest.len() > LATEST_MAX {
             generated.latest.remove(0);
         }
-        self.set_media();
+        self.request(Due::Media);
     }
 
     fn send_dtmf_by_info(&mut self, id: LegId, digit: char) {

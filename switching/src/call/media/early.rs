@@ -1,4 +1,4 @@
-//! Media before the answer: offers in an early dialog (RFC 3311), and a trunk's limit on free two-way audio.
+//! Offers in an early dialog (RFC 3311).
 
 use tandem_sip::message::Message;
 use tandem_sip::sdp::{Sdp, relay};
@@ -6,23 +6,10 @@ use tandem_sip::transaction::ServerKey;
 use tandem_state::LegId;
 
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::signalling::messages;
-use crate::call::{Call, Output, Phase};
-use crate::machine::Now;
-
-/// Whether the caller's audio reaches the callee before the answer. Nobody pays for that time.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(in crate::call) enum EarlyAudio {
-    /// No early media has begun on a trunk.
-    #[default]
-    Unlimited,
-    TwoWay {
-        until_ms: u64,
-    },
-    /// The caller still hears announcements and ringback.
-    OneWay,
-}
+use crate::call::{Output, Phase};
 
 impl Leg {
     /// Whether the initial offer has a reliable answer, after which either side may send a new offer (RFC 3311
@@ -67,7 +54,7 @@ impl Leg {
     }
 }
 
-impl Call {
+impl Legs {
     /// Answers an UPDATE with an offer in an early dialog. Returns false if the leg has no early session.
     pub(in crate::call) fn answer_early_update(
         &mut self,
@@ -86,42 +73,7 @@ impl Call {
         if let Some(message) = leg.response(update, status, None, answer.as_deref(), &product) {
             self.emit(Output::Respond { key: key.clone(), message });
         }
-        self.set_media();
+        self.request(Due::Media);
         true
-    }
-
-    /// The leg that gets a digit which leg `id` sends by INFO before the answer, as for an IVR in early media.
-    pub(in crate::call) fn early_dtmf_target(&self, id: LegId) -> Option<LegId> {
-        let is_two_way =
-            matches!(self.phase, Phase::Dialling { .. }) && self.early_audio != EarlyAudio::OneWay;
-        let callee = self.early_media_leg.filter(|_| is_two_way && id == self.caller.id)?;
-        self.find_leg(callee).filter(|leg| leg.takes_dtmf_in_media()).map(|leg| leg.id)
-    }
-
-    /// Starts the limit of the trunks of the caller and of leg `id`, unless one runs already.
-    pub(in crate::call) fn limit_early_audio(&mut self, now: Now, id: LegId) {
-        let legs = [Some(&self.caller), self.find_leg(id)];
-        let limit_ms =
-            legs.into_iter().flatten().filter_map(|leg| leg.trunk_line.as_ref()?.early_media_ms).min();
-        self.early_audio =
-            match limit_ms.filter(|_| self.early_audio == EarlyAudio::Unlimited && !self.is_emergency) {
-                None => self.early_audio,
-                Some(0) => EarlyAudio::OneWay,
-                Some(limit_ms) => EarlyAudio::TwoWay { until_ms: now.steady_ms.saturating_add(limit_ms) },
-            };
-    }
-
-    pub(in crate::call) fn early_audio_timer_ms(&self) -> Option<u64> {
-        match (self.early_audio, &self.phase) {
-            (EarlyAudio::TwoWay { until_ms }, Phase::Dialling { .. }) => Some(until_ms),
-            _ => None,
-        }
-    }
-
-    pub(in crate::call) fn on_early_audio_timer(&mut self, now: Now) {
-        if self.early_audio_timer_ms().is_some_and(|until_ms| now.steady_ms >= until_ms) {
-            self.early_audio = EarlyAudio::OneWay;
-            self.set_media();
-        }
     }
 }

@@ -12,6 +12,8 @@ use tandem_state::LegId;
 
 use super::payload;
 use crate::call::leg::Leg;
+use crate::call::legs::Legs;
+use crate::call::media::plan::MediaPlanner;
 use crate::call::signalling::messages;
 use crate::call::{Call, Effect, Input};
 use crate::machine::Now;
@@ -41,46 +43,10 @@ pub fn extra_streams_of(remote: &str) -> Vec<StreamId> {
     }
 }
 
-impl Call {
-    /// Defers an input that needs more media ends than are spare, and requests them. Returns the input if it can be
-    /// handled at once.
-    pub(in crate::call) fn defer_if_short_of_ends(&mut self, input: Input) -> Option<Input> {
-        let wanted = match &input {
-            Input::Request { leg, message, .. }
-                if matches!(message.method(), Method::Invite | Method::Update) =>
-            {
-                self.peer_of(*leg).map_or(0, |peer| {
-                    let lines =
-                        messages::sdp_text(message).map_or_else(Vec::new, |remote| extra_streams_of(&remote));
-                    self.missing_ends(*leg, &lines) + self.missing_ends(peer, &lines)
-                })
-            }
-            Input::TargetsResolved(sought) => {
-                let phones: usize = sought.iter().map(|sought| sought.phones.len()).sum();
-                let lines = self.caller.media.remote.as_deref().map_or_else(Vec::new, extra_streams_of);
-                phones * lines.len() + self.missing_ends(self.caller.id, &lines)
-            }
-            _ => 0,
-        };
-        if wanted <= self.spare_ends.len() || self.deferred_input.is_some() {
-            return Some(input);
-        }
-        self.deferred_input = Some(Box::new(input));
-        self.emit(Effect::OpenEnds(wanted - self.spare_ends.len()));
-        None
-    }
-
+impl Legs {
     fn missing_ends(&mut self, id: LegId, lines: &[StreamId]) -> usize {
         let Some(leg) = self.leg_mut(id) else { return 0 };
         lines.iter().filter(|which| !leg.media.extra_streams.iter().any(|line| line.which == **which)).count()
-    }
-
-    /// Resumes the deferred input. Streams that still have no media end are declined.
-    pub(in crate::call) fn on_ends_opened(&mut self, now: Now, ends: SpareEnds) {
-        self.spare_ends.extend(ends);
-        if let Some(input) = self.deferred_input.take() {
-            self.dispatch(now, *input);
-        }
     }
 
     /// Assigns a spare media end to each extra stream in this SDP that has none on leg `id`.
@@ -96,17 +62,57 @@ impl Call {
             }
         }
     }
+}
 
+impl MediaPlanner<'_> {
     /// Links the extra streams of the caller and `callee` in the media plan.
     pub(in crate::call) fn plan_extra_streams(&self, plan: &mut MediaPlan, callee: &Leg) {
-        for line in &self.caller.media.extra_streams {
+        for line in &self.legs.caller.media.extra_streams {
             let other = callee.media.extra_streams.iter().find(|other| other.which == line.which);
             let Some(other) = other else { continue };
-            let ends = [self.caller.extra_stream_plan(line), callee.extra_stream_plan(other)];
+            let ends = [self.legs.caller.extra_stream_plan(line), callee.extra_stream_plan(other)];
             let [Some(one), Some(other)] = ends else { continue };
             plan.links.push(Link { from: one.end, to: other.end });
             plan.links.push(Link { from: other.end, to: one.end });
             plan.ends.extend([one, other]);
+        }
+    }
+}
+
+impl Call {
+    /// Defers an input that needs more media ends than are spare, and requests them. Returns the input if it can be
+    /// handled at once.
+    pub(in crate::call) fn defer_if_short_of_ends(&mut self, input: Input) -> Option<Input> {
+        let wanted = match &input {
+            Input::Request { leg, message, .. }
+                if matches!(message.method(), Method::Invite | Method::Update) =>
+            {
+                self.legs.peer_of(*leg).map_or(0, |peer| {
+                    let lines =
+                        messages::sdp_text(message).map_or_else(Vec::new, |remote| extra_streams_of(&remote));
+                    self.legs.missing_ends(*leg, &lines) + self.legs.missing_ends(peer, &lines)
+                })
+            }
+            Input::TargetsResolved(sought) => {
+                let phones: usize = sought.iter().map(|sought| sought.phones.len()).sum();
+                let lines = self.legs.caller.media.remote.as_deref().map_or_else(Vec::new, extra_streams_of);
+                phones * lines.len() + self.legs.missing_ends(self.legs.caller.id, &lines)
+            }
+            _ => 0,
+        };
+        if wanted <= self.legs.spare_ends.len() || self.deferred_input.is_some() {
+            return Some(input);
+        }
+        self.deferred_input = Some(Box::new(input));
+        self.legs.emit(Effect::OpenEnds(wanted - self.legs.spare_ends.len()));
+        None
+    }
+
+    /// Resumes the deferred input. Streams that still have no media end are declined.
+    pub(in crate::call) fn on_ends_opened(&mut self, now: Now, ends: SpareEnds) {
+        self.legs.spare_ends.extend(ends);
+        if let Some(input) = self.deferred_input.take() {
+            self.dispatch(now, *input);
         }
     }
 }

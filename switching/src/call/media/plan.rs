@@ -1,6 +1,14 @@
 //! Builds the call's media plan from the negotiated SDP: the ends, transcoding, packet times and music on hold.
 
 use super::*;
+use crate::call::Monitoring;
+use crate::call::features::control::Control;
+use crate::call::features::mobile::Mobility;
+use crate::call::features::recording::Recorder;
+use crate::call::features::streams::Streams;
+use crate::call::flow::FlowRunner;
+use crate::call::legs::Legs;
+use crate::call::signalling::dial::Dialling;
 
 impl Leg {
     /// The media plan for this leg's media end.
@@ -75,46 +83,56 @@ impl Leg {
     }
 }
 
-impl Call {
-    /// The initial RTP sequence number for the call's streams at its current owner.
-    pub fn first_sequence(&self, now: Now) -> u16 {
-        stream::first_sequence(self.id.0, now.cluster.since_ms(self.start), self.epoch.0)
-    }
+/// The parts of a call that its media plan follows from.
+pub(in crate::call) struct MediaPlanner<'a> {
+    pub(in crate::call) legs: &'a Legs,
+    pub(in crate::call) flow: &'a FlowRunner,
+    pub(in crate::call) dialling: &'a Dialling,
+    pub(in crate::call) mobility: &'a Mobility,
+    pub(in crate::call) control: &'a Control,
+    pub(in crate::call) recorder: &'a Recorder,
+    pub(in crate::call) streams: &'a Streams,
+    pub(in crate::call) monitoring: &'a Option<Monitoring>,
+}
 
-    /// Emits the media plan for the current phase. It connects the caller to the winning leg, to the leg that sends
-    /// early media, or to Tandem itself.
-    pub(in crate::call) fn set_media(&mut self) {
-        if let Some(plan) = self.flow_media_plan() {
-            return self.emit_plan(plan);
-        }
-        let peer_leg = match self.phase {
-            Phase::Dialling { .. } => self.early_media_leg,
+impl Legs {
+    /// Whether one of the two legs joined by a handover, without an offer/answer exchange with the other.
+    pub(super) fn has_handed_over_leg(&self, callee: &Leg) -> bool {
+        self.caller.control.is_handed_over || callee.control.is_handed_over
+    }
+}
+
+impl MediaPlanner<'_> {
+    /// The media plan of a caller and its peer.
+    fn bridge_plan(&self) -> Option<MediaPlan> {
+        let peer_leg = match self.legs.phase {
+            Phase::Dialling { .. } => self.dialling.early_media_leg(),
             Phase::Answering { winner } | Phase::Bridged { winner, .. } => Some(winner),
             Phase::AnsweringLocally { .. } | Phase::InFlow { .. } | Phase::Ending { .. } | Phase::Over => {
                 None
             }
         };
-        let Some(callee) = self.callees.iter().find(|leg| Some(leg.id) == peer_leg) else { return };
-        let mut plan = MediaPlan::bridge(self.caller.end_plan(), callee.end_plan());
-        let held = self.caller.hold == Hold::Held || callee.hold == Hold::Held;
-        let is_bridged = matches!(self.phase, Phase::Bridged { .. });
+        let callee = self.legs.callees.iter().find(|leg| Some(leg.id) == peer_leg)?;
+        let mut plan = MediaPlan::bridge(self.legs.caller.end_plan(), callee.end_plan());
+        let held = self.legs.caller.hold == Hold::Held || callee.hold == Hold::Held;
+        let is_bridged = matches!(self.legs.phase, Phase::Bridged { .. });
         for end in plan.ends.iter_mut().filter(|_| is_bridged) {
-            let leg = if end.end == callee.media.end { callee } else { &self.caller };
+            let leg = if end.end == callee.media.end { callee } else { &self.legs.caller };
             end.dtmf_payload_type = leg.may_use_feature_codes().then(|| leg.dtmf_payload_type()).flatten();
             end.keepalive = leg.keepalive().filter(|_| end.may_receive);
         }
         plan.detect_media_timeout = is_bridged && !held;
-        if self.has_no_common_codec(callee) {
+        if self.legs.has_no_common_codec(callee) {
             self.set_payloads(&mut plan, callee);
-            let (one, other) = (self.caller.media.end, callee.media.end);
+            let (one, other) = (self.legs.caller.media.end, callee.media.end);
             let both = [(one, other), (other, one)].map(|(from, to)| ProcessorPlan::Transcoder { from, to });
             plan.processors.extend(both);
         } else if self.add_repacketizers(&mut plan, callee)
             || callee.direction == LegDirection::In
-            || self.caller.is_link()
+            || self.legs.caller.is_link()
             || callee.offers_own_codecs
-            || self.has_handed_over_leg(callee)
-            || [&self.caller, callee].into_iter().any(Leg::has_renumbered_payload)
+            || self.legs.has_handed_over_leg(callee)
+            || [&self.legs.caller, callee].into_iter().any(Leg::has_renumbered_payload)
         {
             // Each leg has its own payload type numbers.
             self.set_payloads(&mut plan, callee);
@@ -122,14 +140,14 @@ impl Call {
         if is_bridged && plan.ends.iter().any(|end| !end.payloads.is_empty()) {
             self.report_unmapped_dtmf(&mut plan, callee);
         }
-        if is_bridged && self.caller.hold != callee.hold {
-            let waits = if callee.hold == Hold::Held { &self.caller } else { callee };
+        if is_bridged && self.legs.caller.hold != callee.hold {
+            let waits = if callee.hold == Hold::Held { &self.legs.caller } else { callee };
             self.set_payloads(&mut plan, callee);
             plan.play_to(waits.media.end, music_on_hold());
         }
         if let Some(monitoring) = self.monitoring.as_ref().filter(|_| is_bridged) {
             self.set_payloads(&mut plan, callee);
-            self.add_monitoring_to(&mut plan, monitoring, [&self.caller, callee]);
+            self.add_monitoring_to(&mut plan, monitoring, [&self.legs.caller, callee]);
         }
         if is_bridged && self.recorder.needs_audio() {
             self.set_payloads(&mut plan, callee);
@@ -140,34 +158,26 @@ impl Call {
             plan.processors.push(streams);
         }
         self.plan_extra_streams(&mut plan, callee);
-        if matches!(self.phase, Phase::Dialling { .. }) && self.early_audio == early::EarlyAudio::OneWay {
+        if matches!(self.legs.phase, Phase::Dialling { .. }) && self.dialling.is_early_audio_one_way() {
             plan.unlink(callee.media.end);
             callee.media.extra_streams.iter().for_each(|stream| plan.unlink(stream.end));
         }
-        if self.is_handing_over() {
+        if self.mobility.is_active() {
             let (ends, processors) = self.confirmation_plans();
             plan.ends.extend(ends);
             plan.processors.extend(processors);
         }
-        self.emit_plan(plan);
-    }
-
-    fn emit_plan(&mut self, mut plan: MediaPlan) {
-        self.apply_controls(&mut plan);
-        self.frozen.iter().for_each(|frozen| frozen.mute(&mut plan));
-        self.emit(Effect::SetMedia(plan));
-    }
-
-    /// Whether one of the two legs joined by a handover, without an offer/answer exchange with the other.
-    pub(super) fn has_handed_over_leg(&self, callee: &Leg) -> bool {
-        self.caller.control.is_handed_over || callee.control.is_handed_over
+        Some(plan)
     }
 
     /// Makes the relay report the DTMF events that it cannot pass to the other leg, so that the call converts them.
     pub(super) fn report_unmapped_dtmf(&self, plan: &mut MediaPlan, callee: &Leg) {
         for end in &mut plan.ends {
-            let (leg, peer) =
-                if end.end == callee.media.end { (callee, &self.caller) } else { (&self.caller, callee) };
+            let (leg, peer) = if end.end == callee.media.end {
+                (callee, &self.legs.caller)
+            } else {
+                (&self.legs.caller, callee)
+            };
             if leg.has_events_unknown_to(peer) {
                 end.dtmf_payload_type = leg.dtmf_payload_type();
             }
@@ -179,7 +189,8 @@ impl Call {
         const USUAL_MS: u16 = 20;
         let has_any_length =
             |leg: &&Leg| ["PCMA/", "PCMU/", "G722/"].iter().any(|codec| leg.media.codec.starts_with(codec));
-        let ([one, other], true) = (&plan.ends[..], [&self.caller, callee].iter().all(has_any_length)) else {
+        let ([one, other], true) = (&plan.ends[..], [&self.legs.caller, callee].iter().all(has_any_length))
+        else {
             return false;
         };
         let differs = |(from, to): &(&EndPlan, &EndPlan)| {
@@ -192,5 +203,33 @@ impl Call {
         let is_needed = !transcoders.is_empty();
         plan.processors.extend(transcoders);
         is_needed
+    }
+}
+
+impl Call {
+    /// The initial RTP sequence number for the call's streams at its current owner.
+    pub fn first_sequence(&self, now: Now) -> u16 {
+        stream::first_sequence(
+            self.legs.info.id.0,
+            now.cluster.since_ms(self.legs.info.start),
+            self.legs.info.epoch.0,
+        )
+    }
+
+    /// Emits the media plan for the current phase. It connects the caller to the winning leg, to the leg that sends
+    /// early media, or to Tandem itself.
+    pub(in crate::call) fn set_media(&mut self) {
+        let planner = self.planner();
+        let Some(mut plan) = planner.flow_media_plan().or_else(|| planner.bridge_plan()) else { return };
+        planner.apply_controls(&mut plan);
+        self.node_handover.mute(&mut plan);
+        self.legs.emit(Effect::SetMedia(plan));
+    }
+}
+
+impl Call {
+    fn planner(&self) -> MediaPlanner<'_> {
+        let Call { legs, flow, dialling, mobility, control, recorder, streams, monitoring, .. } = self;
+        MediaPlanner { legs, flow, dialling, mobility, control, recorder, streams, monitoring }
     }
 }

@@ -6,8 +6,8 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::{Cause, LegId};
 
-use crate::call::Call;
 use crate::call::leg::Stage;
+use crate::call::legs::{Due, Legs};
 use crate::machine::Now;
 
 /// A pending OPTIONS ping.
@@ -23,17 +23,19 @@ pub(in crate::call) struct MediaPing {
 /// could not be sent, which says nothing about the phone.
 const PING_TIMEOUT_MIN_MS: u64 = 30_000;
 
-impl Call {
+impl Legs {
     /// Pings a leg that has sent no media for `since_ms`, unless the call is on hold, where silence is expected.
     pub(in crate::call) fn ping_silent_leg(&mut self, now: Now, end: EndId, since_ms: u64) {
-        let has_pending_ping =
-            |id: LegId, call: &mut Call| call.leg_mut(id).is_none_or(|leg| leg.pending_ping.is_some());
         let silent = std::iter::once(&self.caller).chain(&self.callees);
         let silent = silent.filter(|leg| {
             leg.media.end == end && leg.stage == Stage::Confirmed && !leg.awaits_confirmation()
         });
         let Some(id) = silent.map(|leg| leg.id).next() else { return };
-        if !self.is_answered() || self.is_held() || self.is_moving() || has_pending_ping(id, self) {
+        if !self.is_answered()
+            || self.is_held()
+            || self.is_moving()
+            || self.find_leg(id).is_none_or(|leg| leg.pending_ping.is_some())
+        {
             return;
         }
         let Some(cseq) = self.send_request(id, &Method::Options, None) else { return };
@@ -73,7 +75,7 @@ impl Call {
     fn end_by_media_timeout(&mut self, now: Now, ping: MediaPing) {
         if self.is_answered() {
             let ago_ms = now.steady_ms.saturating_sub(ping.last_media_ms);
-            self.finish_as_of(now, ago_ms, Cause::NoMedia);
+            self.request(Due::End { cause: Cause::NoMedia, ago_ms });
         }
     }
 }

@@ -15,8 +15,9 @@ use tandem_sip::sdp::webrtc::LocalWebRtc;
 use tandem_sip::sdp::{Attribute, Media, Sdp};
 use tandem_state::{LegDirection, Transport};
 
+use crate::call::Settings;
 use crate::call::leg::Leg;
-use crate::call::{Call, Settings};
+use crate::call::legs::{Due, Legs};
 
 /// Our ICE and DTLS state for a WebRTC leg.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -185,14 +186,14 @@ impl Leg {
     }
 }
 
-impl Call {
+impl Legs {
     /// Applies and replicates the SRTP keys of a DTLS handshake.
     pub(in crate::call) fn on_dtls_handshake(&mut self, end: EndId, handshake: Handshake) {
         let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
         let leg = legs.find(|leg| leg.media.end == end);
         if leg.is_some_and(|leg| leg.accept_handshake(handshake)) {
-            self.set_media();
-            self.checkpoint(None);
+            self.request(Due::Media);
+            self.request(Due::Checkpoint(None));
         }
     }
 }

@@ -5,7 +5,8 @@ use tandem_sip::message::Message;
 use tandem_state::{Cause, Flow, LegId};
 
 use crate::call::leg::{Leg, Stage};
-use crate::call::{Call, Effect, Output};
+use crate::call::legs::Legs;
+use crate::call::{Effect, Output};
 
 #[derive(Debug, Clone)]
 pub(in crate::call) struct AbandonedInvite {
@@ -39,7 +40,7 @@ impl Leg {
     }
 }
 
-impl Call {
+impl Legs {
     /// Handles a response to an abandoned INVITE. Returns false if it belongs to another request.
     pub(in crate::call) fn handle_abandoned_response(&mut self, id: LegId, message: &Message) -> bool {
         let product = self.settings.product.clone();

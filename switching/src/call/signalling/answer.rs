@@ -3,8 +3,10 @@
 use tandem_sip::message::Message;
 use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
 
+use crate::call::attempts::Attempts;
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::{Call, CheckpointState, Creation, Effect, Output, Phase, Proposal};
 use crate::machine::Now;
@@ -13,80 +15,7 @@ use crate::refusal;
 /// The caller may not have received an answer that is younger than this: its 200 is retransmitted for 32 s.
 const UNSETTLED_MS: u64 = 40_000;
 
-impl Call {
-    /// Handles a 2xx to the initial INVITE of a callee leg.
-    pub(in crate::call) fn on_invite_2xx(&mut self, now: Now, id: LegId, message: &Message) {
-        let Some(leg) = self.leg_mut(id) else { return };
-        match leg.stage {
-            Stage::Inviting { cancel: None, .. } => {}
-            Stage::Inviting { cancel: Some(cause), .. } | Stage::Cancelling { cause } => {
-                return self.reject_late_answer(now, id, cause, message);
-            }
-            Stage::Over if leg.answered.is_none() => {
-                return self.reject_late_answer(now, id, Cause::Cancelled, message);
-            }
-            Stage::Confirmed | Stage::Over | Stage::ByeAfterAck { .. } => {
-                return self.on_repeated_2xx(id, message);
-            }
-            Stage::Invited { .. } => return,
-        }
-        leg.confirm(message);
-        leg.update_session_from_2xx(now, message);
-        leg.answered = Some(now.cluster);
-        // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
-        let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
-        leg.media.remote = sdp;
-        leg.ack_due = Some(leg.first_cseq());
-        if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
-            if leg.control.is_handover_target {
-                return self.fail_confirmation(now, id, Cause::MediaNotAcceptable);
-            }
-            return self.finish(now, Cause::MediaNotAcceptable);
-        }
-        match leg.confirmation {
-            AnswerConfirmation::Required => self.start_confirmation(now, id),
-            _ => self.select_winner(now, id),
-        }
-    }
-
-    /// Makes this leg the winner, releases the other callees and proposes the answer.
-    pub(in crate::call) fn select_winner(&mut self, now: Now, id: LegId) {
-        self.remember_queue(now, id);
-        if self.flow_state.is_some() {
-            self.promote_winning_attempt(now, id);
-        }
-        self.answer_attempt(now);
-        self.phase = Phase::Answering { winner: id };
-        self.release_callees(now, Some(id), Cause::AnsweredElsewhere);
-        let Some(sdp) = self.leg_mut(id).and_then(|leg| leg.media.remote.clone()) else {
-            return self.finish(now, Cause::MediaNotAcceptable);
-        };
-        let has_own_codecs = self.leg_mut(id).is_some_and(|leg| leg.offers_own_codecs);
-        let is_proposed = matches!(self.caller.stage, Stage::Invited { .. }) && !has_own_codecs;
-        let is_proposed = is_proposed && self.keeps_early_codec(id);
-        match self.caller.stage {
-            Stage::Invited { .. } if has_own_codecs => {
-                if self.answer_caller_with_its_codecs(id, &sdp).is_none() {
-                    return self.finish(now, Cause::MediaNotAcceptable);
-                }
-            }
-            Stage::Invited { .. } if is_proposed => {}
-            Stage::Invited { .. } => {
-                if self.caller.relay_answer(&sdp).is_none() {
-                    return self.finish(now, Cause::MediaNotAcceptable);
-                }
-                self.store_codecs();
-            }
-            _ => self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec),
-        }
-        self.update_hold();
-        self.set_media();
-        if self.creation == Creation::Created && self.checkpoint_state == CheckpointState::Idle {
-            self.propose_answer();
-        }
-        self.on_emergency_answered(now);
-    }
-
+impl Legs {
     /// Builds the caller's SDP answer where leg `id` was offered Tandem's own codecs and has answered with `sdp`. If
     /// the caller did not offer that codec, Tandem transcodes.
     pub(in crate::call) fn answer_caller_with_its_codecs(&mut self, id: LegId, sdp: &str) -> Option<SdpText> {
@@ -97,54 +26,6 @@ impl Call {
         self.caller.store_negotiated_codec();
         self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
         self.caller.media.local.clone()
-    }
-
-    /// Proposes the answer's checkpoint. The caller's 200 is sent after the commit.
-    pub(in crate::call) fn propose_answer(&mut self) {
-        self.propose_checkpoint(Proposal::Answer, self.current_change(Some(CallEvent::Answered)));
-    }
-
-    /// Sends the callee's ACK and the caller's 200 once the answer is committed. A callee that got its ACK earlier
-    /// would be left in an orphaned dialog if the commit never happened.
-    pub(in crate::call) fn on_answer_outcome(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
-        let winner = match self.phase {
-            Phase::Answering { winner } => Some(winner),
-            Phase::AnsweringLocally { .. } => None,
-            _ => return,
-        };
-        match outcome {
-            Some(Ok(_)) => {}
-            Some(Err(refused)) => return self.finish(now, refusal::cause_of_refusal(&refused)),
-            None => return self.finish(now, Cause::Internal),
-        }
-        self.emergency_timer_ms = None;
-        let Stage::Invited { key, invite } = &self.caller.stage else {
-            return winner.into_iter().for_each(|winner| self.bridge_answered_caller(now, winner));
-        };
-        let (key, invite) = (key.clone(), invite.clone());
-        if self.defer_2xx_for_prack() {
-            return;
-        }
-        if let Some(winner) = winner.filter(|_| self.caller.media.remote.is_some()) {
-            self.send_ack_if_due(winner);
-        }
-        let sdp = self.caller.media.local.clone();
-        let response = self.caller.response(&invite, 200, None, sdp.as_deref(), &self.settings.product);
-        let Some(response) = response else { return self.finish(now, Cause::Internal) };
-        self.caller.stage = Stage::Confirmed;
-        self.caller.answered = Some(now.cluster);
-        let cseq = invite.cseq().number;
-        self.caller.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
-        let until_ms = now.steady_ms + self.settings.duration_max_ms;
-        self.phase = match winner {
-            Some(winner) => Phase::Bridged { winner, until_ms },
-            None => Phase::InFlow { until_ms },
-        };
-        self.flow_state = self.flow_state.take().filter(|_| winner.is_none());
-        self.set_media();
-        self.emit(Output::Respond { key, message: response });
-        winner.into_iter().for_each(|winner| self.answer_pickup(now, winner));
-        self.deliver_pending_queue_event(now);
     }
 
     /// Sends ACK and BYE to a phone that answered after it was cancelled (RFC 3261 section 13.2.2.4).
@@ -192,46 +73,11 @@ impl Call {
         self.emit(Effect::Send { message, flow });
     }
 
-    /// Handles the ACK for our 2xx. With a delayed offer it carries the SDP answer that the other leg is waiting for.
-    pub(in crate::call) fn on_ack(&mut self, now: Now, id: LegId, message: &Message) {
-        let peer = self.peer_of(id);
-        let Some(leg) = self.leg_mut(id).filter(|leg| leg.matches_dialog(message)) else { return };
-        let cseq = message.cseq().number;
-        match &leg.unacknowledged {
-            Some(wait) if wait.cseq == cseq => leg.unacknowledged = None,
-            Some(_) | None => return,
-        }
-        if let Stage::ByeAfterAck { cause } = leg.stage {
-            self.send_bye(id, cause);
-            return self.complete_if_done();
-        }
-        self.end_exchange(id);
-        if id == self.caller.id && self.is_in_flow() {
-            return self.on_local_answer_acked(now, super::messages::sdp_body(message));
-        }
-        if matches!(self.phase, Phase::Answering { .. }) {
-            // Another party picked up the caller while our 200 was in flight, so this ACK answers no offer of that
-            // party.
-            return;
-        }
-        let Some(peer) = peer else { return };
-        if self.leg_mut(peer).is_none_or(|leg| leg.ack_due.is_none()) {
-            return;
-        }
-        self.relay_answer_in_ack(now, id, peer, super::messages::sdp_body(message));
-    }
-
     /// Relays the SDP answer of `id` in the deferred ACK to `peer`, whose 2xx carried the offer. The result is
     /// replicated, because a successor needs both SDPs.
-    pub(in crate::call) fn relay_answer_in_ack(
-        &mut self,
-        now: Now,
-        id: LegId,
-        peer: LegId,
-        answer: Option<SdpText>,
-    ) {
+    pub(in crate::call) fn relay_answer_in_ack(&mut self, id: LegId, peer: LegId, answer: Option<SdpText>) {
         let Some(answer) = answer else {
-            return self.finish(now, Cause::MediaNotAcceptable);
+            return self.request_end(Cause::MediaNotAcceptable);
         };
         if let Some(leg) = self.leg_mut(id) {
             leg.media.remote = Some(answer.clone());
@@ -241,18 +87,18 @@ impl Call {
         self.send_ack(peer, local.as_deref());
         self.store_codecs();
         let note = self.update_hold();
-        self.set_media();
-        self.checkpoint(note);
+        self.request(Due::Media);
+        self.request(Due::Checkpoint(note));
     }
 
     /// Retransmits each 2xx that is due. One that never gets its ACK ends the call (section 13.3.1.4).
-    pub(in crate::call) fn retransmit_2xx(&mut self, now: Now) {
+    pub(in crate::call) fn retransmit_2xx(&mut self, attempts: &mut Attempts, now: Now) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
             let Some(leg) = self.leg_mut(id) else { continue };
             let Some(wait) = &mut leg.unacknowledged else { continue };
             if now.steady_ms >= wait.until_ms {
-                self.on_ack_timeout(now, id);
+                self.on_ack_timeout(attempts, now, id);
             } else if now.steady_ms >= wait.next_ms {
                 wait.back_off(now.steady_ms);
                 let (key, message) = (wait.key.clone(), wait.response.clone());
@@ -261,7 +107,7 @@ impl Call {
         }
     }
 
-    fn on_ack_timeout(&mut self, now: Now, id: LegId) {
+    fn on_ack_timeout(&mut self, attempts: &mut Attempts, now: Now, id: LegId) {
         let Some(leg) = self.leg_mut(id) else { return };
         let is_first = leg.awaits_ack();
         leg.unacknowledged = None;
@@ -272,28 +118,204 @@ impl Call {
             self.send_bye(id, cause);
             return self.complete_if_done();
         }
-        if self.may_have_cancelled(now) && !self.is_charged() {
-            self.undo_answer();
+        if attempts.may_have_cancelled(self, now) && !attempts.is_charged() {
+            attempts.undo_answer();
         }
-        self.finish(now, Cause::Unreachable);
+        self.request_end(Cause::Unreachable);
     }
+}
 
+impl Attempts {
     /// Whether the call was taken over and answered recently. A caller that sends no ACK may then have cancelled at the
     /// failed node.
-    fn may_have_cancelled(&self, now: Now) -> bool {
+    fn may_have_cancelled(&self, legs: &Legs, now: Now) -> bool {
         let is_recent = |answer: ClusterTime| now.cluster.since_ms(answer) < UNSETTLED_MS;
-        self.has_moved() && self.attempt.answer.is_some_and(is_recent)
+        legs.has_moved() && self.current.answer.is_some_and(is_recent)
     }
 
     fn is_charged(&self) -> bool {
-        self.attempt.charge.is_some() || self.inbound.is_some()
+        self.current.charge.is_some() || self.inbound.is_some()
     }
 
     /// Undoes the answer of a charged call if the caller may have cancelled and sent no RTP.
-    pub(in crate::call) fn undo_answer_without_rtp(&mut self, now: Now, quality: Quality) {
-        let is_unreached = self.attempt.end.as_ref().is_some_and(|end| end.cause == Cause::Unreachable);
-        if is_unreached && self.is_charged() && quality.caller_packets == 0 && self.may_have_cancelled(now) {
+    pub(in crate::call) fn undo_answer_without_rtp(&mut self, legs: &Legs, now: Now, quality: Quality) {
+        let is_unreached = self.current.end.as_ref().is_some_and(|end| end.cause == Cause::Unreachable);
+        if is_unreached
+            && self.is_charged()
+            && quality.caller_packets == 0
+            && self.may_have_cancelled(legs, now)
+        {
             self.undo_answer();
         }
+    }
+}
+
+impl Call {
+    /// Handles a 2xx to the initial INVITE of a callee leg.
+    pub(in crate::call) fn on_invite_2xx(&mut self, now: Now, id: LegId, message: &Message) {
+        let Some(leg) = self.legs.leg_mut(id) else { return };
+        match leg.stage {
+            Stage::Inviting { cancel: None, .. } => {}
+            Stage::Inviting { cancel: Some(cause), .. } | Stage::Cancelling { cause } => {
+                return self.legs.reject_late_answer(now, id, cause, message);
+            }
+            Stage::Over if leg.answered.is_none() => {
+                return self.legs.reject_late_answer(now, id, Cause::Cancelled, message);
+            }
+            Stage::Confirmed | Stage::Over | Stage::ByeAfterAck { .. } => {
+                return self.legs.on_repeated_2xx(id, message);
+            }
+            Stage::Invited { .. } => return,
+        }
+        leg.confirm(message);
+        leg.update_session_from_2xx(now, message);
+        leg.answered = Some(now.cluster);
+        // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
+        let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
+        leg.media.remote = sdp;
+        leg.ack_due = Some(leg.first_cseq());
+        if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
+            if leg.control.is_handover_target {
+                return self.dialling.fail_confirmation(
+                    &mut self.legs,
+                    &mut self.attempts,
+                    now,
+                    id,
+                    Cause::MediaNotAcceptable,
+                );
+            }
+            return self.finish(now, Cause::MediaNotAcceptable);
+        }
+        match leg.confirmation {
+            AnswerConfirmation::Required => self.start_confirmation(now, id),
+            _ => self.select_winner(now, id),
+        }
+    }
+
+    /// Makes this leg the winner, releases the other callees and proposes the answer.
+    pub(in crate::call) fn select_winner(&mut self, now: Now, id: LegId) {
+        self.flow.remember_queue(&self.legs, &self.attempts, now, id);
+        if self.flow.is_running() {
+            self.attempts.promote_winner(&mut self.legs, now, id, self.transfers.transferor());
+        }
+        self.attempts.answer(now);
+        self.legs.phase = Phase::Answering { winner: id };
+        self.transfers.release_callees(
+            &mut self.legs,
+            &mut self.attempts,
+            now,
+            Some(id),
+            Cause::AnsweredElsewhere,
+        );
+        let Some(sdp) = self.legs.leg_mut(id).and_then(|leg| leg.media.remote.clone()) else {
+            return self.finish(now, Cause::MediaNotAcceptable);
+        };
+        let has_own_codecs = self.legs.leg_mut(id).is_some_and(|leg| leg.offers_own_codecs);
+        let is_proposed = matches!(self.legs.caller.stage, Stage::Invited { .. }) && !has_own_codecs;
+        let is_proposed = is_proposed && self.legs.keeps_early_codec(id);
+        match self.legs.caller.stage {
+            Stage::Invited { .. } if has_own_codecs => {
+                if self.legs.answer_caller_with_its_codecs(id, &sdp).is_none() {
+                    return self.finish(now, Cause::MediaNotAcceptable);
+                }
+            }
+            Stage::Invited { .. } if is_proposed => {}
+            Stage::Invited { .. } => {
+                if self.legs.caller.relay_answer(&sdp).is_none() {
+                    return self.finish(now, Cause::MediaNotAcceptable);
+                }
+                self.legs.store_codecs();
+            }
+            _ => self.legs.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec),
+        }
+        self.legs.update_hold();
+        self.set_media();
+        if self.legs.creation == Creation::Created && self.checkpoint_state == CheckpointState::Idle {
+            self.propose_answer();
+        }
+        self.emergency.on_answered(&self.legs, now);
+        self.on_emergency_timer(now);
+    }
+
+    /// Proposes the answer's checkpoint. The caller's 200 is sent after the commit.
+    pub(in crate::call) fn propose_answer(&mut self) {
+        self.legs
+            .propose_checkpoint(Proposal::Answer, self.record().current_change(Some(CallEvent::Answered)));
+    }
+
+    /// Sends the callee's ACK and the caller's 200 once the answer is committed. A callee that got its ACK earlier
+    /// would be left in an orphaned dialog if the commit never happened.
+    pub(in crate::call) fn on_answer_outcome(&mut self, now: Now, outcome: Option<Result<Reply, Refusal>>) {
+        let winner = match self.legs.phase {
+            Phase::Answering { winner } => Some(winner),
+            Phase::AnsweringLocally { .. } => None,
+            _ => return,
+        };
+        match outcome {
+            Some(Ok(_)) => {}
+            Some(Err(refused)) => return self.finish(now, refusal::cause_of_refusal(&refused)),
+            None => return self.finish(now, Cause::Internal),
+        }
+        self.emergency.stop_waiting();
+        let Stage::Invited { key, invite } = &self.legs.caller.stage else {
+            return winner.into_iter().for_each(|winner| self.bridge_answered_caller(now, winner));
+        };
+        let (key, invite) = (key.clone(), invite.clone());
+        if self.legs.defer_2xx_for_prack() {
+            return;
+        }
+        if let Some(winner) = winner.filter(|_| self.legs.caller.media.remote.is_some()) {
+            self.legs.send_ack_if_due(winner);
+        }
+        let sdp = self.legs.caller.media.local.clone();
+        let response =
+            self.legs.caller.response(&invite, 200, None, sdp.as_deref(), &self.legs.settings.product);
+        let Some(response) = response else { return self.finish(now, Cause::Internal) };
+        self.legs.caller.stage = Stage::Confirmed;
+        self.legs.caller.answered = Some(now.cluster);
+        let cseq = invite.cseq().number;
+        self.legs.caller.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
+        let until_ms = now.steady_ms + self.legs.settings.duration_max_ms;
+        self.legs.phase = match winner {
+            Some(winner) => Phase::Bridged { winner, until_ms },
+            None => Phase::InFlow { until_ms },
+        };
+        if winner.is_some() {
+            self.flow.stop();
+        }
+        self.set_media();
+        self.legs.emit(Output::Respond { key, message: response });
+        winner.into_iter().for_each(|winner| self.legs.answer_pickup(now, winner));
+        self.follow_up(now);
+        self.deliver_pending_queue_event(now);
+    }
+
+    /// Handles the ACK for our 2xx. With a delayed offer it carries the SDP answer that the other leg is waiting for.
+    pub(in crate::call) fn on_ack(&mut self, now: Now, id: LegId, message: &Message) {
+        let peer = self.legs.peer_of(id);
+        let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.matches_dialog(message)) else { return };
+        let cseq = message.cseq().number;
+        match &leg.unacknowledged {
+            Some(wait) if wait.cseq == cseq => leg.unacknowledged = None,
+            Some(_) | None => return,
+        }
+        if let Stage::ByeAfterAck { cause } = leg.stage {
+            self.legs.send_bye(id, cause);
+            return self.legs.complete_if_done();
+        }
+        self.offers.end_exchange(id);
+        if id == self.legs.caller.id && self.legs.is_in_flow() {
+            return self.on_local_answer_acked(now, super::messages::sdp_body(message));
+        }
+        if matches!(self.legs.phase, Phase::Answering { .. }) {
+            // Another party picked up the caller while our 200 was in flight, so this ACK answers no offer of that
+            // party.
+            return;
+        }
+        let Some(peer) = peer else { return };
+        if self.legs.leg_mut(peer).is_none_or(|leg| leg.ack_due.is_none()) {
+            return;
+        }
+        self.legs.relay_answer_in_ack(id, peer, super::messages::sdp_body(message));
     }
 }

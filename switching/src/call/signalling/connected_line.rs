@@ -9,8 +9,11 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_state::{LegId, Party};
 
 use super::messages::name_addr;
+use crate::call::attempts::Attempts;
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::{Due, Legs};
+use crate::call::signalling::reinvite::OfferAnswer;
 use crate::call::{Call, Phase};
 use crate::machine::Now;
 use crate::routing::caller_id::{self, Identity};
@@ -93,33 +96,35 @@ impl Leg {
     }
 }
 
-impl Call {
-    /// Tells each phone whose peer has changed.
-    pub(in crate::call) fn update_connected_lines(&mut self, now: Now) {
-        let is_known = |winner: &Leg| self.caller.knows_peer(winner) && winner.knows_peer(&self.caller);
-        if self.is_frozen() || self.winner().is_some_and(is_known) {
+impl OfferAnswer {
+    fn send_connected_line(&mut self, legs: &mut Legs, now: Now, id: LegId) {
+        let is_settled = !self.is_exchanging() && !matches!(legs.phase, Phase::Answering { .. });
+        let Some(leg) = legs.leg_mut(id).filter(|leg| leg.connected.is_due && is_settled && leg.is_idle())
+        else {
             return;
-        }
-        for (id, identity) in self.connected_identities() {
-            let Some(leg) = self.leg_mut(id) else { continue };
-            if !leg.connected.shows(&identity) {
-                // A pending 200 carries the identity. A linked call takes it only from a request.
-                leg.connected.is_due = leg.stage == Stage::Confirmed || leg.is_link();
-                leg.connected.identity = Some(identity);
+        };
+        match leg.connected.allows_update.or(leg.is_link().then_some(true)) {
+            Some(true) => drop(legs.send_request(id, &Method::Update, None)),
+            Some(false) => {
+                leg.reinvite_is_optional = true;
+                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+                self.send_due_refreshes(legs, now);
             }
-            self.send_connected_line(now, id);
+            None => {}
         }
     }
+}
 
+impl Legs {
     /// Assumes after a takeover that each phone shows its peer. The re-INVITEs repeat the identity anyway.
-    pub(in crate::call) fn restore_connected_lines(&mut self) {
-        for (id, identity) in self.connected_identities() {
+    pub(in crate::call) fn restore_connected_lines(&mut self, attempts: &Attempts) {
+        for (id, identity) in self.connected_identities(attempts, false) {
             self.leg_mut(id).into_iter().for_each(|leg| leg.connected.identity = Some(identity.clone()));
         }
     }
 
     /// The identity that each connected leg should show.
-    fn connected_identities(&self) -> Vec<(LegId, Identity)> {
+    fn connected_identities(&self, attempts: &Attempts, is_transferring: bool) -> Vec<(LegId, Identity)> {
         let caller = &self.caller;
         match (self.winner(), &self.phase) {
             (Some(winner), _) => [(caller, winner), (winner, caller)]
@@ -128,32 +133,13 @@ impl Call {
                 .map(|(leg, peer)| (leg.id, peer.identity(&leg.domain())))
                 .collect(),
             // The caller was transferred to a queue, a parking slot or another call flow.
-            (None, Phase::InFlow { .. })
-                if caller.connected.identity.is_some() && self.transfer.is_none() =>
-            {
-                let is_told = caller.is_told_connected_line() && self.attempt.to != caller.party;
+            (None, Phase::InFlow { .. }) if caller.connected.identity.is_some() && !is_transferring => {
+                let is_told = caller.is_told_connected_line() && attempts.current.to != caller.party;
                 Vec::from_iter(
-                    is_told.then(|| (caller.id, caller_id::named(&self.attempt.to, &caller.domain()))),
+                    is_told.then(|| (caller.id, caller_id::named(&attempts.current.to, &caller.domain()))),
                 )
             }
             (None, _) => Vec::new(),
-        }
-    }
-
-    fn send_connected_line(&mut self, now: Now, id: LegId) {
-        let is_settled = self.exchange.is_none() && !matches!(self.phase, Phase::Answering { .. });
-        let Some(leg) = self.leg_mut(id).filter(|leg| leg.connected.is_due && is_settled && leg.is_idle())
-        else {
-            return;
-        };
-        match leg.connected.allows_update.or(leg.is_link().then_some(true)) {
-            Some(true) => drop(self.send_request(id, &Method::Update, None)),
-            Some(false) => {
-                leg.reinvite_is_optional = true;
-                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
-                self.send_due_refreshes(now);
-            }
-            None => {}
         }
     }
 
@@ -165,7 +151,27 @@ impl Call {
         if let Some(leg) = self.leg_mut(id).filter(is_new).filter(|_| is_bridged) {
             leg.is_private = party.number == "anonymous";
             leg.party = party;
-            self.checkpoint(None);
+            self.request(Due::Checkpoint(None));
+        }
+    }
+}
+
+impl Call {
+    /// Tells each phone whose peer has changed.
+    pub(in crate::call) fn update_connected_lines(&mut self, now: Now) {
+        let is_known =
+            |winner: &Leg| self.legs.caller.knows_peer(winner) && winner.knows_peer(&self.legs.caller);
+        if self.node_handover.is_frozen() || self.legs.winner().is_some_and(is_known) {
+            return;
+        }
+        for (id, identity) in self.legs.connected_identities(&self.attempts, self.transfers.is_active()) {
+            let Some(leg) = self.legs.leg_mut(id) else { continue };
+            if !leg.connected.shows(&identity) {
+                // A pending 200 carries the identity. A linked call takes it only from a request.
+                leg.connected.is_due = leg.stage == Stage::Confirmed || leg.is_link();
+                leg.connected.identity = Some(identity);
+            }
+            self.offers.send_connected_line(&mut self.legs, now, id);
         }
     }
 }

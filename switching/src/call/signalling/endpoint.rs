@@ -29,17 +29,17 @@ impl OwnsDialogs for Call {
 impl Call {
     /// The dialog IDs of all legs.
     pub fn dialogs(&self) -> impl Iterator<Item = DialogId> + '_ {
-        self.leg_ids().map(DialogId::from)
+        self.legs.leg_ids().map(DialogId::from)
     }
 
     /// The SIP Call-ID of the caller's leg.
     pub fn caller_sip_call_id(&self) -> &str {
-        &self.caller.dialog.call_id
+        &self.legs.caller.dialog.call_id
     }
 
     /// The SIP Call-ID of the newest leg whose audio uses this end of the media session.
     pub fn sip_call_id_at(&self, end: EndId) -> Option<&str> {
-        let mut legs = std::iter::once(&self.caller).chain(&self.callees);
+        let mut legs = std::iter::once(&self.legs.caller).chain(&self.legs.callees);
         legs.rfind(|leg| leg.media.end == end).map(|leg| leg.dialog.call_id.as_str())
     }
 
@@ -55,7 +55,7 @@ impl Call {
             Output::Respond { key, message } => vec![Input::Respond { key, message, under: Some(under) }],
             Output::Request { message, flow } => vec![Input::Request { message, flow, under }],
             Output::Adopt { invite, flow } => {
-                vec![Input::Adopt { dialog: self.caller.id.into(), invite, flow, under }]
+                vec![Input::Adopt { dialog: self.legs.caller.id.into(), invite, flow, under }]
             }
             Output::Forward { requests } => {
                 let forward = |(key, message, flow)| Input::Forward { key, message, flow };

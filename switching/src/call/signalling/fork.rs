@@ -4,12 +4,13 @@
 use tandem_sip::message::Message;
 use tandem_state::{Cause, LegId};
 
-use crate::call::{Call, Effect, Output};
+use crate::call::legs::Legs;
+use crate::call::{Effect, Output};
 
 /// The maximum number of forks that get ACK and BYE. Further ones are left to time out.
 const FORKS_MAX: usize = 8;
 
-impl Call {
+impl Legs {
     /// Handles another 2xx to an answered INVITE: a retransmission or a fork.
     pub(in crate::call) fn on_repeated_2xx(&mut self, id: LegId, message: &Message) {
         let Some(leg) = self.leg_mut(id) else { return };

@@ -7,6 +7,7 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::LegId;
 
+use crate::call::legs::Legs;
 use crate::call::{Call, Leg, Phase};
 use crate::machine::Now;
 use crate::refusal;
@@ -14,9 +15,21 @@ use crate::refusal;
 /// The maximum number of pending INFO requests. Further ones get 500 with `Retry-After`.
 const INFOS_MAX: usize = 8;
 
+/// The INFO requests that a call has relayed.
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct InfoRelay {
+    pending: Vec<RelayedInfo>,
+}
+
+impl InfoRelay {
+    pub(in crate::call) fn is_idle(&self) -> bool {
+        self.pending.is_empty()
+    }
+}
+
 /// A relayed INFO that is waiting for its response.
 #[derive(Debug, Clone)]
-pub(in crate::call) struct RelayedInfo {
+struct RelayedInfo {
     from: LegId,
     to: LegId,
     key: ServerKey,
@@ -25,81 +38,85 @@ pub(in crate::call) struct RelayedInfo {
     cseq: u32,
 }
 
-impl Call {
-    pub(in crate::call) fn relay_info(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
-        let is_match = self.leg_mut(id).is_some_and(|leg| leg.awaits_confirmation());
-        if is_match || (id == self.caller.id && self.is_in_flow()) {
-            self.respond_without_body(id, key, &message, 200, None);
-            let end = self.leg_mut(id).map(|leg| leg.media.end);
-            return end
-                .zip(digit(&message))
-                .into_iter()
-                .for_each(|(end, digit)| self.on_dtmf(now, end, digit));
-        }
-        if let Some((callee, digit)) = self.early_dtmf_target(id).zip(digit(&message)) {
-            self.respond_without_body(id, key, &message, 200, None);
-            return self.send_dtmf_in_media(callee, digit);
-        }
-        let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. }));
-        let (Some(peer), true) = (peer, self.infos.len() < INFOS_MAX) else {
-            return self.respond_without_body(id, key, &message, 500, Some(1));
-        };
-        if let Some(digit) =
-            digit(&message).filter(|_| self.find_leg(peer).is_some_and(Leg::takes_dtmf_in_media))
-        {
-            self.respond_without_body(id, key, &message, 200, None);
-            self.send_dtmf_in_media(peer, digit);
-            return self.on_in_call_dtmf(now, id, digit);
-        }
-        let body = std::str::from_utf8(message.body()).ok().filter(|body| !body.is_empty());
-        let kind = message.header(Header::ContentType).unwrap_or("application/dtmf-relay").to_owned();
-        let Some(cseq) = self.send_request(peer, &Method::Info, body.map(|body| (kind.as_str(), body)))
-        else {
-            return self.respond_without_body(id, key, &message, 500, None);
-        };
-        let dtmf = digit(&message);
-        self.infos.push(RelayedInfo { from: id, to: peer, key, request: message, cseq });
-        dtmf.into_iter().for_each(|digit| self.on_in_call_dtmf(now, id, digit));
-    }
-
-    pub(in crate::call) fn on_info_response(&mut self, now: Now, id: LegId, cseq: u32, message: &Message) {
+impl InfoRelay {
+    pub(in crate::call) fn on_response(&mut self, legs: &mut Legs, id: LegId, cseq: u32, message: &Message) {
         match message.status().unwrap_or(500) {
             0..=199 => {}
-            status => self.complete_info(now, id, cseq, status),
+            status => self.complete(legs, id, cseq, status),
         }
     }
 
-    pub(in crate::call) fn on_info_timeout(&mut self, now: Now, id: LegId, cseq: u32) {
-        self.complete_info(now, id, cseq, 408);
+    pub(in crate::call) fn on_timeout(&mut self, legs: &mut Legs, id: LegId, cseq: u32) {
+        self.complete(legs, id, cseq, 408);
     }
 
     /// The CSeq numbers of the INFO requests that wait for this leg's response.
-    pub(in crate::call) fn pending_info_cseqs(&self, id: LegId) -> Vec<u32> {
-        self.infos.iter().filter(|relayed| relayed.to == id).map(|relayed| relayed.cseq).collect()
+    pub(in crate::call) fn pending_cseqs(&self, id: LegId) -> Vec<u32> {
+        self.pending.iter().filter(|relayed| relayed.to == id).map(|relayed| relayed.cseq).collect()
     }
 
-    pub(in crate::call) fn complete_info(&mut self, now: Now, id: LegId, cseq: u32, status: u16) {
-        let Some(at) = self.infos.iter().position(|relayed| relayed.to == id && relayed.cseq == cseq) else {
-            return self.on_generated_info_status(id, cseq, status);
+    pub(in crate::call) fn complete(&mut self, legs: &mut Legs, id: LegId, cseq: u32, status: u16) {
+        let Some(at) = self.pending.iter().position(|relayed| relayed.to == id && relayed.cseq == cseq)
+        else {
+            return legs.on_generated_info_status(id, cseq, status);
         };
-        let relayed = self.infos.remove(at);
+        let relayed = self.pending.remove(at);
         let is_played =
-            digit(&relayed.request).is_some_and(|digit| self.fall_back_to_tones(id, digit, status));
+            digit(&relayed.request).is_some_and(|digit| legs.fall_back_to_tones(id, digit, status));
         let status = if is_played { 200 } else { status };
-        self.respond_without_body(
+        legs.respond_without_body(
             relayed.from,
             relayed.key,
             &relayed.request,
             refusal::relayed_status(status),
             None,
         );
-        self.on_dialog_lost(now, id, status);
+        legs.on_dialog_lost(id, status);
     }
 
     /// Removes and returns the INFO requests that wait for our response.
-    pub(in crate::call) fn take_pending_infos(&mut self) -> Vec<(LegId, ServerKey, Message)> {
-        let open = std::mem::take(&mut self.infos);
+    pub(in crate::call) fn take_pending(&mut self) -> Vec<(LegId, ServerKey, Message)> {
+        let open = std::mem::take(&mut self.pending);
         open.into_iter().map(|relayed| (relayed.from, relayed.key, relayed.request)).collect()
+    }
+}
+
+impl Call {
+    pub(in crate::call) fn relay_info(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
+        let is_match = self.legs.leg_mut(id).is_some_and(|leg| leg.awaits_confirmation());
+        if is_match || (id == self.legs.caller.id && self.legs.is_in_flow()) {
+            self.legs.respond_without_body(id, key, &message, 200, None);
+            let end = self.legs.leg_mut(id).map(|leg| leg.media.end);
+            return end
+                .zip(digit(&message))
+                .into_iter()
+                .for_each(|(end, digit)| self.on_dtmf(now, end, digit));
+        }
+        if let Some((callee, digit)) = self.dialling.early_dtmf_target(&self.legs, id).zip(digit(&message)) {
+            self.legs.respond_without_body(id, key, &message, 200, None);
+            return self.legs.send_dtmf_in_media(callee, digit);
+        }
+        let peer = self.legs.peer_of(id).filter(|_| matches!(self.legs.phase, Phase::Bridged { .. }));
+        let (Some(peer), true) = (peer, self.info_relay.pending.len() < INFOS_MAX) else {
+            return self.legs.respond_without_body(id, key, &message, 500, Some(1));
+        };
+        if let Some(digit) =
+            digit(&message).filter(|_| self.legs.find_leg(peer).is_some_and(Leg::takes_dtmf_in_media))
+        {
+            self.legs.respond_without_body(id, key, &message, 200, None);
+            self.legs.send_dtmf_in_media(peer, digit);
+            self.follow_up(now);
+            return self.on_in_call_dtmf(now, id, digit);
+        }
+        let body = std::str::from_utf8(message.body()).ok().filter(|body| !body.is_empty());
+        let kind = message.header(Header::ContentType).unwrap_or("application/dtmf-relay").to_owned();
+        let Some(cseq) = self.legs.send_request(peer, &Method::Info, body.map(|body| (kind.as_str(), body)))
+        else {
+            return self.legs.respond_without_body(id, key, &message, 500, None);
+        };
+        let dtmf = digit(&message);
+        self.info_relay.pending.push(RelayedInfo { from: id, to: peer, key, request: message, cseq });
+        dtmf.into_iter().for_each(|digit| self.on_in_call_dtmf(now, id, digit));
     }
 }
 

@@ -10,6 +10,7 @@ use tandem_state::{Cause, LegId, Reply};
 
 use super::messages;
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::Legs;
 use crate::call::media::SdpText;
 use crate::call::{Call, Output};
 use crate::machine::Now;
@@ -91,7 +92,7 @@ impl Leg {
     }
 }
 
-impl Call {
+impl Legs {
     /// Sends a provisional response to the caller, reliably if the caller requires that.
     pub(in crate::call) fn send_provisional(&mut self, now: Now, status: u16, sdp: Option<SdpText>) {
         let Stage::Invited { key, invite } = self.caller.stage.clone() else { return };
@@ -118,32 +119,6 @@ impl Call {
         self.emit(Output::Respond { key, message });
     }
 
-    /// Handles the caller's PRACK.
-    pub(in crate::call) fn on_prack(&mut self, now: Now, id: LegId, key: ServerKey, prack: &Message) {
-        let named = prack.header(Header::RAck).unwrap_or_default();
-        let names = |provisionals: &ReliableProvisionals| {
-            let cseq = provisionals.pending.as_ref().map(|pending| pending.response.cseq().number);
-            cseq.is_some_and(|cseq| {
-                named.split_whitespace().eq([&*provisionals.rseq.to_string(), &cseq.to_string(), "INVITE"])
-            })
-        };
-        let provisionals = self.leg_mut(id).and_then(|leg| leg.reliable_provisionals.as_mut());
-        let Some(provisionals) = provisionals.filter(|provisionals| names(provisionals)) else {
-            return self.respond_without_body(id, key, prack, 481, None);
-        };
-        // An offer in a PRACK would need an answer in this response (section 5), before any callee can give one.
-        let is_offer = messages::sdp_body(prack).is_some();
-        provisionals.pending = None;
-        let (next, is_answered) =
-            (provisionals.queued.take(), std::mem::take(&mut provisionals.is_2xx_deferred));
-        self.respond_without_body(id, key, prack, if is_offer { 488 } else { 200 }, None);
-        match next {
-            _ if is_answered => self.on_answer_outcome(now, Some(Ok(Reply::Done))),
-            Some((status, sdp)) => self.send_provisional(now, status, sdp),
-            None => {}
-        }
-    }
-
     /// Defers the caller's 2xx if it must wait for a PRACK (section 3), and returns whether it does.
     pub(in crate::call) fn defer_2xx_for_prack(&mut self) -> bool {
         let Some(provisionals) = self.caller.reliable_provisionals.as_mut() else { return false };
@@ -162,7 +137,7 @@ impl Call {
             return;
         };
         if now.steady_ms >= pending.until_ms {
-            return self.finish(now, Cause::Unreachable);
+            return self.request_end(Cause::Unreachable);
         }
         pending.wait_ms *= 2;
         pending.next_ms = now.steady_ms + pending.wait_ms;
@@ -182,5 +157,33 @@ impl Call {
         let flow = leg.flow.clone();
         self.emit(Output::Request { message, flow });
         true
+    }
+}
+
+impl Call {
+    /// Handles the caller's PRACK.
+    pub(in crate::call) fn on_prack(&mut self, now: Now, id: LegId, key: ServerKey, prack: &Message) {
+        let named = prack.header(Header::RAck).unwrap_or_default();
+        let names = |provisionals: &ReliableProvisionals| {
+            let cseq = provisionals.pending.as_ref().map(|pending| pending.response.cseq().number);
+            cseq.is_some_and(|cseq| {
+                named.split_whitespace().eq([&*provisionals.rseq.to_string(), &cseq.to_string(), "INVITE"])
+            })
+        };
+        let provisionals = self.legs.leg_mut(id).and_then(|leg| leg.reliable_provisionals.as_mut());
+        let Some(provisionals) = provisionals.filter(|provisionals| names(provisionals)) else {
+            return self.legs.respond_without_body(id, key, prack, 481, None);
+        };
+        // An offer in a PRACK would need an answer in this response (section 5), before any callee can give one.
+        let is_offer = messages::sdp_body(prack).is_some();
+        provisionals.pending = None;
+        let (next, is_answered) =
+            (provisionals.queued.take(), std::mem::take(&mut provisionals.is_2xx_deferred));
+        self.legs.respond_without_body(id, key, prack, if is_offer { 488 } else { 200 }, None);
+        match next {
+            _ if is_answered => self.on_answer_outcome(now, Some(Ok(Reply::Done))),
+            Some((status, sdp)) => self.legs.send_provisional(now, status, sdp),
+            None => {}
+        }
     }
 }

@@ -7,8 +7,11 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_state::{Cause, LegId, Party, Revision};
 
 use super::dial::RESPONSE_TIMEOUT_MS;
+use crate::call::Effect;
+use crate::call::attempts::Attempts;
 use crate::call::leg::{Leg, Stage};
-use crate::call::{Call, Effect};
+use crate::call::legs::Legs;
+use crate::call::signalling::dial::Dialling;
 use crate::machine::Now;
 use crate::routing::Target;
 use crate::routing::push::PushTarget;
@@ -78,9 +81,76 @@ impl Leg {
     }
 }
 
-impl Call {
+impl Dialling {
+    /// The caller hears ringback once the push service has the notification. Without it, nothing wakes the phone.
+    pub(in crate::call) fn on_pushed(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+        is_accepted: bool,
+    ) {
+        let Some(leg) = legs.leg_mut(id).filter(|leg| leg.push_wait().is_some()) else { return };
+        if is_accepted {
+            if self.start_ringing(legs, now) {
+                legs.send_provisional(now, 180, None);
+            }
+            return;
+        }
+        if leg.is_asleep() {
+            return self.on_target_failed(legs, attempts, now, id, Cause::Unreachable);
+        }
+        if leg.push.take().and_then(|wait| wait.until_ms) == Some(leg.response_deadline_ms) {
+            leg.response_deadline_ms = leg.invited_at_ms.saturating_add(RESPONSE_TIMEOUT_MS);
+        }
+    }
+
+    /// Sends the INVITE to the phone's new binding. An INVITE that is pending on the same flow arrives by itself.
+    pub(in crate::call) fn on_phone_woke(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+        revision: Revision,
+        target: Target,
+    ) {
+        let is_news = |leg: &Leg| {
+            let is_other_flow = leg.is_asleep() || leg.flow != target.flow;
+            leg.id == id && is_other_flow && leg.push_wait().is_some_and(|wait| wait.revision < revision)
+        };
+        let Some(index) = legs.callees.iter().position(is_news) else { return };
+        let Some(leg) = legs.callees.get_mut(index) else { return };
+        if !attempts.credit.discard(id) && !leg.is_asleep() {
+            leg.abandon_invite();
+        }
+        leg.push.iter_mut().for_each(|wait| (wait.is_asleep, wait.revision) = (false, revision));
+        (leg.flow, leg.sent_by) = (target.flow, target.sent_by);
+        (leg.dialog.route_set, leg.dialog.remote_target) = (target.path, target.contact);
+        if !self.send_invite(legs, attempts, now, index) {
+            self.on_target_failed(legs, attempts, now, id, Cause::Unreachable);
+        }
+    }
+
+    /// At their response deadlines, gives silent phones the rest of their wait, and gives up on sleeping ones.
+    pub(in crate::call) fn expire_push_waits(&mut self, legs: &mut Legs, attempts: &mut Attempts, now: Now) {
+        let mut expired = Vec::new();
+        let is_due = |leg: &&mut Leg| leg.push_wait().is_some() && leg.response_deadline_ms <= now.steady_ms;
+        for leg in legs.callees.iter_mut().filter(is_due) {
+            match leg.push_deadline_ms(now) {
+                Some(until_ms) if leg.fallbacks.is_empty() => leg.response_deadline_ms = until_ms,
+                None if leg.is_asleep() => expired.push(leg.id),
+                _ => {}
+            }
+        }
+        expired.into_iter().for_each(|id| self.on_target_failed(legs, attempts, now, id, Cause::NoAnswer));
+    }
+}
+
+impl Legs {
     /// The legs whose phones have been notified and have not responded.
-    pub fn legs_awaiting_push(&self) -> impl Iterator<Item = (LegId, &PushTarget)> {
+    pub(in crate::call) fn legs_awaiting_push(&self) -> impl Iterator<Item = (LegId, &PushTarget)> {
         self.callees.iter().filter_map(|leg| Some((leg.id, &*leg.push_wait()?.target)))
     }
 
@@ -104,55 +174,5 @@ impl Call {
             self.emit(Effect::Push(Box::new(request)));
         }
         is_asleep
-    }
-
-    /// The caller hears ringback once the push service has the notification. Without it, nothing wakes the phone.
-    pub(in crate::call) fn on_pushed(&mut self, now: Now, id: LegId, is_accepted: bool) {
-        let Some(leg) = self.leg_mut(id).filter(|leg| leg.push_wait().is_some()) else { return };
-        if is_accepted {
-            if self.start_ringing(now) {
-                self.send_provisional(now, 180, None);
-            }
-            return;
-        }
-        if leg.is_asleep() {
-            return self.on_target_failed(now, id, Cause::Unreachable);
-        }
-        if leg.push.take().and_then(|wait| wait.until_ms) == Some(leg.response_deadline_ms) {
-            leg.response_deadline_ms = leg.invited_at_ms.saturating_add(RESPONSE_TIMEOUT_MS);
-        }
-    }
-
-    /// Sends the INVITE to the phone's new binding. An INVITE that is pending on the same flow arrives by itself.
-    pub(in crate::call) fn on_phone_woke(&mut self, now: Now, id: LegId, revision: Revision, target: Target) {
-        let is_news = |leg: &Leg| {
-            let is_other_flow = leg.is_asleep() || leg.flow != target.flow;
-            leg.id == id && is_other_flow && leg.push_wait().is_some_and(|wait| wait.revision < revision)
-        };
-        let Some(index) = self.callees.iter().position(is_news) else { return };
-        let Some(leg) = self.callees.get_mut(index) else { return };
-        if !self.credit.discard(id) && !leg.is_asleep() {
-            leg.abandon_invite();
-        }
-        leg.push.iter_mut().for_each(|wait| (wait.is_asleep, wait.revision) = (false, revision));
-        (leg.flow, leg.sent_by) = (target.flow, target.sent_by);
-        (leg.dialog.route_set, leg.dialog.remote_target) = (target.path, target.contact);
-        if !self.send_invite(now, index) {
-            self.on_target_failed(now, id, Cause::Unreachable);
-        }
-    }
-
-    /// At their response deadlines, gives silent phones the rest of their wait, and gives up on sleeping ones.
-    pub(in crate::call) fn expire_push_waits(&mut self, now: Now) {
-        let mut expired = Vec::new();
-        let is_due = |leg: &&mut Leg| leg.push_wait().is_some() && leg.response_deadline_ms <= now.steady_ms;
-        for leg in self.callees.iter_mut().filter(is_due) {
-            match leg.push_deadline_ms(now) {
-                Some(until_ms) if leg.fallbacks.is_empty() => leg.response_deadline_ms = until_ms,
-                None if leg.is_asleep() => expired.push(leg.id),
-                _ => {}
-            }
-        }
-        expired.into_iter().for_each(|id| self.on_target_failed(now, id, Cause::NoAnswer));
     }
 }

@@ -5,9 +5,10 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_state::{Cause, LegId};
 
-use crate::call::Call;
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
+use crate::call::legs::Legs;
+use crate::call::signalling::reinvite::OfferAnswer;
 use crate::machine::Now;
 
 /// Our `Min-SE`, in seconds.
@@ -112,19 +113,19 @@ impl SessionTimer {
     }
 }
 
-impl Call {
+impl OfferAnswer {
     /// Sends the session refreshes that are due, and ends the call if a session has expired.
-    pub(in crate::call) fn on_session_timer(&mut self, now: Now) {
-        let legs = std::iter::once(&self.caller).chain(&self.callees);
-        let due = legs.filter(|leg| leg.session_timer_ms().is_some_and(|at| at <= now.steady_ms));
+    pub(in crate::call) fn on_session_timer(&mut self, legs: &mut Legs, now: Now) {
+        let all = std::iter::once(&legs.caller).chain(&legs.callees);
+        let due = all.filter(|leg| leg.session_timer_ms().is_some_and(|at| at <= now.steady_ms));
         let due: Vec<(LegId, bool)> = due
             .map(|leg| (leg.id, leg.session_timer.is_some_and(|session| session.until_ms <= now.steady_ms)))
             .collect();
         for (id, is_over) in due {
             if is_over {
-                return self.finish(now, Cause::Unreachable);
+                return legs.request_end(Cause::Unreachable);
             }
-            let Some(leg) = self.leg_mut(id) else { continue };
+            let Some(leg) = legs.leg_mut(id) else { continue };
             if let Some(session) = &mut leg.session_timer {
                 session.refresh_ms = Some(session.until_ms);
             }
@@ -132,7 +133,7 @@ impl Call {
                 leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
             }
         }
-        self.send_due_refreshes(now);
+        self.send_due_refreshes(legs, now);
     }
 }
 

@@ -11,7 +11,9 @@ use tandem_sip::status::reason_phrase;
 use tandem_state::LegId;
 use tandem_state::stir::{Attestation, Chain, Signature, Verification, VerificationResult};
 
-use crate::call::{Call, Leg};
+use crate::call::Leg;
+use crate::call::attempts::Attempts;
+use crate::call::legs::Legs;
 use crate::routing::stir::{Claims, Received};
 
 /// The signing that the node does before it sends an INVITE.
@@ -37,9 +39,9 @@ pub(crate) fn stir_reason(result: VerificationResult) -> Option<String> {
     Some(format!("STIR;cause={status};text=\"{text}\""))
 }
 
-impl Call {
+impl Legs {
     /// The signing for this request, if it is the first INVITE of a leg on a signing trunk.
-    pub fn signing_order(&self, invite: &Message) -> Option<SigningOrder> {
+    pub(in crate::call) fn signing_order(&self, invite: &Message) -> Option<SigningOrder> {
         let is_sender =
             |leg: &&Leg| leg.initial_invite.as_ref().is_some_and(|own| own.bytes() == invite.bytes());
         self.signing_order_of(self.callees.iter().find(is_sender)?)
@@ -57,11 +59,13 @@ impl Call {
         let diverts = received.filter(is_about_call);
         Some(SigningOrder { claims, diverts })
     }
+}
 
+impl Attempts {
     /// Records for the CDR how the INVITE to the leg's present trunk was signed.
-    pub(super) fn record_signature(&mut self, id: LegId) {
-        let Some(order) = self.find_leg(id).and_then(|leg| self.signing_order_of(leg)) else { return };
-        if let Some(carried) = self.trunk_attempt(id).and_then(tandem_state::Attempt::carrier) {
+    pub(in crate::call) fn record_signature(&mut self, legs: &mut Legs, id: LegId) {
+        let Some(order) = legs.find_leg(id).and_then(|leg| legs.signing_order_of(leg)) else { return };
+        if let Some(carried) = self.of_trunk_leg(legs, id).and_then(tandem_state::Attempt::carrier) {
             carried.signature = Some(order.signature());
         }
     }

@@ -5,7 +5,10 @@ use std::sync::Arc;
 use tandem_state::LegId;
 
 use super::messages::{ALLOW, name_addr};
-use crate::call::{Call, Effect, Leg};
+use crate::call::attempts::Attempts;
+use crate::call::legs::Legs;
+use crate::call::signalling::dial::Dialling;
+use crate::call::{Effect, Leg};
 use crate::machine::Now;
 use crate::routing::caller_id::Identity;
 use crate::routing::teams::{self, TeamsLine};
@@ -46,13 +49,19 @@ impl Leg {
     }
 }
 
-impl Call {
+impl Dialling {
     /// Tries Microsoft's next host after a 503. Returns false for any other leg, and if no host is left.
-    pub(in crate::call) fn dial_next_teams_host(&mut self, now: Now, id: LegId) -> bool {
-        let Some(address) = self.leg_mut(id).filter(|leg| leg.is_teams()).map(|leg| leg.flow.remote) else {
+    pub(in crate::call) fn dial_next_teams_host(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+    ) -> bool {
+        let Some(address) = legs.leg_mut(id).filter(|leg| leg.is_teams()).map(|leg| leg.flow.remote) else {
             return false;
         };
-        self.emit(Effect::AvoidAddress(address));
-        self.dial_next_flow(now, id)
+        legs.emit(Effect::AvoidAddress(address));
+        self.dial_next_flow(legs, attempts, now, id)
     }
 }

@@ -21,7 +21,7 @@ fn faults(transcript: &str, silent: &[&str]) -> Vec<(u32, bool, FaultFinding)> {
     let evidence =
         parties.map(|party| Evidence { party, expected_ms: 5_000, ..Evidence::default() }).collect();
     harness.input(Input::MediaEvidence(evidence));
-    let faults = harness.call.unwrap().final_change().faults.into_iter();
+    let faults = harness.call.unwrap().record().final_change().faults.into_iter();
     faults
         .flat_map(|(number, all)| all.into_iter().map(move |one| (number, one.is_callee, one.finding)))
         .collect()

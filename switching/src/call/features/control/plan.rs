@@ -2,31 +2,31 @@
 
 use tandem_media::plan::{AudioSegment, Clip, EndId, MediaPlan, ProcessorPlan};
 
-use crate::call::Call;
 use crate::call::leg::Leg;
 use crate::call::media::music_on_hold;
+use crate::call::media::plan::MediaPlanner;
 
-impl Call {
+impl MediaPlanner<'_> {
     /// Changes the plan of a bridge or a call flow according to the parties' controls.
     pub(in crate::call) fn apply_controls(&self, plan: &mut MediaPlan) {
-        if !self.bridged_legs().any(|leg| leg.is_silenced() || leg.control.playback.is_some()) {
+        if !self.legs.bridged_legs().any(|leg| leg.is_silenced() || leg.control.playback.is_some()) {
             return;
         }
-        for leg in self.bridged_legs() {
+        for leg in self.legs.bridged_legs() {
             let ends = plan.ends.iter_mut().filter(|end| end.end == leg.media.end);
             ends.for_each(|end| end.payloads = leg.payloads());
             if let Some(clip) = self.clip_for(leg) {
                 replace_audio(plan, leg.media.end, clip);
             }
         }
-        for leg in self.bridged_legs().filter(|leg| leg.is_silenced()) {
+        for leg in self.legs.bridged_legs().filter(|leg| leg.is_silenced()) {
             silence(plan, leg);
         }
     }
 
     fn clip_for(&self, leg: &Leg) -> Option<Clip> {
         let prompt = leg.control.playback.as_ref().map(|playback| Clip {
-            id: self.playback_clip(leg),
+            id: self.control.playback_clip(self.legs, leg),
             segments: vec![AudioSegment { name: playback.prompt.clone(), samples: None }],
             repeats: playback.repeats,
         });

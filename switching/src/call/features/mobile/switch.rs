@@ -4,33 +4,24 @@ use tandem_state::calls::{LegControl, MoveKind, MoveOutcome};
 use tandem_state::{Attempt, AttemptEnd, Cause, LegId, LegRecord};
 
 use super::HandoverStage;
+use crate::call::attempts::Attempts;
 use crate::call::failover::retarget::{SignallingPath, TargetRefresh};
 use crate::call::features::confirmation::AnswerConfirmation;
+use crate::call::features::mobile::Mobility;
 use crate::call::leg::{Hold, Leg};
+use crate::call::legs::Legs;
 use crate::call::{Call, CheckpointState, Phase};
 use crate::machine::Now;
 
-impl Call {
-    /// Bridges the leg that has taken the call, once no relayed request is pending on the former one.
-    pub(super) fn switch_when_ready(&mut self, now: Now) {
-        let is_idle = self.exchange.is_none() && self.deferred_offer.is_none() && self.infos.is_empty();
-        let Some(handover) = &mut self.control.handover else { return };
-        let HandoverStage::Accepted { leg, at_ms } = handover.stage else { return };
-        if !self.callees.iter().any(|target| target.id == leg && target.awaits_confirmation()) {
-            return handover.stage = HandoverStage::Ringing;
-        }
-        if at_ms.is_some_and(|at_ms| now.steady_ms < at_ms) {
-            return;
-        }
-        handover.stage =
-            if is_idle { HandoverStage::Committing } else { HandoverStage::Accepted { leg, at_ms: None } };
-        let (former, is_to_mobile) = (handover.former, handover.mobile.is_some());
-        if is_idle {
-            self.take_over_party(leg, former, is_to_mobile);
-            self.replace_in_bridge(now, leg, former);
-        }
+impl Mobility {
+    /// Whether the extension has left this leg, which waits for its BYE.
+    pub(in crate::call) fn has_left(&self, id: LegId) -> bool {
+        let handover = self.handover.as_ref();
+        handover.is_some_and(|handover| handover.former == id && handover.stage == HandoverStage::Committing)
     }
+}
 
+impl Legs {
     /// Gives the leg `id` the extension's identity and controls.
     fn take_over_party(&mut self, id: LegId, former: LegId, is_to_mobile: bool) {
         let Some(former) = self.leg_mut(former) else { return };
@@ -43,41 +34,6 @@ impl Call {
         (leg.is_private, leg.confirmation) = (is_private, AnswerConfirmation::NotRequired);
         leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
         leg.store_negotiated_codec();
-    }
-
-    fn replace_in_bridge(&mut self, now: Now, id: LegId, former: LegId) {
-        let was_held = self.is_held();
-        match &mut self.phase {
-            Phase::Bridged { winner, .. } if *winner == former => *winner = id,
-            _ => self.swap_with_caller(id),
-        }
-        self.recorder.replace_peer(former, id);
-        self.release_handover_targets(now, Cause::AnsweredElsewhere);
-        self.update_hold();
-        // The former phone may have put the other party on hold.
-        let peer = self.peer_of(id).and_then(|peer| self.find_leg(peer));
-        if let Some(peer) = peer.filter(|peer| peer.hold != Hold::Held).map(|peer| peer.id) {
-            self.take_off_hold(now, peer);
-        }
-        self.set_media();
-        self.checkpoint((was_held && !self.is_held()).then_some(tandem_state::CallEvent::Resumed));
-    }
-
-    /// Whether the extension has left this leg, which waits for its BYE.
-    pub(in crate::call) fn is_left_by_handover(&self, id: LegId) -> bool {
-        let handover = self.control.handover.as_ref();
-        handover.is_some_and(|handover| handover.former == id && handover.stage == HandoverStage::Committing)
-    }
-
-    /// Hangs up the former leg once the switch is committed. Until then a successor would continue the call with it.
-    pub(super) fn release_former_leg(&mut self, now: Now) {
-        let is_committed = self.checkpoint_state == CheckpointState::Idle;
-        let Some(handover) = self.control.handover.take_if(|_| is_committed) else { return };
-        self.release_leg(now, handover.former, Cause::NormalClearing);
-        if self.is_answered() {
-            self.end_attempts_of_left_mobiles(now);
-            self.checkpoint(None);
-        }
     }
 
     /// The phone on leg `id` has pulled the call from leg `former` with its own INVITE.
@@ -96,58 +52,114 @@ impl Call {
             leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
         }
     }
+}
 
+impl Attempts {
     /// Stops billing the mobiles whose legs have ended while the call continues. Returns whether there were any.
-    pub(in crate::call) fn end_attempts_of_left_mobiles(&mut self, now: Now) -> bool {
-        let left = self.callees.iter_mut().filter(|leg| leg.control.is_mobile() && leg.is_over());
+    pub(in crate::call) fn end_left_mobiles(&mut self, legs: &mut Legs, now: Now) -> bool {
+        let left = legs.callees.iter_mut().filter(|leg| leg.control.is_mobile() && leg.is_over());
         let numbers: Vec<String> = left.map(|leg| std::mem::take(&mut leg.control.mobile)).collect();
         for number in &numbers {
-            self.end_mobile_attempt(now, number, Cause::NormalClearing);
+            self.end_mobile(now, number, Cause::NormalClearing);
         }
         !numbers.is_empty()
     }
 
-    fn end_mobile_attempt(&mut self, now: Now, number: &str, cause: Cause) {
-        for attempt in
-            self.attempts_mut().filter(|attempt| attempt.by.is_some() && attempt.to.number == number)
-        {
+    fn end_mobile(&mut self, now: Now, number: &str, cause: Cause) {
+        for attempt in self.all_mut().filter(|attempt| attempt.by.is_some() && attempt.to.number == number) {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }
 
     /// Cleans up after a takeover: a handover that was still ringing fails, and a leg that was left is hung up.
-    pub(in crate::call) fn resume_handover(&mut self, now: Now, others: &[(LegRecord, SignallingPath)]) {
+    pub(in crate::call) fn resume_handover(
+        &mut self,
+        legs: &mut Legs,
+        now: Now,
+        others: &[(LegRecord, SignallingPath)],
+    ) {
         // A transferor's leg may be at a mobile too.
         for number in others.iter().filter_map(|(leg, _)| leg.mobile()) {
-            self.end_mobile_attempt(now, number, Cause::NodeLost);
+            self.end_mobile(now, number, Cause::NodeLost);
         }
         let has_moved =
             |leg: &Leg| leg.control.last_move.as_ref().is_some_and(|one| one.kind == MoveKind::Handover);
-        if self.winner().is_none()
-            || !self.bridged_legs().any(|leg| has_moved(leg) || leg.control.is_mobile())
+        if legs.winner().is_none()
+            || !legs.bridged_legs().any(|leg| has_moved(leg) || leg.control.is_mobile())
         {
             return;
         }
-        let moves = self.bridged_legs().filter_map(|leg| leg.control.last_move.clone());
+        let moves = legs.bridged_legs().filter_map(|leg| leg.control.last_move.clone());
         let ringing =
             moves.filter(|one| one.kind == MoveKind::Handover && one.outcome == MoveOutcome::Pending);
         for number in ringing.map(|one| one.to).collect::<Vec<_>>() {
-            self.end_mobile_attempt(now, &number, Cause::NodeLost);
+            self.end_mobile(now, &number, Cause::NodeLost);
         }
-        for leg in std::iter::once(&mut self.caller).chain(&mut self.callees) {
+        for leg in std::iter::once(&mut legs.caller).chain(&mut legs.callees) {
             leg.settle_move(MoveKind::Handover, MoveOutcome::Failed(Cause::NodeLost));
         }
-        self.cancel_previous_legs(others.to_vec());
-        self.restore_conversation_attempt();
+        legs.cancel_previous_legs(others.to_vec());
+        self.restore_conversation(legs);
     }
 
     /// A successor takes the last answered attempt for the conversation's, but a mobile's attempt may end before it.
-    fn restore_conversation_attempt(&mut self) {
-        let is_mobiles = self.bridged_legs().any(|leg| leg.control.mobile == self.attempt.to.number);
-        let is_replaced = is_mobiles || self.attempt.end.is_some();
+    fn restore_conversation(&mut self, legs: &Legs) {
+        let is_mobiles = legs.bridged_legs().any(|leg| leg.control.mobile == self.current.to.number);
+        let is_replaced = is_mobiles || self.current.end.is_some();
         let is_up = |attempt: &&mut Attempt| attempt.answer.is_some() && attempt.end.is_none();
-        if let Some(conversation) = self.other_attempts.iter_mut().rev().find(is_up).filter(|_| is_replaced) {
-            std::mem::swap(&mut *self.attempt, conversation);
+        if let Some(conversation) = self.others.iter_mut().rev().find(is_up).filter(|_| is_replaced) {
+            std::mem::swap(&mut *self.current, conversation);
+        }
+    }
+}
+
+impl Call {
+    /// Bridges the leg that has taken the call, once no relayed request is pending on the former one.
+    pub(super) fn switch_when_ready(&mut self, now: Now) {
+        let is_idle = self.offers.is_idle() && self.info_relay.is_idle();
+        let Some(handover) = &mut self.mobility.handover else { return };
+        let HandoverStage::Accepted { leg, at_ms } = handover.stage else { return };
+        if !self.legs.callees.iter().any(|target| target.id == leg && target.awaits_confirmation()) {
+            return handover.stage = HandoverStage::Ringing;
+        }
+        if at_ms.is_some_and(|at_ms| now.steady_ms < at_ms) {
+            return;
+        }
+        handover.stage =
+            if is_idle { HandoverStage::Committing } else { HandoverStage::Accepted { leg, at_ms: None } };
+        let (former, is_to_mobile) = (handover.former, handover.mobile.is_some());
+        if is_idle {
+            self.legs.take_over_party(leg, former, is_to_mobile);
+            self.replace_in_bridge(now, leg, former);
+        }
+    }
+
+    fn replace_in_bridge(&mut self, now: Now, id: LegId, former: LegId) {
+        let was_held = self.legs.is_held();
+        match &mut self.legs.phase {
+            Phase::Bridged { winner, .. } if *winner == former => *winner = id,
+            _ => self.legs.swap_with_caller(id),
+        }
+        self.recorder.replace_peer(former, id);
+        self.legs.release_handover_targets(&mut self.attempts, now, Cause::AnsweredElsewhere);
+        self.legs.update_hold();
+        // The former phone may have put the other party on hold.
+        let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
+        if let Some(peer) = peer.filter(|peer| peer.hold != Hold::Held).map(|peer| peer.id) {
+            self.offers.take_off_hold(&mut self.legs, now, peer);
+        }
+        self.set_media();
+        self.checkpoint((was_held && !self.legs.is_held()).then_some(tandem_state::CallEvent::Resumed));
+    }
+
+    /// Hangs up the former leg once the switch is committed. Until then a successor would continue the call with it.
+    pub(super) fn release_former_leg(&mut self, now: Now) {
+        let is_committed = self.checkpoint_state == CheckpointState::Idle;
+        let Some(handover) = self.mobility.handover.take_if(|_| is_committed) else { return };
+        self.legs.release_leg(&mut self.attempts, now, handover.former, Cause::NormalClearing);
+        if self.legs.is_answered() {
+            self.attempts.end_left_mobiles(&mut self.legs, now);
+            self.checkpoint(None);
         }
     }
 }

@@ -1,0 +1,236 @@
+//! Describes a call for the replicated state: its legs, attempts and call flow position.
+
+use std::collections::BTreeMap;
+
+use tandem_state::bounds::INVITE_MAX;
+use tandem_state::{
+    BridgeRole, CallChange, CallEvent, CallPhase, Cause, Command, DialogRecord, Invite, LegDirection, LegId,
+    LegRecord, MediaRecord, NewCall, Program, ProgramStep, RefusedCall, StepKind,
+};
+
+use crate::call::attempts::Attempts;
+use crate::call::diagnosis::Diagnosis;
+use crate::call::features::mobile::Mobility;
+use crate::call::features::transfer::Transfers;
+use crate::call::flow::FlowRunner;
+use crate::call::leg::{Hold, Leg, Stage};
+use crate::call::legs::Legs;
+use crate::call::{Call, Phase, Ringing};
+
+/// The parts of a call that its replicated record follows from.
+pub(in crate::call) struct CallRecord<'a> {
+    legs: &'a Legs,
+    attempts: &'a Attempts,
+    flow: &'a FlowRunner,
+    transfers: &'a Transfers,
+    mobility: &'a Mobility,
+    diagnosis: &'a Diagnosis,
+}
+
+impl Call {
+    pub(in crate::call) fn record(&self) -> CallRecord<'_> {
+        let Call { legs, attempts, flow, transfers, mobility, diagnosis, .. } = self;
+        CallRecord { legs, attempts, flow, transfers, mobility, diagnosis }
+    }
+}
+
+fn bridge(caller: &Leg, winner: &Leg) -> BTreeMap<LegId, BridgeRole> {
+    [(caller.id, BridgeRole::Talk), (winner.id, BridgeRole::Talk)].into()
+}
+
+impl CallRecord<'_> {
+    pub(in crate::call) fn refused_call(&self) -> RefusedCall {
+        RefusedCall {
+            id: self.legs.info.id,
+            tenant: self.legs.info.tenant,
+            direction: self.legs.info.direction,
+            from: self.legs.info.from.clone(),
+            to: self.legs.info.to.clone(),
+            start: self.legs.info.start,
+            cause: self.attempts.current.end.as_ref().map_or(Cause::Internal, |end| end.cause),
+            faults: self.diagnosis.media_faults(self.legs, self.attempts).into_values().flatten().collect(),
+            answer: self.attempts.current.answer.filter(|_| self.legs.info.is_emergency),
+            end: self.attempts.current.end.as_ref().map(|end| end.at).filter(|_| self.legs.info.is_emergency),
+            verification: self.legs.caller.verification(),
+            trunk: String::new(),
+        }
+    }
+
+    /// The `CreateCall` command, which adds the call to the replicated state.
+    pub(in crate::call) fn create_command(&self) -> Command {
+        let call = NewCall {
+            id: self.legs.info.id,
+            interaction: self.legs.info.interaction,
+            tenant: self.legs.info.tenant,
+            owner: self.legs.info.node,
+            direction: self.legs.info.direction,
+            from: self.legs.info.from.clone(),
+            to: self.legs.info.to.clone(),
+            start: self.legs.info.start,
+            program: self.program(),
+            change: self.initial_change(),
+        };
+        Command::CreateCall { node_epoch: self.legs.info.node_epoch, call, invite: self.replicated_invite() }
+    }
+
+    /// The call's state for `CreateCall`. The ringing legs are included only if the INVITE is replicated too, because a
+    /// successor cannot use them without it.
+    pub(in crate::call) fn initial_change(&self) -> CallChange {
+        // An emergency call may be answered before Raft can commit its creation.
+        if matches!(self.legs.phase, Phase::AnsweringLocally { .. } | Phase::Bridged { .. }) {
+            return self.current_change(Some(CallEvent::Answered));
+        }
+        let ringing =
+            self.legs.callees.iter().filter(|leg| self.legs.info.replicates_invite && leg.is_open_attempt());
+        CallChange {
+            phase: Some(CallPhase::Trying),
+            verification: self.legs.caller.verification(),
+            legs: std::iter::once(&self.legs.caller).chain(ringing).map(|leg| self.leg_record(leg)).collect(),
+            legs_removed: self.legs.discarded_legs.clone(),
+            attempts: self.attempts.all().cloned().collect(),
+            ..CallChange::default()
+        }
+    }
+
+    fn replicated_invite(&self) -> Option<Invite> {
+        let Stage::Invited { invite, .. } = &self.legs.caller.stage else { return None };
+        let bytes = invite.bytes();
+        (self.legs.info.replicates_invite && bytes.len() <= INVITE_MAX).then(|| Invite::from(bytes.as_ref()))
+    }
+
+    /// The call's current state, for a checkpoint.
+    pub(in crate::call) fn current_change(&self, event: Option<CallEvent>) -> CallChange {
+        let bridged = self.legs.winner();
+        let dials = self.flow.is_running() || self.mobility.is_active();
+        let ringing = self.legs.callees.iter().filter(|leg| dials && leg.is_open_attempt());
+        let legs = std::iter::once(&self.legs.caller).chain(bridged).chain(ringing);
+        CallChange {
+            phase: Some(self.replicated_phase()),
+            verification: self.legs.caller.verification(),
+            legs: legs.map(|leg| self.leg_record(leg)).collect(),
+            legs_removed: self.losers(),
+            attempts: self.attempts.for_checkpoint().cloned().collect(),
+            // The call flow ends when a phone answers.
+            program: (self.flow.is_running() || !self.attempts.others.is_empty()).then(|| self.program()),
+            bridge: self.bridge(),
+            event,
+            ..CallChange::default()
+        }
+    }
+
+    fn bridge(&self) -> Option<BTreeMap<LegId, BridgeRole>> {
+        let is_answered = self.legs.is_in_flow() || matches!(self.legs.phase, Phase::AnsweringLocally { .. });
+        let alone = || is_answered.then(|| [(self.legs.caller.id, BridgeRole::Talk)].into());
+        self.legs.winner().map(|winner| bridge(&self.legs.caller, winner)).or_else(alone)
+    }
+
+    /// The legs to remove from the replicated state, mostly those that lost to the winner. Removal is idempotent.
+    fn losers(&self) -> Vec<LegId> {
+        let winner = self.legs.winner().map(|leg| leg.id);
+        if !self.legs.info.replicates_invite {
+            return Vec::new();
+        }
+        if winner.is_none() && !self.flow.is_running() {
+            // A transferor that a semi-attended transfer has replaced.
+            let replaced =
+                self.legs.callees.iter().filter(|leg| leg.direction == LegDirection::In && leg.is_over());
+            return replaced.map(|leg| leg.id).collect();
+        }
+        let has_lost = |leg: &&Leg| {
+            // The transferor's leg stays, because a successor has to signal to it too.
+            let is_leaving = self.transfers.is_transferor(leg.id) || self.mobility.has_left(leg.id);
+            let is_handover_target = leg.control.is_handover_target && leg.is_open_attempt();
+            let waits = (is_leaving && leg.stage == Stage::Confirmed) || is_handover_target;
+            Some(leg.id) != winner && (winner.is_some() || !leg.is_open_attempt()) && !waits
+        };
+        let others = self.legs.callees.iter().filter(has_lost).map(|leg| leg.id);
+        others.chain(self.legs.discarded_legs.iter().copied()).collect()
+    }
+
+    /// The last change: all attempts with their end times and causes.
+    pub(in crate::call) fn final_change(&self) -> CallChange {
+        let (attempts, faults) =
+            (self.attempts.all().cloned().collect(), self.diagnosis.media_faults(self.legs, self.attempts));
+        CallChange { attempts, faults, ..CallChange::default() }
+    }
+
+    fn replicated_phase(&self) -> CallPhase {
+        match self.legs.phase {
+            Phase::Dialling { .. } | Phase::InFlow { .. }
+                if self.legs.is_in_flow() && self.legs.is_held() =>
+            {
+                CallPhase::Held
+            }
+            Phase::Dialling { .. } if self.legs.is_in_flow() => CallPhase::Answered,
+            Phase::Dialling { ringing: Ringing::No, .. } => CallPhase::Trying,
+            Phase::Dialling { .. } => CallPhase::Ringing,
+            Phase::AnsweringLocally { .. }
+            | Phase::InFlow { .. }
+            | Phase::Answering { .. }
+            | Phase::Bridged { .. }
+            | Phase::Ending { .. }
+            | Phase::Over => {
+                if self.legs.is_held() {
+                    CallPhase::Held
+                } else {
+                    CallPhase::Answered
+                }
+            }
+        }
+    }
+
+    fn program(&self) -> Program {
+        if let Some(program) = self.legs.winner().is_none().then(|| self.flow.program()).flatten() {
+            return program;
+        }
+        let ring_until = self.legs.info.start.plus_ms(self.legs.settings.ring_ms);
+        let dial = StepKind::Dial { number: self.legs.info.to.number.clone(), ring_until };
+        Program {
+            flow: String::new(),
+            path: vec![ProgramStep { id: "dial".into(), kind: dial }],
+            recordings_done: 0,
+            payer: None,
+        }
+    }
+
+    fn leg_record(&self, leg: &Leg) -> LegRecord {
+        let dialog = &leg.dialog;
+        LegRecord {
+            id: leg.id,
+            call: self.legs.info.id,
+            direction: leg.direction,
+            party: leg.party.clone(),
+            flow: leg.flow.clone(),
+            held: leg.hold == Hold::Held,
+            control: (leg.control != Default::default()).then(|| Box::new(leg.control.clone())),
+            answered: leg.answered,
+            user_agent: leg.user_agent.clone(),
+            dialog: DialogRecord {
+                call_id: dialog.call_id.to_string(),
+                local: dialog.local.to_string(),
+                remote: dialog.remote.to_string(),
+                contact: leg.contact(),
+                route_set: dialog.route_set.iter().map(ToString::to_string).collect(),
+                remote_target: dialog.remote_target.to_string(),
+                local_cseq: dialog.local_cseq,
+                remote_cseq: dialog.remote_cseq.unwrap_or_default(),
+            },
+            media: MediaRecord {
+                // A ringing leg needs no stored SDP: a successor sends a new offer.
+                local_sdp: leg
+                    .media
+                    .local
+                    .as_deref()
+                    .filter(|_| !leg.is_open_attempt())
+                    .unwrap_or_default()
+                    .to_owned(),
+                remote_sdp: leg.media.remote.as_deref().unwrap_or_default().to_owned(),
+                session_id: leg.media.session_id,
+                session_version: leg.media.version,
+                codec: leg.media.codec.clone(),
+                rtp_host: leg.media.rtp_host,
+            },
+            trunk: leg.trunk_line.as_ref().map(|line| line.trunk.clone()).unwrap_or_default(),
+        }
+    }
+}

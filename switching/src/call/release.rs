@@ -1,0 +1,140 @@
+//! Releases a leg with BYE, CANCEL or a final response.
+
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_state::{Cause, LegId, NodeEpoch};
+
+use super::attempts::Attempts;
+use super::legs::Legs;
+use crate::call::failover::retarget::TargetRefresh;
+use crate::call::leg::Stage;
+use crate::call::{Effect, Output, Phase};
+use crate::machine::Now;
+use crate::refusal;
+
+impl Legs {
+    /// Releases a leg with a final response, CANCEL or BYE, depending on its stage.
+    pub(super) fn release_leg(&mut self, attempts: &mut Attempts, now: Now, id: LegId, cause: Cause) {
+        let (product, direction) = (self.settings.product.clone(), self.info.direction);
+        attempts.end_unconfirmed(self, now, id, cause);
+        if attempts.credit.discard(id) || self.find_leg(id).is_some_and(super::Leg::is_asleep) {
+            return self.terminate_leg(id);
+        }
+        let Some(leg) = self.leg_mut(id) else { return };
+        match leg.stage.clone() {
+            Stage::Invited { key, invite } => {
+                let answer = refusal::response_for_direction(direction, cause);
+                let message = leg.response(&invite, answer.status, answer.retry_after_s, None, &product);
+                let rejection =
+                    self.carrier_rejection.as_ref().filter(|rejection| rejection.cause() == cause);
+                let message =
+                    rejection.map_or(message, |rejection| rejection.relayed_response(&invite, id, &product));
+                if let Some(message) = message {
+                    self.emit(Output::Respond { key, message });
+                }
+                self.terminate_leg(id);
+            }
+            Stage::Inviting { invite, provisional: false, .. } => {
+                leg.stage = Stage::Inviting { invite, provisional: false, cancel: Some(cause) };
+            }
+            Stage::Inviting { .. } => self.send_cancel(id, cause),
+            Stage::Confirmed if leg.awaits_ack() => leg.stage = Stage::ByeAfterAck { cause },
+            Stage::Confirmed => {
+                if leg.ack_due.is_some() {
+                    self.send_ack(id, None);
+                }
+                self.send_bye(id, cause);
+            }
+            Stage::Cancelling { .. } | Stage::ByeAfterAck { .. } | Stage::Over => {}
+        }
+    }
+
+    /// Sends CANCEL. The target must have sent a provisional response (section 9.1).
+    pub(super) fn send_cancel(&mut self, id: LegId, cause: Cause) {
+        let Some(leg) = self.leg_mut(id) else { return };
+        let Stage::Inviting { invite, .. } = &leg.stage else { return };
+        let Some(message) = super::signalling::messages::cancel(invite, cause) else { return };
+        leg.stage = Stage::Cancelling { cause };
+        let flow = leg.flow.clone();
+        self.emit(Output::Request { message, flow });
+    }
+
+    /// Sends BYE, which ends the leg whatever the response is.
+    pub(super) fn send_bye(&mut self, id: LegId, cause: Cause) {
+        let product = self.settings.product.clone();
+        let Some(leg) = self.leg_mut(id) else { return };
+        let reason = super::signalling::messages::reason(cause);
+        let message = leg.request(&Method::Bye, None, Some(&reason), &product);
+        let flow = leg.flow.clone();
+        leg.pending_bye = (leg.trunk_line.is_some() && message.is_some()).then_some(cause);
+        if let Some(message) = message {
+            self.emit(Output::Request { message, flow });
+        }
+        self.terminate_leg(id);
+    }
+
+    /// Resends a challenged BYE with credentials: the carrier keeps billing until it gets an authenticated one.
+    pub(super) fn on_bye_response(&mut self, id: LegId, message: &Message) {
+        let Some(leg) = self.leg_mut(id).filter(|_| message.status().is_some_and(|status| status >= 200))
+        else {
+            return;
+        };
+        let Some(cause) = leg.pending_bye else { return };
+        if leg.accept_challenge(message) { self.send_bye(id, cause) } else { self.on_bye_completed(id) }
+    }
+
+    pub(super) fn on_bye_completed(&mut self, id: LegId) {
+        if self.leg_mut(id).and_then(|leg| leg.pending_bye.take()).is_some() {
+            self.complete_if_done();
+        }
+    }
+
+    pub(super) fn terminate_leg(&mut self, id: LegId) {
+        let Some(leg) = self.leg_mut(id) else { return };
+        if leg.is_over() {
+            return;
+        }
+        leg.stage = Stage::Over;
+        leg.unacknowledged = None;
+        leg.refresh = TargetRefresh::Done;
+    }
+
+    /// Terminates all legs without signalling. Their transactions ended with the lease, so no response will arrive.
+    pub(super) fn terminate_all_legs(&mut self) {
+        let ids: Vec<LegId> = self.leg_ids().collect();
+        for id in ids {
+            self.terminate_leg(id);
+            self.leg_mut(id).into_iter().for_each(|leg| leg.pending_bye = None);
+        }
+    }
+
+    /// Handles a new lease. An ending call stops waiting for responses; the replicated state decides the fate of any
+    /// other call.
+    pub(super) fn on_new_lease(&mut self, epoch: NodeEpoch) {
+        if epoch > self.info.node_epoch && matches!(self.phase, Phase::Ending { .. }) {
+            self.terminate_all_legs();
+            self.complete_if_done();
+        }
+    }
+
+    /// Enters `Phase::Over` once the CDR is committed and all legs have terminated.
+    pub(super) fn complete_if_done(&mut self) {
+        if !self.is_end_committed || !self.all_legs_terminated() || self.phase == Phase::Over {
+            return;
+        }
+        self.unregister_legs();
+    }
+
+    pub(super) fn unregister_legs(&mut self) {
+        let ids: Vec<LegId> = self.leg_ids().collect();
+        for id in ids {
+            self.emit(Effect::UnregisterLeg(id));
+        }
+        self.phase = Phase::Over;
+    }
+
+    fn all_legs_terminated(&self) -> bool {
+        let mut legs = std::iter::once(&self.caller).chain(&self.callees);
+        legs.all(|leg| leg.is_over() && leg.pending_bye.is_none())
+    }
+}

@@ -1,0 +1,123 @@
+//! Early media from the targets, and a trunk's limit on free two-way audio.
+
+use tandem_sip::message::Message;
+use tandem_sip::sdp::own;
+use tandem_state::LegId;
+
+use super::Dialling;
+use crate::call::Phase;
+use crate::call::leg::Stage;
+use crate::call::legs::{Due, Legs};
+use crate::call::media::SdpText;
+use crate::machine::Now;
+
+/// Whether the caller's audio reaches the callee before the answer. Nobody pays for that time.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum EarlyAudio {
+    /// No early media has begun on a trunk.
+    #[default]
+    Unlimited,
+    TwoWay {
+        until_ms: u64,
+    },
+    /// The caller still hears announcements and ringback.
+    OneWay,
+}
+
+impl Dialling {
+    pub(in crate::call) fn early_media_leg(&self) -> Option<LegId> {
+        self.early_media_leg
+    }
+
+    pub(in crate::call) fn end_early_media(&mut self) {
+        self.early_media_leg = None;
+    }
+
+    pub(in crate::call) fn is_early_audio_one_way(&self) -> bool {
+        self.early_audio == EarlyAudio::OneWay
+    }
+}
+
+impl Legs {
+    /// Whether the caller keeps the codec of an earlier target's SDP answer, in which case Tandem transcodes. Many
+    /// phones honour only the first answer.
+    pub(in crate::call) fn keeps_early_codec(&mut self, id: LegId) -> bool {
+        let early_codec = self.caller.media.local.as_ref().and_then(|_| self.caller.negotiated_codec());
+        let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) else { return false };
+        let both = early_codec.and_then(|early_codec| Some((early_codec, leg.negotiated_codec()?)));
+        let both = both.filter(|(early_codec, new)| {
+            early_codec != new && own::is_supported(early_codec) && own::is_supported(new)
+        });
+        let keeps = both.is_some();
+        (self.caller.media.codec, leg.media.codec) = both.unwrap_or_default();
+        keeps
+    }
+}
+
+impl Dialling {
+    /// Relays early media from the first target that sends SDP in a provisional response. Returns the SDP for the
+    /// caller.
+    pub(in crate::call) fn relay_early_media(
+        &mut self,
+        legs: &mut Legs,
+        now: Now,
+        id: LegId,
+        message: &Message,
+    ) -> Option<SdpText> {
+        let offered = legs.caller.media.remote.is_some() && legs.caller.stage != Stage::Confirmed;
+        let has_responded = self.early_media_leg == Some(id);
+        let leg = legs.leg_mut(id)?;
+        let (sdp, has_own_codecs) = (leg.sdp_of_response(message)?, leg.offers_own_codecs);
+        let is_known = has_responded && leg.media.remote.as_ref() == Some(&sdp);
+        leg.media.remote = Some(sdp.clone());
+        if !offered || *self.early_media_leg.get_or_insert(id) != id {
+            return None;
+        }
+        if is_known {
+            return legs.caller.media.local.clone();
+        }
+        let local = match legs.keeps_early_codec(id) {
+            _ if has_own_codecs => legs.answer_caller_with_its_codecs(id, &sdp),
+            true => legs.caller.media.local.clone(),
+            false => legs.caller.relay_answer(&sdp),
+        };
+        self.limit_early_audio(legs, now, id);
+        legs.request(Due::Media);
+        local
+    }
+
+    /// The leg that gets a digit which leg `id` sends by INFO before the answer, as for an IVR in early media.
+    pub(in crate::call) fn early_dtmf_target(&self, legs: &Legs, id: LegId) -> Option<LegId> {
+        let is_two_way =
+            matches!(legs.phase, Phase::Dialling { .. }) && self.early_audio != EarlyAudio::OneWay;
+        let callee = self.early_media_leg.filter(|_| is_two_way && id == legs.caller.id)?;
+        legs.find_leg(callee).filter(|leg| leg.takes_dtmf_in_media()).map(|leg| leg.id)
+    }
+
+    /// Starts the limit of the trunks of the caller and of leg `id`, unless one runs already.
+    pub(in crate::call) fn limit_early_audio(&mut self, legs: &Legs, now: Now, id: LegId) {
+        let both = [Some(&legs.caller), legs.find_leg(id)];
+        let limit_ms =
+            both.into_iter().flatten().filter_map(|leg| leg.trunk_line.as_ref()?.early_media_ms).min();
+        self.early_audio =
+            match limit_ms.filter(|_| self.early_audio == EarlyAudio::Unlimited && !legs.info.is_emergency) {
+                None => self.early_audio,
+                Some(0) => EarlyAudio::OneWay,
+                Some(limit_ms) => EarlyAudio::TwoWay { until_ms: now.steady_ms.saturating_add(limit_ms) },
+            };
+    }
+
+    pub(in crate::call) fn early_audio_timer_ms(&self, legs: &Legs) -> Option<u64> {
+        match (self.early_audio, &legs.phase) {
+            (EarlyAudio::TwoWay { until_ms }, Phase::Dialling { .. }) => Some(until_ms),
+            _ => None,
+        }
+    }
+
+    pub(in crate::call) fn on_early_audio_timer(&mut self, legs: &mut Legs, now: Now) {
+        if self.early_audio_timer_ms(legs).is_some_and(|until_ms| now.steady_ms >= until_ms) {
+            self.early_audio = EarlyAudio::OneWay;
+            legs.request(Due::Media);
+        }
+    }
+}

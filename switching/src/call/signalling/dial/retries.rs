@@ -1,0 +1,116 @@
+//! Sends a rejected INVITE again to the same target, with what the target has asked for.
+
+use std::sync::Arc;
+
+use tandem_sip::message::Message;
+use tandem_sip::sdp::own::Preference;
+use tandem_state::{LegId, Transport};
+
+use super::Dialling;
+use crate::call::Leg;
+use crate::call::attempts::Attempts;
+use crate::call::leg::Stage;
+use crate::call::legs::Legs;
+use crate::machine::Now;
+
+impl Legs {
+    /// Whether Tandem supports one of the caller's codecs.
+    pub(in crate::call) fn supports_caller_codec(&self) -> bool {
+        match self.caller.stage {
+            Stage::Invited { .. } => {
+                self.caller.media.remote.is_some()
+                    && self.caller.clone().own_sdp(Preference::Theirs).is_some()
+            }
+            _ => true,
+        }
+    }
+}
+
+impl Dialling {
+    /// Resends the INVITE with credentials after a carrier's challenge.
+    pub(in crate::call) fn retry_with_credentials(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+        message: &Message,
+    ) -> bool {
+        let index = legs.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt());
+        let Some(index) = index else { return false };
+        legs.callees.get_mut(index).is_some_and(|leg| leg.accept_challenge(message))
+            && self.send_invite(legs, attempts, now, index)
+    }
+
+    /// If the parties share no codec, sends a new INVITE with Tandem's own codecs, and Tandem transcodes.
+    pub(in crate::call) fn retry_with_own_codecs(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+    ) -> bool {
+        let can_transcode = legs.supports_caller_codec();
+        let is_new = |leg: &crate::call::Leg| leg.id == id && leg.is_open_attempt() && !leg.offers_own_codecs;
+        let Some(index) = legs.callees.iter().position(is_new).filter(|_| can_transcode) else {
+            return false;
+        };
+        legs.callees.get_mut(index).into_iter().for_each(|leg| leg.offers_own_codecs = true);
+        self.send_invite(legs, attempts, now, index)
+    }
+
+    /// Sends a new INVITE with SRTP to a phone on TLS that has rejected unencrypted media.
+    pub(in crate::call) fn retry_with_srtp(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+    ) -> bool {
+        let may_need_srtp = |leg: &crate::call::Leg| {
+            let is_tls_phone = leg.flow.transport == Transport::Tls && leg.trunk_line.is_none();
+            leg.id == id && leg.is_open_attempt() && is_tls_phone && !leg.wants_srtp
+        };
+        let Some(index) = legs.callees.iter().position(may_need_srtp) else { return false };
+        legs.callees.get_mut(index).into_iter().for_each(|leg| leg.wants_srtp = true);
+        self.send_invite(legs, attempts, now, index)
+    }
+
+    /// Resends the INVITE with a longer session interval after a 422 (RFC 4028).
+    pub(in crate::call) fn retry_with_longer_session(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+        message: &Message,
+    ) -> bool {
+        let index = legs.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt());
+        let Some(index) = index else { return false };
+        legs.callees.get_mut(index).is_some_and(|leg| leg.adopt_min_se(message))
+            && self.send_invite(legs, attempts, now, index)
+    }
+
+    /// Resends a rejected INVITE without the caller's location. No status tells for certain that the location was not
+    /// the reason.
+    pub(in crate::call) fn retry_without_location(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+    ) -> bool {
+        let has_location = |leg: &Leg| leg.trunk_line.as_ref().is_some_and(|line| line.location().is_some());
+        let index =
+            legs.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt() && has_location(leg));
+        let Some((index, leg)) = index.and_then(|index| Some((index, legs.callees.get_mut(index)?))) else {
+            return false;
+        };
+        let lines = leg.trunk_line.iter_mut().filter_map(|line| Arc::make_mut(line).emergency.as_mut());
+        lines.for_each(|line| line.location = None);
+        // The attempt without the location that was planned for a timeout would be the same.
+        let remote = leg.flow.remote;
+        leg.fallbacks.retain(|next| next.flow.remote != remote || next.trunk_line != leg.trunk_line);
+        self.send_invite(legs, attempts, now, index)
+    }
+}

@@ -1,0 +1,249 @@
+//! Passes each request, response and timeout of a call's dialogs to the part of the call that it concerns.
+
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_sip::transaction::ServerKey;
+use tandem_state::{Attempt, Cause, Flow, LegId};
+
+use crate::call::Call;
+use crate::call::leg::Stage;
+use crate::call::signalling::carrier_rejection::CarrierRejection;
+use crate::call::signalling::session_timer;
+use crate::machine::Now;
+use crate::refusal;
+
+/// 430 Flow Failed (RFC 5626 section 11.5).
+const FLOW_FAILED: u16 = 430;
+
+impl Call {
+    /// Handles a response to the initial INVITE of a callee leg.
+    pub(in crate::call) fn on_invite_response(&mut self, now: Now, id: LegId, message: Message) {
+        let status = message.status().unwrap_or(500);
+        self.attempts.record_signature(&mut self.legs, id);
+        if matches!(status, 415 | 488 | 606) {
+            self.diagnosis.note_rejected_offer(&self.legs, id, &message);
+        }
+        if status > 100 && !refusal::should_try_next_carrier(status) {
+            self.attempts.record_post_dial_delay(&mut self.legs, now, id);
+        }
+        match status {
+            0..=199 => self.dialling.on_provisional(&mut self.legs, now, id, &message),
+            200..=299 => self.on_invite_2xx(now, id, &message),
+            FLOW_FAILED if self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
+            503 if self.dialling.dial_next_teams_host(&mut self.legs, &mut self.attempts, now, id) => {}
+            401 | 407
+                if self.dialling.retry_with_credentials(
+                    &mut self.legs,
+                    &mut self.attempts,
+                    now,
+                    id,
+                    &message,
+                ) => {}
+            422 if self.dialling.retry_with_longer_session(
+                &mut self.legs,
+                &mut self.attempts,
+                now,
+                id,
+                &message,
+            ) => {}
+            400..=699
+                if self.dialling.retry_without_location(&mut self.legs, &mut self.attempts, now, id) => {}
+            415 | 488 | 606
+                if self.dialling.retry_with_own_codecs(&mut self.legs, &mut self.attempts, now, id) => {}
+            488 | 606 if self.dialling.retry_with_srtp(&mut self.legs, &mut self.attempts, now, id) => {}
+            // An emergency call tries the next route after any failure.
+            300..=699
+                if (self.legs.info.is_emergency || self.legs.is_emergency_leg(id))
+                    && self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
+            // A 408 from a carrier after ringing means no answer, not a route failure.
+            408 if self.legs.leg_mut(id).is_some_and(|leg| leg.is_ringing && leg.trunk_line.is_some()) => {
+                self.dialling.on_target_failed(&mut self.legs, &mut self.attempts, now, id, Cause::NoAnswer);
+            }
+            status
+                if self.legs.is_trunk_leg(id)
+                    && (refusal::should_try_next_carrier(status) || refusal::is_congested(&message)) =>
+            {
+                if status == 503 {
+                    self.legs.avoid_address(id);
+                }
+                self.attempts.record_carrier_failure(&mut self.legs, id, status);
+                if !self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) {
+                    self.dialling.on_target_failed(
+                        &mut self.legs,
+                        &mut self.attempts,
+                        now,
+                        id,
+                        refusal::cause_of_status(status),
+                    );
+                }
+            }
+            // The phone does not support `Replaces`.
+            300..=699
+                if self.legs.has_replaces(id)
+                    && self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
+            300..=399 if self.follow_redirect(now, id, &message) => {}
+            status => {
+                if let Some(carried) =
+                    self.attempts.of_trunk_leg(&mut self.legs, id).and_then(Attempt::carrier)
+                {
+                    carried.rejected = Some(status);
+                }
+                self.legs.carrier_rejection =
+                    CarrierRejection::of(&message).filter(|_| self.legs.is_trunk_leg(id));
+                let cause = refusal::cause_of_status(status);
+                if status < 600 {
+                    self.dialling.on_target_failed(&mut self.legs, &mut self.attempts, now, id, cause)
+                } else {
+                    self.dialling.on_global_failure(&mut self.legs, &mut self.attempts, now, id, cause)
+                }
+            }
+        }
+    }
+
+    /// Handles a request of ours that got no final response.
+    pub(in crate::call) fn on_request_timeout(&mut self, now: Now, id: LegId, method: &Method, cseq: u32) {
+        let Some(leg) = self.legs.leg_mut(id) else { return };
+        // The timeout of an abandoned INVITE says nothing about the current one.
+        let former = *method == Method::Invite && cseq != leg.first_cseq();
+        let first = !former && matches!(leg.stage, Stage::Inviting { .. } | Stage::Cancelling { .. });
+        if first && *method == Method::Invite {
+            self.legs.avoid_address(id);
+            self.attempts.record_carrier_failure(&mut self.legs, id, 408);
+        }
+        match method {
+            Method::Invite
+                if first && self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
+            Method::Invite | Method::Cancel if first => self.dialling.on_target_failed(
+                &mut self.legs,
+                &mut self.attempts,
+                now,
+                id,
+                Cause::Unreachable,
+            ),
+            Method::Info => self.info_relay.on_timeout(&mut self.legs, id, cseq),
+            Method::Options => self.legs.on_ping_timeout(now, id, cseq),
+            Method::Bye => self.legs.on_bye_completed(id),
+            Method::Invite if self.legs.is_pending_refresh(id, cseq) => {
+                self.offers.on_refresh_timeout(&mut self.legs, now, id)
+            }
+            Method::Invite | Method::Update => self.offers.on_timeout(&mut self.legs, id, cseq),
+            _ => {}
+        }
+    }
+
+    /// Dispatches a response by the request that it belongs to.
+    pub(in crate::call) fn on_response(&mut self, now: Now, id: LegId, message: Message) {
+        let Some(leg) = self.legs.leg_mut(id) else { return };
+        let cseq = message.cseq().number;
+        let first = leg.initial_invite.is_some() && cseq == leg.first_cseq();
+        match message.method() {
+            Method::Invite if !first && self.legs.handle_abandoned_response(id, &message) => {}
+            Method::Invite if first => self.on_invite_response(now, id, message),
+            Method::Invite if self.legs.is_pending_refresh(id, cseq) => {
+                self.on_refresh_response(now, id, &message)
+            }
+            Method::Invite | Method::Update => {
+                self.offers.on_response(&mut self.legs, now, id, cseq, &message)
+            }
+            Method::Info => self.info_relay.on_response(&mut self.legs, id, cseq, &message),
+            Method::Options => self.legs.on_ping_response(now, id, &message),
+            Method::Bye => self.legs.on_bye_response(id, &message),
+            _ => {}
+        }
+    }
+
+    /// Handles an in-dialog request.
+    pub(in crate::call) fn on_request(
+        &mut self,
+        now: Now,
+        id: LegId,
+        key: ServerKey,
+        message: Message,
+        flow: Flow,
+    ) {
+        let Some(leg) = self.legs.leg_mut(id) else { return };
+        if matches!(message.method(), Method::Ack | Method::Cancel) {
+            // The transaction layer handles both; neither gets a response here.
+            return;
+        }
+        if !leg.matches_dialog(&message) {
+            return self.legs.respond_without_body(id, key, &message, 481, None);
+        }
+        if !leg.accept_cseq(&message) {
+            return self.legs.respond_without_body(id, key, &message, 500, None);
+        }
+        if leg.sent_by.is_empty() {
+            // No path to the phone was known at the takeover, so use the address on which its request arrived.
+            leg.sent_by = flow.local.to_string();
+        }
+        leg.flow = flow;
+        if !super::messages::unsupported_option_tags(&message).is_empty() && *message.method() != Method::Bye
+        {
+            return self.legs.respond_without_body(id, key, &message, 420, None);
+        }
+        let lost = leg.is_over();
+        if matches!(message.method(), Method::Invite | Method::Update) {
+            if session_timer::is_session_interval_too_small(&message) {
+                return self.legs.respond_without_body(id, key, &message, 422, None);
+            }
+            leg.update_session_from_request(now, &message);
+        }
+        match message.method() {
+            Method::Bye => self.on_bye(now, id, key, &message),
+            _ if lost => self.legs.respond_without_body(id, key, &message, 481, None),
+            Method::Invite | Method::Update => self.on_offer(now, id, key, message),
+            Method::Prack => self.on_prack(now, id, key, &message),
+            Method::Info => self.relay_info(now, id, key, message),
+            Method::Refer => self.on_refer(now, id, key, &message),
+            Method::Options => self.legs.respond_without_body(id, key, &message, 200, None),
+            Method::Other(_) => self.legs.respond_without_body(id, key, &message, 501, None),
+            _ => self.legs.respond_without_body(id, key, &message, 405, None),
+        }
+    }
+
+    /// Handles a re-INVITE or UPDATE, with or without an SDP offer.
+    fn on_offer(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
+        self.legs.read_linked_party(id, &message);
+        self.follow_up(now);
+        let sdp_body = super::messages::sdp_body(&message);
+        if *message.method() == Method::Update && sdp_body.is_none() {
+            return self.legs.on_update_without_sdp(id, key, &message);
+        }
+        if self
+            .legs
+            .find_leg(id)
+            .zip(sdp_body.as_ref())
+            .is_some_and(|(leg, offer)| leg.media.leaves_family(offer))
+        {
+            return self.legs.respond_without_body(id, key, &message, 488, None);
+        }
+        let early_offer = sdp_body.as_deref().filter(|_| *message.method() == Method::Update);
+        if early_offer.is_some_and(|offer| self.legs.answer_early_update(id, &key, &message, offer)) {
+            return;
+        }
+        self.follow_up(now);
+        let is_handover_target = self
+            .legs
+            .find_leg(id)
+            .is_some_and(|leg| leg.control.is_handover_target && leg.awaits_confirmation());
+        if (id == self.legs.caller.id && self.legs.is_in_flow())
+            || self.legs.is_transcoded()
+            || is_handover_target
+        {
+            return self.answer_offer_locally(now, id, key, &message);
+        }
+        if self.legs.leg_mut(id).is_some_and(|leg| leg.is_link_retarget(&message)) {
+            return self.offers.on_link_retarget(&mut self.legs, now, id, key, &message);
+        }
+        self.offers.relay(&mut self.legs, id, key, message, sdp_body);
+    }
+
+    /// Handles the offer that waited for an ACK.
+    pub(in crate::call) fn resume_deferred_offer(&mut self, now: Now) {
+        let Some((id, key, message)) = self.offers.take_deferred() else { return };
+        match self.legs.leg_mut(id).is_some_and(|leg| !leg.is_over()) {
+            true => self.on_offer(now, id, key, message),
+            false => self.legs.respond_without_body(id, key, &message, 481, None),
+        }
+    }
+}

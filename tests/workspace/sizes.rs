@@ -1,0 +1,43 @@
+//! `State` and `Call` stay small. New behaviour goes into a type with private state (decisions 0085 and 0087).
+
+use std::path::Path;
+
+/// The text of all Rust files below a folder, other than tests.
+fn sources(path: &Path) -> String {
+    if path.file_stem().is_some_and(|stem| stem == "tests") {
+        return String::new();
+    }
+    match std::fs::read_dir(path) {
+        Ok(entries) => entries.map(|entry| sources(&entry.expect("a readable folder").path())).collect(),
+        Err(_) if path.extension().is_some_and(|extension| extension == "rs") => {
+            std::fs::read_to_string(path).expect("a readable file")
+        }
+        Err(_) => String::new(),
+    }
+}
+
+/// The lines directly within the blocks that begin with the line `head`, other than comments and attributes.
+fn members(folder: &str, head: &str) -> Vec<String> {
+    let text = sources(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder));
+    let head = format!("\n{head}\n");
+    let lines = text.split(&head).skip(1).flat_map(|rest| rest.lines().take_while(|line| *line != "}"));
+    let direct = lines.filter_map(|line| line.strip_prefix("    "));
+    direct.filter(|line| line.starts_with(char::is_alphabetic)).map(str::to_owned).collect()
+}
+
+fn methods(folder: &str, name: &str) -> usize {
+    members(folder, &format!("impl {name} {{")).iter().filter(|line| line.contains("fn ")).count()
+}
+
+#[test]
+fn state_has_fewer_than_100_methods() {
+    let methods = methods("state/src", "State");
+    assert!((1..100).contains(&methods), "{methods} methods");
+}
+
+#[test]
+fn call_has_at_most_25_fields_and_150_methods() {
+    let (fields, methods) =
+        (members("switching/src", "pub struct Call {").len(), methods("switching/src", "Call"));
+    assert!((1..=25).contains(&fields) && (1..=150).contains(&methods), "{fields} fields, {methods} methods");
+}
