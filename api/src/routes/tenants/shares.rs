@@ -1,4 +1,4 @@
-//! A tenant's shares of the cluster's tables.
+//! The tenants' shares of the cluster's tables.
 
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
@@ -6,10 +6,21 @@ use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::session::Session;
-use crate::views::tenants::shares::SharesView;
+use crate::views::tenants::shares::{ClusterSharesView, SharesView};
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(show_defaults), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
+
+/// Get the default shares
+///
+/// Returns the share of each table for a tenant that has none of its own, and how full the cluster's tables are. The
+/// resources at `/v1/default-shares` change the defaults.
+#[utoipa::path(get, path = "/v1/shares", tag = "tenants", params(ReadConsistency),
+    responses((status = 200, body = ClusterSharesView)))]
+async fn show_defaults(session: Session) -> JsonResponse<ClusterSharesView> {
+    session.respond(ClusterSharesView::of(&session.view))
 }
 
 /// Get a tenant's shares

@@ -1,4 +1,4 @@
-//! JSON types for a tenant's shares of the cluster's tables.
+//! JSON types for the tenants' shares of the cluster's tables.
 
 use serde::Serialize;
 use tandem_state::shares::{Share, TenantShares};
@@ -39,5 +39,46 @@ impl SharesView {
             })
         };
         SharesView { shares: Share::ALL.iter().filter_map(view).collect() }
+    }
+}
+
+/// The default shares, and the use of the cluster's tables.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ClusterSharesView {
+    /// Shares. They apply once state machine version 5 is active.
+    shares: Vec<ClusterShareView>,
+}
+
+/// The default of one share, with the changes in `default_shares`.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ClusterShareView {
+    /// Name. The key in `default_shares` and in a tenant's `shares`. Example: `"voicemail"`.
+    name: String,
+    /// Description. The items that count towards the share. Example: `"Voicemail messages and faxes"`.
+    description: String,
+    /// Default. The share of a tenant that has none of its own. Example: `50000`.
+    standard: u32,
+    /// On probation. The share of such a tenant during its probation. Example: `500`.
+    probation: u32,
+    /// In the cluster. The size of the cluster's table. `null` if only the shares bound it. Example: `200000`.
+    cluster: Option<u32>,
+    /// Used. How much of `cluster` is in use. `null` if there is no such limit. Example: `8400`.
+    used: Option<u64>,
+}
+
+impl ClusterSharesView {
+    pub(crate) fn of(state: &State) -> ClusterSharesView {
+        let view = |share: &Share| {
+            let terms = share.terms_in(state);
+            ClusterShareView {
+                name: terms.name.to_owned(),
+                description: terms.meaning.to_owned(),
+                standard: terms.standard,
+                probation: terms.probation,
+                cluster: terms.cluster,
+                used: share.in_cluster(state).map(|(rows, _)| rows as u64),
+            }
+        };
+        ClusterSharesView { shares: Share::ALL.iter().map(view).collect() }
     }
 }
