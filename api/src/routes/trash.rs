@@ -46,7 +46,7 @@ impl RestoreOptions {
 
 /// List the trash
 ///
-/// Returns the tenants and resources that were deleted in the last 14 days and can be restored, newest first.
+/// Returns the tenants and resources that were deleted and can still be restored, newest first.
 #[utoipa::path(get, path = "/v1/trash", tag = "trash", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<TrashEntryView>)))]
 async fn list_all(list: Listing) -> Listed {
@@ -59,7 +59,7 @@ async fn list_all(list: Listing) -> Listed {
 
 /// List a tenant's trash
 ///
-/// Returns the tenant's resources that were deleted in the last 14 days and can be restored, newest first.
+/// Returns the tenant's resources that were deleted and can still be restored, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/trash", tag = "trash",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<TrashEntryView>)))]

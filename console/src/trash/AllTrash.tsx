@@ -1,6 +1,6 @@
 import { api } from "../api";
-import { DataTable, Page } from "../kit";
-import { columns, empty } from "./columns";
+import { Page } from "../kit";
+import { TrashTable } from "./TrashTable";
 
 const actions = {
   restore: (id: number, skip_conflicts: boolean) =>
@@ -10,15 +10,8 @@ const actions = {
 
 export default function AllTrash() {
   return (
-    <Page title="All deleted items" description="Restore a tenant or any resource within 14 days of its deletion.">
-      <DataTable
-        list="/v1/trash"
-        label="Deleted items"
-        search="Name, type or tenant"
-        rowKey={({ id }) => String(id)}
-        columns={[{ header: "Tenant", cell: (entry) => entry.tenant ?? "Provider" }, ...columns(actions)]}
-        empty={empty}
-      />
+    <Page title="All deleted items" description="Restore a tenant or any resource that was deleted recently.">
+      <TrashTable url="/v1/trash" actions={actions} showsTenant />
     </Page>
   );
 }

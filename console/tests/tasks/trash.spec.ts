@@ -17,6 +17,47 @@ test("an administrator restores one deleted contact and purges another", async (
   expect(await api.get(`/v1/tenants/${tenant}/contacts`)).toMatchObject({ items: [{ id: "dana" }] });
 });
 
+test("selected items return in order, and one that conflicts stays", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const base = `/v1/tenants/${tenant}`;
+  const contact = { name: "Dana", numbers: [{ number: "+442079460321" }] };
+  await api.put(`${base}/extensions/301`, { password: "plum-kettle-47" });
+  await api.put(`${base}/numbers/600`, { to: { extension: "301" } });
+  await api.put(`${base}/contacts/dana`, contact);
+  for (const path of ["numbers/600", "extensions/301", "contacts/dana"]) await api.delete(`${base}/${path}`);
+  await api.put(`${base}/contacts/dana`, contact);
+  await logIn("operator", { path: `/t/${tenant}/trash` });
+  await expect(page.getByRole("row", { name: "dana" })).toContainText("token:");
+
+  await page.getByRole("button", { name: "Select all" }).click();
+  await page.getByRole("button", { name: "Restore 3 items" }).click();
+  const dialog = page.getByRole("dialog");
+  await dialog.getByRole("button", { name: "Restore" }).click();
+  await expect(dialog).toContainText("1 of 3 items failed, first the contact dana");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  expect(await api.get(`${base}/numbers/600`)).toMatchObject({ to: { extension: "301" } });
+
+  await expect(page.getByRole("checkbox", { name: "dana" })).toBeChecked();
+  await page.getByRole("button", { name: "Purge 1 item" }).click();
+  await dialog.getByRole("button", { name: "Purge" }).click();
+  await expect(page.getByText("The trash is empty")).toBeVisible();
+});
+
+test("an operator changes the trash's limits, and resets them", async ({ page, api, logIn }) => {
+  await logIn("operator", { path: "/shares" });
+  const row = page.getByRole("row", { name: "trash_mb" });
+  const dialog = page.getByRole("dialog");
+  await row.getByRole("button", { name: "Change" }).click();
+  await dialog.getByLabel("Each customer").fill("128");
+  await dialog.getByLabel("Days in the trash").fill("30");
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await expect(row).toContainText("128");
+  expect(await api.get("/v1/default-shares/trash_mb")).toMatchObject({ standard: 128, keep: "30d" });
+  await row.getByRole("button", { name: "Reset" }).click();
+  await dialog.getByRole("button", { name: "Reset" }).click();
+  await expect(row).toContainText("64");
+});
+
 test("an operator sees why a tenant cannot be restored", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   await api.delete(`/v1/tenants/${tenant}`);

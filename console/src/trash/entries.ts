@@ -1,0 +1,57 @@
+// Restores or purges several entries of the trash, in an order that satisfies their references.
+
+import { type Schemas, errorText, isNotFound } from "../api";
+import { plural } from "../kit";
+
+export type Entry = Schemas["TrashEntryView"];
+
+export interface Actions {
+  restore: (id: number, skipConflicts: boolean) => Promise<Schemas["RestoredView"]>;
+  purge: (id: number) => Promise<unknown>;
+}
+
+/** Gets the IDs of the entries that have left the trash. */
+type OnGone = (ids: number[]) => void;
+
+export const typeOf = (entry: Entry) => entry.kind.replaceAll("_", " ");
+export const nameOf = (entry: Entry) => `${typeOf(entry)} ${entry.key}`;
+
+/** One failure does not stop the others. The error names the first, and counts the rest. */
+async function actOnEach(entries: Entry[], act: (id: number) => Promise<unknown>, onGone: OnGone) {
+  const gone: number[] = [];
+  const failures: { entry: Entry; error: unknown }[] = [];
+  for (const entry of entries) {
+    try {
+      await act(entry.id);
+      gone.push(entry.id);
+    } catch (error) {
+      failures.push({ entry, error });
+    }
+  }
+  onGone(gone);
+  const [first] = failures;
+  if (!first) return;
+  if (entries.length === 1) throw first.error;
+  const summary = `${failures.length} of ${plural(entries.length, "item")} failed, first the ${nameOf(first.entry)}`;
+  throw new Error(`${summary}. ${errorText(first.error)}`);
+}
+
+/** A resource is deleted before those that it refers to, so the newest goes first. Returns what was left out. */
+export async function restoreAll(entries: Entry[], actions: Actions, skipConflicts: boolean, onGone: OnGone) {
+  const leftOut: string[] = [];
+  const restore = async (id: number) => {
+    leftOut.push(...(await actions.restore(id, skipConflicts)).left_out);
+  };
+  const newestFirst = [...entries].sort((one, other) => other.id - one.id);
+  await actOnEach(newestFirst, restore, onGone);
+  return leftOut;
+}
+
+/** An entry may be gone already, because a tenant's entry takes the tenant's other entries with it. */
+export function purgeAll(entries: Entry[], actions: Actions, onGone: OnGone) {
+  const purge = (id: number) =>
+    actions.purge(id).catch((error: unknown) => {
+      if (!isNotFound(error)) throw error;
+    });
+  return actOnEach(entries, purge, onGone);
+}
