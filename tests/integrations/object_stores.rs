@@ -2,6 +2,7 @@
 
 mod personal_data;
 mod seaweedfs;
+mod trash;
 
 use std::path::Path;
 
