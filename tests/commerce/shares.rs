@@ -1,18 +1,26 @@
-//! A tenant on probation fills its shares, while another tenant and an operator work without a refusal.
+//! A tenant on probation fills every share, while another tenant and an operator work without a refusal.
 #![allow(clippy::indexing_slicing, reason = "tests")]
 
+mod node;
+mod traffic;
+
 use std::io::{Read as _, Write as _};
-use std::net::{Ipv4Addr, TcpStream};
+use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use serde_json::{Value, json};
+use tandem_state::shares::Share;
 
+use self::traffic::Greedy;
 use crate::signup::{shop, sign_up};
 use crate::support::demo::Demo;
 use crate::support::mails::MailServer;
+use crate::support::sms::Smsc;
+use crate::support::speech::SpeechServer;
 use crate::support::talk::{ConnectedCall, two_phones};
 
 const GREEDY: &str = "/v1/tenants/baker-ltd";
+const DID: &str = "+442079460100";
 const PASSWORD: &str = "a-long-one-please";
 const LETTER: &str = include_str!("../data/letter.pdf");
 
@@ -69,89 +77,182 @@ impl Client {
     }
 }
 
-/// A share, and the method, path and body that add a row to it. `#` stands for a number of four digits.
-fn requests() -> Vec<(&'static str, &'static str, &'static str, String)> {
-    let address = json!({"name": "Baker Ltd", "street": "2 Main Street", "city": "London", "country": "GB"});
-    let puts = [
-        ("extensions", "extensions/#", json!({"password": "long-enough-#"})),
-        ("numbers", "numbers/7#", json!({"to": {"extension": "101"}})),
-        ("devices", "devices/00005e00#", json!({"extension": "101", "vendor": "yealink", "model": "t54w"})),
-        ("users", "users/u#@baker.example", json!({})),
-        ("flows", "flows/f#", json!({"start": "bye", "steps": {"bye": {"hangup": {}}}})),
-        ("queues", "queues/q#", json!({})),
-        ("rooms", "rooms/r#", json!({})),
-        ("locations", "locations/l#", json!({"callback": "+442079460100", "address": address})),
-        ("chat_groups", "chat-groups/g#", json!({"members": ["101"]})),
-        ("stream_tokens", "stream-tokens/s#", json!({"secret": "0123456789abcdef"})),
-        ("contacts", "contacts/c#", json!({"name": "Dana", "numbers": [{"number": "+4930123#"}]})),
-    ];
-    let mut all = Vec::from(puts.map(|(share, path, body)| (share, "PUT", path, body.to_string())));
-    all.push(("files", "PUT", "objects/letter#", LETTER.to_owned()));
-    all.push(("erasures_per_day", "POST", "erasures", json!({"number": "+44113496#"}).to_string()));
-    all
+/// A request that adds a row. `#` stands for a number of four digits, and a relative path is the greedy tenant's.
+struct Request {
+    method: &'static str,
+    path: &'static str,
+    body: String,
+    needs_operator: bool,
 }
 
-fn fill(admin: &Client, (share, method, path, body): (&str, &str, &str, &str)) {
+/// How the test drives a share to its limit.
+enum Fill {
+    Requests(Request),
+    Logins,
+    Traffic(fn(&mut Greedy<'_>)),
+}
+
+/// The limit to which a share is lowered to keep the test short, and how it is filled. `url` answers no request.
+fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
+    let send = |method, path, body: String, needs_operator| {
+        Fill::Requests(Request { method, path, body, needs_operator })
+    };
+    let put = |path, body: Value| send("PUT", path, body.to_string(), false);
+    let by_operator = |path, body: Value| send("PUT", path, body.to_string(), true);
+    let address = json!({"name": "Baker Ltd", "street": "2 Main Street", "city": "London", "country": "GB"});
+    let (secret, tomorrow) =
+        ("0123456789abcdef01234567", jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24));
+    match share {
+        Share::Extensions => (None, put("extensions/#", json!({"password": "long-enough-#"}))),
+        Share::Devices => (
+            None,
+            put("devices/00005e00#", json!({"extension": "101", "vendor": "yealink", "model": "t54w"})),
+        ),
+        Share::Numbers => (Some(20), put("numbers/7#", json!({"to": {"extension": "101"}}))),
+        Share::Users => (None, put("users/u#@baker.example", json!({}))),
+        Share::Tokens => (Some(10), Fill::Logins),
+        Share::IdempotencyKeys => (Some(100), Fill::Traffic(traffic::idempotency_keys)),
+        Share::Flows => (None, put("flows/f#", json!({"start": "bye", "steps": {"bye": {"hangup": {}}}}))),
+        Share::Queues => (None, put("queues/q#", json!({}))),
+        Share::Rooms => (None, put("rooms/r#", json!({}))),
+        Share::Locations => (None, put("locations/l#", json!({"callback": DID, "address": address}))),
+        Share::ChatGroups => (None, put("chat-groups/g#", json!({"members": ["101"]}))),
+        Share::StreamTokens => (None, put("stream-tokens/s#", json!({"secret": secret}))),
+        Share::Prices => (Some(2), by_operator("prices/p#", json!({"kind": "product"}))),
+        Share::Files => (None, send("PUT", "objects/letter#", LETTER.to_owned(), false)),
+        Share::Voicemail => (Some(1), Fill::Traffic(traffic::voicemail)),
+        Share::Recordings => (Some(1), Fill::Traffic(traffic::recordings)),
+        Share::Subscriptions => (Some(2), Fill::Traffic(traffic::subscriptions)),
+        Share::InstantMessages => (Some(2), Fill::Traffic(traffic::instant_messages)),
+        Share::Contacts => {
+            (Some(20), put("contacts/c#", json!({"name": "Dana", "numbers": [{"number": "+4930123#"}]})))
+        }
+        Share::ScheduledCalls => (
+            Some(5),
+            put("appointments/w#", json!({"calls": "101", "to": "wake_up", "at": tomorrow.to_string()})),
+        ),
+        Share::Webhooks => {
+            (None, by_operator("webhooks/w#", json!({"url": url, "secret": secret, "paused": true})))
+        }
+        Share::IdentityProviders => {
+            let provider = json!({"issuer": url, "client_id": "tandem", "domains": ["d#.example"]});
+            (None, by_operator("identity-providers/i#", provider))
+        }
+        Share::Crms => (None, by_operator("crms/c#", json!({"template": "espocrm", "url": url}))),
+        Share::MicrosoftApps => {
+            let app = json!({"directory_id": "d", "client_id": "c", "client_secret": secret,
+                "login_url": url, "graph_url": url});
+            (None, by_operator("microsoft-apps/m#", app))
+        }
+        Share::PendingTranscripts => (Some(1), Fill::Traffic(traffic::pending_transcripts)),
+        Share::ErasuresPerDay => {
+            (None, send("POST", "erasures", json!({"number": "+44113496#"}).to_string(), false))
+        }
+        Share::InboundSmsPerMinute => (Some(3), Fill::Traffic(traffic::inbound_sms)),
+        Share::IncompleteSms => (Some(2), Fill::Traffic(traffic::incomplete_sms)),
+        Share::Calls => (Some(2), Fill::Traffic(traffic::calls)),
+        Share::Customers => {
+            let customer = json!({"domain": "c#.example", "currency": "GBP", "reseller": "baker-ltd",
+                "account": {"rate_deck": "retail"}});
+            (None, by_operator("/v1/tenants/c#", customer))
+        }
+        Share::TrashMb => (Some(0), Fill::Traffic(traffic::trash)),
+    }
+}
+
+fn fill(client: &Client, share: &str, Request { method, path, body, .. }: &Request) {
+    let path = if path.starts_with('/') { (*path).to_owned() } else { format!("{GREEDY}/{path}") };
     let mut responses = (1_000..2_000).map(|nth: u32| {
         let nth = nth.to_string();
-        let body = if body == LETTER { body.to_owned() } else { body.replace('#', &nth) };
-        admin.send(method, &format!("{GREEDY}/{}", path.replace('#', &nth)), &body)
+        let body = if body == LETTER { body.clone() } else { body.replace('#', &nth) };
+        client.send(method, &path.replace('#', &nth), &body)
     });
     let (status, problem) = responses.find(|(status, _)| *status >= 300).expect("a refusal");
     assert!(status == 409 && problem.to_string().contains(share), "{share}: {status} {problem}");
-    let (used, limit) = admin.share(share);
+    let (used, limit) = client.share(share);
     assert_eq!(used, limit, "{share}");
 }
 
 /// Each login succeeds, also beyond the share.
 fn flood_sessions(admin: &Client) {
+    let link = || admin.expect("POST", &format!("{GREEDY}/tokens"), r#"{"extension": "101", "once": true}"#);
     for _ in 0..20 {
-        let link = admin.expect("POST", &format!("{GREEDY}/tokens"), r#"{"extension": "101", "once": true}"#);
-        admin.log_in(&json!({"token": link["token"]}));
+        admin.log_in(&json!({"token": link()["token"]}));
     }
-    assert!(admin.share("tokens").0.as_u64().is_some_and(|used| used <= 10));
+    link();
+    assert_eq!(admin.share("tokens"), (json!(10), json!(10)));
+}
+
+/// Gives the greedy tenant what it needs to fill its shares: products to resell, a mailbox, recording, speech and SMS.
+fn equip(demo: &Demo, operator: &Client, speech: &SpeechServer, smsc: &Smsc) {
+    let products =
+        ["p1000", "p1001", "p1002"].map(|name| json!({"name": name, "kind": "addon", "currency": "GBP"}));
+    speech.set_fault("hang", true);
+    demo.apply(&json!({"products": products, "sms_gateways": [smsc.gateway],
+        "speech_services": [speech.resource("30s", "5m")]}));
+    let mailbox = json!({"start": "box", "steps": {"box": {"voicemail": {"of": "101", "greeting": "beep"}}}});
+    let settings =
+        json!({"recording": {}, "speech": {"service": "local", "voicemail": true, "recordings": true}});
+    operator.expect("PATCH", GREEDY, &settings.to_string());
+    operator.expect("PUT", &format!("{GREEDY}/flows/box"), &mailbox.to_string());
+    operator.expect("PUT", &format!("{GREEDY}/numbers/600"), r#"{"to": {"flow": "box"}}"#);
+    operator.expect("PATCH", &format!("{GREEDY}/numbers/{DID}"), r#"{"sms": {}}"#);
+    smsc.await_count("binds", 1);
+}
+
+/// The other tenant's administrator and an operator log in, upload and change a setting. The other tenant makes a call.
+fn work(demo: &Demo, root: &Client, round: u32) {
+    for email in ["boss@acme.example", "olga@provider.example"] {
+        let session = root.log_in(&json!({"email": email, "password": PASSWORD}));
+        session.expect("PUT", &format!("/v1/tenants/acme/objects/{}{round}", &email[..4]), LETTER);
+        session.expect("PUT", "/v1/tenants/acme/rooms/board", &json!({"members": 10 + round}).to_string());
+    }
+    let (caller, callee) = two_phones(demo, (1, 2));
+    ConnectedCall::between(caller, callee).hang_up();
 }
 
 #[test]
 fn a_tenant_at_its_shares_disturbs_neither_another_tenant_nor_an_operator() {
     let (demo, relay) = (Demo::start(), MailServer::start("shares-mails"));
+    let (speech, smsc) = (SpeechServer::with_tones("shares-speech"), Smsc::start(&demo, false));
+    let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("http://{}", silent.local_addr().expect("an address"));
     demo.apply(&shop(&relay));
     let user = |email: &str, role: &str| json!([{"email": email, "role": role, "password": PASSWORD}]);
     demo.apply(&json!({"users": user("olga@provider.example", "operator"),
         "tenants": [{"name": "acme", "users": user("boss@acme.example", "tenant_admin")}]}));
     sign_up(&demo, &relay);
     demo.await_applied();
-    let root = Client { host: Ipv4Addr::new(127, 0, demo.net, 1), token: demo.token().to_owned() };
+    let root = &Client { host: Ipv4Addr::new(127, 0, demo.net, 1), token: demo.token().to_owned() };
     assert_eq!(root.expect("GET", GREEDY, "")["limits"]["calls"], 30, "the default of a sign-up");
-    // The largest shares are lowered to keep the test short.
-    let lowered = json!({"shares": {"numbers": 20, "contacts": 20, "tokens": 10, "idempotency_keys": 100}});
-    root.expect("PATCH", GREEDY, &lowered.to_string());
-    let admin = root.with(&root.expect("POST", &format!("{GREEDY}/tokens"), r#"{"role": "tenant_admin"}"#));
+    equip(&demo, root, &speech, &smsc);
+    let plans: Vec<_> = Share::ALL.iter().map(|share| (share.name(), plan(*share, &url))).collect();
+    let lowered = plans.iter().filter_map(|(name, (limit, _))| Some(((*name).to_owned(), json!((*limit)?))));
+    root.expect("PATCH", GREEDY, &json!({"shares": Value::Object(lowered.collect())}).to_string());
+    let admin = &root.with(&root.expect("POST", &format!("{GREEDY}/tokens"), r#"{"role": "tenant_admin"}"#));
     let (status, problem) = admin.send("PATCH", &format!("{GREEDY}/extensions/101"), r#"{"calls": 100000}"#);
     assert!(status == 422 && problem.to_string().contains("100 calls"), "{status} {problem}");
 
-    let work = |round: u32| {
-        for email in ["boss@acme.example", "olga@provider.example"] {
-            let session = root.log_in(&json!({"email": email, "password": PASSWORD}));
-            session.expect("PUT", &format!("/v1/tenants/acme/objects/{}{round}", &email[..4]), LETTER);
-            session.expect(
-                "PUT",
-                "/v1/tenants/acme/rooms/board",
-                &json!({"members": 10 + round}).to_string(),
-            );
-        }
-        let (caller, callee) = two_phones(&demo, (1, 2));
-        ConnectedCall::between(caller, callee).hang_up();
-    };
-    let (admin, requests) = (&admin, requests());
     std::thread::scope(|scope| {
-        for (share, method, path, body) in &requests {
-            scope.spawn(move || fill(admin, (*share, *method, *path, body.as_str())));
+        for (share, (_, how)) in &plans {
+            match how {
+                Fill::Requests(request) => {
+                    scope.spawn(move || {
+                        fill(if request.needs_operator { root } else { admin }, share, request)
+                    });
+                }
+                Fill::Logins => drop(scope.spawn(move || flood_sessions(admin))),
+                Fill::Traffic(_) => {}
+            }
         }
-        scope.spawn(move || flood_sessions(admin));
-        work(0);
-        work(1);
+        work(&demo, root, 0);
+        work(&demo, root, 1);
     });
-    assert_eq!(admin.share("idempotency_keys"), (json!(100), json!(100)));
-    work(2);
+    let mut greedy = Greedy::new(&demo, root, &smsc);
+    for ((_, (_, how)), round) in plans.iter().zip(2..) {
+        if let Fill::Traffic(drive) = how {
+            drive(&mut greedy);
+            work(&demo, root, round);
+        }
+    }
 }

@@ -24,6 +24,13 @@ impl Phone {
         subscription
     }
 
+    /// Like `subscribe`, and returns the final response, whatever its status.
+    #[track_caller]
+    pub fn try_subscribe(&mut self, number: &str, event: &'static str) -> Message {
+        let mut subscription = PhoneSubscription { leg: self.leg_to(number), event };
+        self.send_subscribe(&mut subscription, 600)
+    }
+
     /// Sends SUBSCRIBE with this Expires, and returns the final response.
     #[track_caller]
     pub fn send_subscribe(&mut self, subscription: &mut PhoneSubscription, expires: u32) -> Message {
