@@ -94,7 +94,7 @@ pub(crate) enum Command {
         remote: Remote,
     },
     /// Delete one configuration resource; refused while another refers to it. A tenant is deleted with all its
-    /// resources. `tandem trash restore` undoes most deletions for 14 days
+    /// resources. `tandem trash restore` undoes most recent deletions
     #[command(
         after_help = "Examples:\n  tandem delete extension 101 --tenant acme\n  tandem delete trunk carrier-a"
     )]
@@ -132,7 +132,7 @@ pub(crate) enum Command {
     /// List or lift bans of IP addresses with too many failed logins
     #[command(subcommand, after_help = "Example:\n  tandem bans list")]
     Bans(BansCommand),
-    /// List, restore or purge the tenants and resources that were deleted in the last 14 days
+    /// List, restore or purge the tenants and resources that were deleted recently, by default in the last 14 days
     #[command(subcommand, after_help = "Example:\n  tandem trash list")]
     Trash(TrashCommand),
     /// Show a tenant's balance and the amount reserved for its active calls

@@ -5,7 +5,7 @@ import { ErrorAlert } from "./states";
 import { toast } from "./toast";
 
 /** The message for deleting something that the trash keeps. */
-export const RESTORABLE = "You can restore it from the trash for 14 days.";
+export const RESTORABLE = "You can restore it from the trash.";
 
 interface ConfirmProps {
   /** The question, such as "Delete extension 101?". */

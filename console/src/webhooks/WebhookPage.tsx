@@ -40,7 +40,7 @@ function Settings({ url, webhook, status }: { url: string; webhook: Webhook; sta
       </Button>
       <ConfirmButton
         title={`Delete webhook ${webhook.name}?`}
-        message="Its pending events and delivery log are lost. The trash keeps it and its secret for 14 days."
+        message="Its pending events and delivery log are lost. You can restore it and its secret from the trash."
         success="Webhook deleted"
         onConfirm={() => request("DELETE", url).then(() => navigate(page))}
       >

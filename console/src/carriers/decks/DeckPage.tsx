@@ -18,7 +18,7 @@ export default function DeckPage() {
     <>
       <ConfirmButton
         title={`Delete rate deck ${name}?`}
-        message="The trash keeps it and its rates for 14 days. A deck that is in use cannot be deleted."
+        message="You can restore it and its rates from the trash. A deck that is in use cannot be deleted."
         success="Rate deck deleted"
         onConfirm={() => api.delete("/v1/rate-decks/{key}", { path: { key: name } }).then(() => navigate(DECKS.href))}
       >

@@ -16,7 +16,7 @@ function DeleteDialog({ tenant, onClose }: { tenant: string; onClose: () => void
     <FormDialog form={form} title={`Delete ${tenant}?`} submitLabel="Delete customer" onClose={onClose}>
       <Text size="sm">
         This deletes the customer's extensions, numbers, call flows, users, voicemail and recordings. You can
-        restore them from "All deleted items" for 14 days, but not its API tokens and saved cards.
+        restore them from "All deleted items", but not its API tokens and saved cards.
       </Text>
       <TextField name="confirmation" label="Type the customer's name" placeholder={tenant} data-autofocus />
     </FormDialog>

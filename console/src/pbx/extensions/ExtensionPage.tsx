@@ -18,7 +18,7 @@ export default function ExtensionPage() {
       {mayEdit && (
         <DeleteButton
           what={`extension ${number}`}
-          message="Its phones stop working. You can restore it from the trash for 14 days."
+          message="Its phones stop working. You can restore it from the trash."
           page="extensions"
           remove={() => api.delete(EXTENSION, { path })}
         />

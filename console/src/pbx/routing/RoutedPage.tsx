@@ -57,7 +57,7 @@ export function RoutedPage({ type, actions, children }: { type: Routed; actions?
   const deletion = useMay()(`DELETE ${PATHS[type.kind]}`) && name && (
     <ConfirmButton
       title={`Delete ${type.noun} ${name}?`}
-      message="Its internal numbers are deleted too. You can restore both from the trash for 14 days."
+      message="Its internal numbers are deleted too. You can restore both from the trash."
       success={`${capitalize(type.noun)} deleted`}
       onConfirm={() => remove(name)}
     >
