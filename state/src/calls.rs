@@ -13,6 +13,7 @@ mod index;
 pub(crate) mod invite;
 pub(crate) mod leg;
 pub(crate) mod lifecycle;
+pub(crate) mod links;
 pub(crate) mod media_fault;
 pub(crate) mod monitor;
 pub(crate) mod monitoring;
@@ -21,6 +22,7 @@ pub(crate) mod salvage;
 pub(crate) mod scheduled_call;
 pub(crate) mod scheduler;
 pub(crate) mod timeline;
+pub(crate) mod trail;
 
 use imbl::OrdMap;
 
@@ -45,9 +47,11 @@ pub use control_order::{
 };
 pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
+pub use links::Conversation;
 pub use monitor::MonitorSession;
 pub use monitoring::{audited_extension, audited_supervisor};
 pub use timeline::{CallSummary, Decision, DecisionKind, TIMELINE_MAX, Timeline, TimelineEntry};
+pub use trail::{DIVERSIONS_MAX, Diversion, DiversionReason, Trail};
 
 subject_tables! {
     /// The replicated call tables. Rows are shared and keys are inline, because every call copies tree nodes of each table.
@@ -68,6 +72,12 @@ subject_tables! {
             monitors: OrdMap<(CallId, CallId), ()>,
             /// The number of active calls of each tenant.
             per_tenant: OrdMap<TenantId, u32>,
+            /// The number of links between each tenant's calls.
+            links: OrdMap<TenantId, u32>,
+            /// The number of legs that stand for each extension, which has forwarded its call to them.
+            forwarded_legs: OrdMap<(TenantId, TextKey), u32>,
+            /// The calls in which an outbound attempt of a forward or transfer rings.
+            forwarding: OrdMap<(TenantId, CallId), ()>,
         }
     }
 }
@@ -95,6 +105,19 @@ impl Calls {
             .extension(tenant, number)
             .and_then(|extension| extension.calls.or(extension.pbx.as_deref().map(Pbx::calls_max)));
         (placed, limit.unwrap_or(EXTENSION_CALLS))
+    }
+
+    /// Whether the extension rings or talks, at one of its phones or at the number to which it has forwarded a call.
+    pub fn is_on_call(&self, tenant: TenantId, number: &str) -> bool {
+        let row = (tenant, TextKey::from(number));
+        self.legs_per_number.contains_key(&row) || self.forwarded_legs.contains_key(&row)
+    }
+
+    /// The tenant's unanswered outbound attempts that a forward or transfer has made, each with its call.
+    pub fn forwarded_out(&self, tenant: TenantId) -> impl Iterator<Item = (&Call, &Attempt)> {
+        let rows = self.forwarding.range((tenant, CallId(0))..=(tenant, CallId(u128::MAX)));
+        let calls = rows.filter_map(|((_, call), ())| self.active.get(call));
+        calls.flat_map(|call| index::ringing_forwards(call).map(move |attempt| (call, attempt)))
     }
 
     /// The call that a leg belongs to.

@@ -1,5 +1,6 @@
 //! Call recording: which calls are recorded, and the stored recordings.
 
+pub(crate) mod conversation;
 pub(crate) mod policy;
 pub(crate) mod recording;
 pub(crate) mod status;

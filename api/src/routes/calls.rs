@@ -248,6 +248,7 @@ fn page_of_calls(
     let following = state.calls.active().range((from, Bound::Unbounded)).map(|(_, call)| call);
     let following = following.filter(|call| tenant.is_none_or(|tenant| call.tenant == tenant));
     let following = following.filter(|call| only.is_none_or(|extension| involves(state, call, extension)));
+    let following = following.filter(|call| state.calls.is_listed(call));
     let (calls, next_cursor) = page.paginate(following, |call| call.id.to_string())?;
     Ok(List { items: calls.into_iter().map(|call| CallView::of(state, call)).collect(), next_cursor })
 }

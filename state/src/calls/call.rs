@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Attempt, Invite, LegRecord, MonitorSession, Timeline};
+use super::{Attempt, Invite, LegRecord, MonitorSession, Timeline, Trail};
 use crate::conferences::ParticipantRecord;
 use crate::config::ScheduledCall;
 use crate::ids::*;
@@ -154,6 +154,9 @@ pub struct CallChange {
     /// The owner's timeline, which is merged into the stored one.
     #[n(81, since = 5)]
     pub timeline: Option<Box<Timeline>>,
+    /// How the caller came to the call flow. A change that has a `program` replaces the stored value.
+    #[n(82, since = 5)]
+    pub trail: Option<Box<Trail>>,
 }
 
 /// The phase of a call.
@@ -280,6 +283,13 @@ pub struct Call {
     /// The dialled number, and the decisions that the call has met.
     #[n(81, since = 5)]
     pub timeline: Timeline,
+    /// How the caller came to the call flow of `program`.
+    #[n(82, since = 5)]
+    pub trail: Option<Box<Trail>>,
+    /// The extension that placed this internal call has transferred it and left, so it no longer counts against that
+    /// extension's limits.
+    #[n(83, since = 5)]
+    pub is_left_by_caller: bool,
 }
 
 /// The call flow name of a call that Tandem originates, until it is answered. Its step's ID is the scheduled call's ID.

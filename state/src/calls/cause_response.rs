@@ -57,9 +57,13 @@ pub fn response_for(cause: Cause) -> CauseResponse {
 
 /// Like [`response_for`], adjusted for the call's direction. An outbound call that no carrier accepted gets 503,
 /// because that says nothing about the callee.
+///
+/// A carrier serves all tenants. It takes a 5xx or a 403 for a fault of the trunk (RFC 3261 section 21.5.4), so it gets
+/// one only if the node itself cannot take the call.
 pub fn response_for_direction(direction: CallDirection, cause: Cause) -> CauseResponse {
     match (direction, cause) {
         (CallDirection::Outbound, Cause::Unreachable) => answer(503, "Service Unavailable", "unreachable"),
+        (CallDirection::Inbound, Cause::LimitReached) => answer(486, "Busy Here", "limit_reached"),
         // Hide the tenant's credit and permissions from an external caller whose call is forwarded.
         (
             CallDirection::Inbound,
@@ -69,8 +73,27 @@ pub fn response_for_direction(direction: CallDirection, cause: Cause) -> CauseRe
             | Cause::ClassNotAllowed
             | Cause::ExtensionBlocked
             | Cause::AccountSuspended
-            | Cause::BelowCost,
+            | Cause::BelowCost
+            | Cause::Forbidden
+            | Cause::Failed,
         ) => answer(480, "Temporarily Unavailable", response_for(cause).metric),
         _ => response_for(cause),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_carrier_is_not_told_that_the_trunk_has_failed_because_of_one_tenant() {
+        let inbound = |cause| response_for_direction(CallDirection::Inbound, cause);
+        assert_eq!(
+            (inbound(Cause::LimitReached).status, inbound(Cause::LimitReached).retry_after_s),
+            (486, None)
+        );
+        assert_eq!([Cause::Failed, Cause::Forbidden].map(|cause| inbound(cause).status), [480; 2]);
+        assert_eq!(inbound(Cause::NodeShutdown).status, 503, "another node can take the call");
+        assert_eq!(response_for_direction(CallDirection::Outbound, Cause::LimitReached).status, 503);
     }
 }

@@ -11,7 +11,7 @@ use crate::calls::{
     Attempt, AttemptEnd, Call, CallDirection, CallSummary, Calls, Cause, Cdr, LegDirection, Party,
     RefusedCall,
 };
-use crate::config::Common;
+use crate::config::{Common, Number};
 use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::nodes::Nodes;
@@ -71,7 +71,7 @@ impl Calls {
     /// Tells the two limits apart. `CreateCall` has already emitted the event for the concurrent call limit. Otherwise
     /// the call hit the call rate limit, which the receiving node enforces locally.
     fn is_at_calls_limit(&self, common: &Common, tenant: TenantId) -> bool {
-        let used = self.count_of(tenant);
+        let used = self.slots_of(common, tenant);
         let limits = common.tenant(tenant).map(|tenant| tenant.limits).unwrap_or_default();
         limits.calls.is_some_and(|limit| used >= limit) || limits.calls_per_second.is_none()
     }
@@ -111,6 +111,7 @@ pub(super) fn close_call(
     state.conferences.leave_conference(&state.common, &state.calls, step, &mut call);
     room.iter().for_each(|room| state.start_conference_recording(step, call.tenant, room));
     state.recordings.end_recording(step, &mut call);
+    let took_inbound_call = call.monitor.as_ref().is_some_and(|monitor| monitor.is_inbound);
     state.end_monitor(step, &mut call);
     // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.
     let is_forwarded = state.apply_version > FIRST_APPLY_VERSION
@@ -137,6 +138,9 @@ pub(super) fn close_call(
         state.trunks.record_attempt_end(&state.common, step, attempt);
         let mut cdr = cdr_of(&call, attempt, &currency, step.now);
         state.name_originator(&call, &mut cdr);
+        if took_inbound_call && attempt.by.is_none() && attempt.to != call.to && !attempt.is_stream() {
+            show_as_inbound(&state.common, &mut cdr);
+        }
         if with_endpoints == Some(attempt.number) {
             cdr.endpoints = std::mem::take(&mut endpoints);
         }
@@ -156,6 +160,17 @@ pub(super) fn close_call(
     end_scheduled_call(&mut state.common, &mut state.queues, step, &call, last);
     state.distribute_calls(step, call.tenant);
     u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
+}
+
+/// A supervisor takes a call over by calling its caller. The CDR reads like that of a transfer to the supervisor.
+fn show_as_inbound(common: &Common, cdr: &mut Cdr) {
+    let number = &cdr.to.number;
+    let is_own =
+        common.extension(cdr.tenant, number).is_some() || common.find::<Number>(cdr.tenant, number).is_some();
+    if !is_own && !number.starts_with('*') {
+        cdr.direction = CallDirection::Inbound;
+        std::mem::swap(&mut cdr.from, &mut cdr.to);
+    }
 }
 
 /// An attempt with empty fields.
@@ -329,6 +344,28 @@ mod tests {
             summary(&ended(20_000, vec![attempt(1, 11_000, None, None)])),
             [(1, 9, 0, Cause::Cancelled)]
         );
+    }
+
+    #[test]
+    fn a_supervisors_takeover_of_an_inbound_call_is_inbound() {
+        let mut state = started().at_version(5);
+        run(&mut state, propose(1, 90, create_call(1)));
+        let monitor = Some(crate::MonitorSession {
+            call: CallId(9),
+            agent: "102".into(),
+            mode: tandem_callflow::MonitorMode::Barge,
+            took_over: true,
+            queue: String::new(),
+            is_inbound: true,
+        });
+        let call = state.calls.active.get(&CallId(1)).cloned().unwrap();
+        state.put_call(Call { monitor, ..call });
+        let attempts = vec![Attempt { to: party("+441632960111"), ..attempt(2, 1_000, Some(1_000), None) }];
+        let ended =
+            run(&mut state, propose(1, 91, end_call(1, CallChange { attempts, ..CallChange::default() })));
+        let shown = |cdr: &Cdr| format!("{:?} {} to {}", cdr.direction, cdr.from.number, cdr.to.number);
+        let shown: Vec<String> = cdrs(&ended).iter().map(shown).collect();
+        assert_eq!(shown, ["Internal 101 to 102", "Inbound +441632960111 to 101"]);
     }
 
     #[test]

@@ -5,9 +5,9 @@ use serde::Serialize;
 use tandem_encoding::Record;
 
 use super::lifecycle::call_info;
-use super::{Call, Cause, LegRecord};
+use super::{Call, Cause, DIVERSIONS_MAX, LegRecord};
 use crate::apply::ApplyStep;
-use crate::bounds::{PARTY_NUMBER_MAX, URI_MAX, check_len};
+use crate::bounds::{PARTY_NUMBER_MAX, URI_MAX, check_len, invalid};
 use crate::calls::Calls;
 use crate::config::Common;
 use crate::event::{CallInfo, EventKind};
@@ -40,6 +40,9 @@ pub struct LegControl {
     /// The party's last transfer or handover.
     #[n(7)]
     pub last_move: Option<PartyMove>,
+    /// The extensions that have forwarded their call to this leg, and count as on a call while it is up.
+    #[n(8, since = 5)]
+    pub forwarders: Vec<String>,
 }
 
 /// A prompt that is played to a party.
@@ -145,6 +148,12 @@ impl LegControl {
 
     pub(crate) fn check(&self) -> Result<(), Refusal> {
         check_len("leg.control.mobile", &self.mobile, PARTY_NUMBER_MAX)?;
+        if self.forwarders.len() > DIVERSIONS_MAX {
+            return Err(invalid("leg.control.forwarders", format!("are more than {DIVERSIONS_MAX}")));
+        }
+        self.forwarders
+            .iter()
+            .try_for_each(|one| check_len("leg.control.forwarders", one, PARTY_NUMBER_MAX))?;
         self.playback.iter().try_for_each(|one| check_len("leg.control.playback", &one.prompt, URI_MAX))?;
         self.last_move.iter().try_for_each(|one| check_len("leg.control.last_move", &one.to, URI_MAX))
     }
@@ -170,6 +179,16 @@ impl LegRecord {
     /// The number of the mobile at which the leg's extension talks.
     pub fn mobile(&self) -> Option<&str> {
         self.control.as_deref().filter(|control| control.is_mobile()).map(|control| control.mobile.as_str())
+    }
+
+    /// See [`LegControl::forwarders`].
+    pub fn forwarders(&self) -> &[String] {
+        self.control.as_deref().map(|control| control.forwarders.as_slice()).unwrap_or_default()
+    }
+
+    /// Whether the leg is this party's, or stands for it.
+    pub fn stands_for(&self, number: &str) -> bool {
+        self.party.number == number || self.forwarders().iter().any(|forwarder| forwarder == number)
     }
 
     /// Whether the party is one of the tenant's own: at a phone, or at the mobile that took a handover.

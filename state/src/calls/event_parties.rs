@@ -58,8 +58,8 @@ impl Calls {
             return None;
         }
         let call = self.active.get(&id)?;
-        let originated =
-            is_originated_by_api(common, call).then(|| (call.to.clone(), destination_of(common, call)));
+        let is_reversed = is_originated_by_api(common, call) || is_scheduled_by_first_party(common, call);
+        let originated = is_reversed.then(|| (call.to.clone(), destination_of(common, call)));
         let first = originated.as_ref().map_or((&call.from, &call.to), |(from, to)| (from, to));
         let (from, to) = if call.bridge.is_empty() { first } else { self.present_parties(call) };
         // The first party of an originated call is alone until its destination is dialled.
@@ -90,8 +90,19 @@ fn is_originated_by_api(common: &Common, call: &Call) -> bool {
         && call.scheduled_call.strip_prefix("call-").is_some_and(is_interaction)
 }
 
+/// Whether this is a scheduled call whose record names the first party as both caller and callee.
+fn is_scheduled_by_first_party(common: &Common, call: &Call) -> bool {
+    let is_scheduled =
+        common.apply_version >= super::links::INTERACTIONS_SINCE && !call.scheduled_call.is_empty();
+    is_scheduled && !call.is_callback() && call.from.number == call.to.number
+}
+
 /// An originated call has its destination as the caller ID name, for the first party's phone to display.
 fn destination_of(common: &Common, call: &Call) -> Party {
+    // A wake-up call and a fax have a title in place of a number.
+    if !is_originated_by_api(common, call) && call.from.name.starts_with(char::is_uppercase) {
+        return Party { number: String::new(), name: call.from.name.clone() };
+    }
     Party { number: call.from.name.clone(), name: extension_name(common, call, &call.from.name) }
 }
 
@@ -133,6 +144,17 @@ mod tests {
         assert_eq!(parties(run(&mut state, propose(1, 92, answer(&["103"])))), ["101", "102", "101", "103"]);
         let ended = run(&mut state, propose(1, 93, end_call(1, CallChange::default())));
         assert_eq!(parties(ended), ["101", "102", "101", "103"]);
+    }
+
+    #[test]
+    fn a_scheduled_call_names_its_first_party_once() {
+        for (destination, expected) in [("102", "102"), ("Wake-up call", "")] {
+            let mut state = with_call(5);
+            let call = state.calls.active.get(&CallId(1)).cloned().unwrap();
+            let (from, to) = (Party { number: "101".into(), name: destination.into() }, party("101"));
+            state.put_call(Call { from, to, scheduled_call: "early".into(), ..call });
+            assert_eq!(parties(run(&mut state, propose(1, 91, answer(&[]))))[..2], ["101", expected]);
+        }
     }
 
     #[test]

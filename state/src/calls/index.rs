@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Call, CallDirection, Calls, LegDirection, LegRecord};
+use super::{Attempt, Call, CallDirection, Calls, LegDirection, LegRecord};
 use crate::ids::{CallId, LegId, TenantId};
 use crate::registrations::Flow;
 use crate::tables::{Counts, TextKey};
@@ -34,6 +34,10 @@ impl Calls {
             self.monitors.remove(&row);
         }
         self.monitors.extend(monitor_key(&call).map(|row| (row, ())));
+        if let Some(row) = former.and_then(forwarding_key) {
+            self.forwarding.remove(&row);
+        }
+        self.forwarding.extend(forwarding_key(&call).map(|row| (row, ())));
         self.active.insert(call.id, call);
     }
 
@@ -47,6 +51,9 @@ impl Calls {
         if let Some(row) = monitor_key(&call) {
             self.monitors.remove(&row);
         }
+        if let Some(row) = forwarding_key(&call) {
+            self.forwarding.remove(&row);
+        }
         self.per_tenant.decrement(call.tenant);
         placed_keys(&call).for_each(|row| self.per_extension.decrement(row));
         Some(Arc::unwrap_or_clone(call))
@@ -55,7 +62,10 @@ impl Calls {
     /// Inserts or replaces a leg of one of the tenant's calls.
     pub(crate) fn put_leg(&mut self, trunks: &mut Trunks, tenant: TenantId, leg: LegRecord) {
         let is_same = |former: &LegRecord| {
-            let is_same_route = former.direction == leg.direction && former.trunk == leg.trunk;
+            let is_same_route = former.direction == leg.direction
+                && former.trunk == leg.trunk
+                && former.forwarders() == leg.forwarders()
+                && is_counted_link(former) == is_counted_link(&leg);
             is_same_route
                 && former.dialog.call_id == leg.dialog.call_id
                 && former.party.number == leg.party.number
@@ -73,12 +83,20 @@ impl Calls {
     fn index_leg(&mut self, trunks: &mut Trunks, tenant: TenantId, leg: &LegRecord) {
         number_key(tenant, leg).into_iter().for_each(|row| self.legs_per_number.increment(row));
         self.by_sip_call_id.extend(call_id_key(leg).map(|row| (row, ())));
+        forwarder_keys(tenant, leg).for_each(|row| self.forwarded_legs.increment(row));
+        if is_counted_link(leg) {
+            self.links.increment(tenant);
+        }
         leg.inbound_trunk().into_iter().for_each(|trunk| trunks.occupy_channel(trunk));
     }
 
     pub(crate) fn take_leg(&mut self, trunks: &mut Trunks, tenant: TenantId, id: LegId) {
         let Some(leg) = self.legs.remove(&id) else { return };
         number_key(tenant, &leg).into_iter().for_each(|row| self.legs_per_number.decrement(row));
+        forwarder_keys(tenant, &leg).for_each(|row| self.forwarded_legs.decrement(row));
+        if is_counted_link(&leg) {
+            self.links.decrement(tenant);
+        }
         if let Some(row) = call_id_key(&leg) {
             self.by_sip_call_id.remove(&row);
         }
@@ -94,6 +112,7 @@ impl Calls {
             self.per_tenant.increment(call.tenant);
             placed_keys(call).for_each(|row| self.per_extension.increment(row));
             self.monitors.extend(monitor_key(call).map(|row| (row, ())));
+            self.forwarding.extend(forwarding_key(call).map(|row| (row, ())));
             call.outbound_trunks().for_each(|trunk| trunks.occupy_channel(trunk));
             for leg in call.legs.iter().filter_map(|leg| legs.get(leg)) {
                 self.index_leg(trunks, call.tenant, leg);
@@ -125,6 +144,23 @@ fn number_key(tenant: TenantId, leg: &LegRecord) -> Option<(TenantId, TextKey)> 
     leg.is_own_party().then(|| (tenant, TextKey::from(leg.party.number.as_str())))
 }
 
+fn forwarder_keys(tenant: TenantId, leg: &LegRecord) -> impl Iterator<Item = (TenantId, TextKey)> {
+    leg.forwarders().iter().map(move |number| (tenant, TextKey::from(number.as_str())))
+}
+
+/// A link is counted at the end that received the INVITE.
+fn is_counted_link(leg: &LegRecord) -> bool {
+    leg.direction == LegDirection::In && leg.is_transfer_link()
+}
+
+pub(super) fn ringing_forwards(call: &Call) -> impl Iterator<Item = &Attempt> {
+    call.attempts.values().filter(|one| one.by.is_some() && one.answer.is_none() && one.end.is_none())
+}
+
+fn forwarding_key(call: &Call) -> Option<(TenantId, CallId)> {
+    ringing_forwards(call).next().map(|_| (call.tenant, call.id))
+}
+
 fn monitor_key(call: &Call) -> Option<(CallId, CallId)> {
     let monitor = call.monitor.as_ref().filter(|monitor| !monitor.took_over);
     monitor.map(|monitor| (monitor.call, call.id))
@@ -133,7 +169,8 @@ fn monitor_key(call: &Call) -> Option<(CallId, CallId)> {
 /// The extensions that a call counts against: the caller, and any extension that transferred or forwarded it to the
 /// PSTN. An inbound caller never counts, whatever its caller ID.
 fn calling_extensions(call: &Call) -> impl Iterator<Item = &str> {
-    let is_placed = call.direction != CallDirection::Inbound && !call.is_callback();
+    let is_placed =
+        call.direction != CallDirection::Inbound && !call.is_callback() && !call.is_left_by_caller;
     let open = call.attempts.values().filter(|attempt| attempt.end.is_none());
     let forwarders = open.filter_map(|attempt| Some(attempt.by.as_ref()?.number.as_str()));
     // If a call flow sends an extension's call to the PSTN, it still counts only once.

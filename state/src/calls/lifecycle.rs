@@ -6,6 +6,7 @@
 mod check;
 
 use super::cdr::close_call;
+use super::links::INTERACTIONS_SINCE;
 use crate::apply::ApplyStep;
 use crate::billing::reservation::SPEND_CAP_SUFFIX;
 use crate::bounds::*;
@@ -72,6 +73,8 @@ impl State {
             owner_lost_at: None,
             former_endpoints: Vec::new(),
             timeline: Default::default(),
+            trail: None,
+            is_left_by_caller: false,
             verification: None,
         };
         let change = validate_change(self, &call, &new_call.change, step.now);
@@ -89,7 +92,10 @@ impl State {
         if is_emergency {
             self.commerce.allow_emergency_callback(&self.common, new_call.tenant);
         }
-        let used = self.calls.count_of(new_call.tenant);
+        let used = match limits.calls {
+            Some(_) => self.calls.slots_of(&self.common, new_call.tenant),
+            None => self.calls.count_of(new_call.tenant),
+        };
         let is_called_back =
             || !self.emergency.calls().called_back_at(call.tenant, &call.to.number).is_empty();
         let share = || TenantShares::of(&self.common, &self.commerce, new_call.tenant).limit(Share::Calls);
@@ -152,6 +158,7 @@ impl State {
         check::attempts(&change.attempts)?;
         let mut call = former.clone();
         merge_attempts(&mut call, &change.attempts, step.now);
+        ignore_unconfirmed_answer(self.apply_version, &mut call);
         change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
         // The call ends anyway, and is not charged beyond its reservation.
         if self.billing.check_credit(&self.common, &self.commerce, former, &mut call).is_err() {
@@ -227,6 +234,11 @@ pub(crate) fn validate_change(
     merge_attempts(&mut call, &change.attempts, now);
     change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
     set_phase(&mut call, change.phase, now);
+    ignore_unconfirmed_answer(state.apply_version, &mut call);
+    if change.program.is_some() || change.trail.is_some() {
+        change.trail.as_deref().map_or(Ok(()), check::trail)?;
+        call.trail.clone_from(&change.trail);
+    }
     call.verification = call.verification.or(change.verification);
     for (number, paid_s) in &change.paid_s {
         let charge = call.attempts.get_mut(number).and_then(|attempt| attempt.charge.as_mut());
@@ -277,19 +289,26 @@ pub(crate) fn store_changed(
         step,
         &mut call,
     );
-    state.recordings.sync_recording(
-        &state.common,
-        &state.commerce,
-        &state.calls,
-        &state.conferences,
-        step,
-        &mut call,
-    );
+    let has_interactions = state.apply_version >= INTERACTIONS_SINCE;
+    if !has_interactions {
+        state.recordings.sync_recording(
+            &state.common,
+            &state.commerce,
+            &state.calls,
+            &state.conferences,
+            step,
+            &mut call,
+        );
+    }
+    state.calls.note_callers_departure(&state.common, &mut call);
     state.calls.sync_monitor(&state.common, step, &mut call);
     super::timeline::note_progress(&state.common, &state.calls, step.now, &mut call);
     let (entered, id) = (room(&call), call.id);
     let former_step = state.calls.active.get(&id).and_then(Call::streaming_step);
     state.put_call(call);
+    if has_interactions {
+        crate::recordings::conversation::sync(state, step, id);
+    }
     state.sync_streams(step, id, former_step);
     if left != entered {
         left.iter().chain(&entered).for_each(|room| state.start_conference_recording(step, tenant, room));
@@ -344,6 +363,15 @@ fn merge_attempts(call: &mut Call, attempts: &[Attempt], now: ClusterTime) {
     }
     if call.answer.is_none() {
         call.answer = call.attempts.values().filter_map(|attempt| attempt.answer).min();
+    }
+}
+
+/// A mobile that must confirm answers its own attempt, which is billed, while the caller still hears ringing.
+fn ignore_unconfirmed_answer(apply_version: u16, call: &mut Call) {
+    let is_forwarded = |attempt: &Attempt| attempt.answer.is_none() || attempt.by.is_some();
+    let is_ringing = call.phase < CallPhase::Answered && call.scheduled_call.is_empty();
+    if apply_version >= INTERACTIONS_SINCE && is_ringing && call.attempts.values().all(is_forwarded) {
+        call.answer = None;
     }
 }
 

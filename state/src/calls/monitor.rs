@@ -22,4 +22,7 @@ pub struct MonitorSession {
     /// After such a takeover, the queue that had connected the monitored call, if any.
     #[n(5)]
     pub queue: String,
+    /// After such a takeover, whether the monitored call was inbound.
+    #[n(6, since = 5)]
+    pub is_inbound: bool,
 }

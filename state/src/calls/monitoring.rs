@@ -5,7 +5,7 @@ use tandem_callflow::{MonitorMode, StepState};
 
 use super::lifecycle::call_info;
 use crate::apply::{ApplyStep, Publication};
-use crate::calls::{Call, Calls, MonitorSession, StepKind};
+use crate::calls::{Call, CallDirection, Calls, MonitorSession, StepKind};
 use crate::config::{Common, User};
 use crate::event::{EventKind, MonitorEvent};
 use crate::ids::*;
@@ -20,7 +20,14 @@ impl Call {
         let StepKind::Named(StepState::Supervise(step_state)) = &step.kind else { return None };
         let call = CallId(step_state.target?.call);
         let (took_over, queue) = (false, String::new());
-        Some(MonitorSession { call, agent: step.id.clone(), mode: step_state.mode, took_over, queue })
+        Some(MonitorSession {
+            call,
+            agent: step.id.clone(),
+            mode: step_state.mode,
+            took_over,
+            queue,
+            is_inbound: false,
+        })
     }
 }
 
@@ -96,7 +103,10 @@ impl Calls {
         call.interaction = monitored.map_or(call.interaction, |monitored| monitored.interaction);
         let queue =
             monitored.and_then(|monitored| monitored.queued.as_ref()).map(|queued| queued.queue.clone());
-        call.monitor = Some(MonitorSession { took_over: true, queue: queue.unwrap_or_default(), ..former });
+        let is_inbound = common.apply_version >= super::links::INTERACTIONS_SINCE
+            && monitored.is_some_and(|monitored| monitored.direction == CallDirection::Inbound);
+        call.monitor =
+            Some(MonitorSession { took_over: true, queue: queue.unwrap_or_default(), is_inbound, ..former });
     }
 
     /// The supervisors' calls that monitor this call.

@@ -16,12 +16,14 @@ impl State {
     pub(crate) fn join_interaction(&mut self, call: CallId, leg: LegId) -> Outcome {
         let both = self.calls.active.get(&call).zip(self.calls.call_of(leg));
         let (one, other) = both.filter(|(one, other)| one.tenant == other.tenant).ok_or(Refusal::NoCall)?;
+        let consultation = other.id;
         let (older, younger) = if one.start <= other.start { (one, other) } else { (other, one) };
         let (interaction, former) = (older.interaction, younger.interaction);
         let joined = self.calls.active.values().filter(|call| call.interaction == former);
         for call in joined.cloned().collect::<Vec<Call>>() {
             self.put_call(Call { interaction, ..call });
         }
+        crate::recordings::conversation::inherit(self, call, consultation);
         Ok(Reply::Done)
     }
 }

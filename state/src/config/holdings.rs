@@ -80,6 +80,7 @@ pub(super) fn follow_change(
         }
         HoldingChange::NumberPut(number) => state.numbers.number_assigned(&state.common, tenant, &number),
         HoldingChange::NumberRemoved(number) => {
+            crate::numbers::caller_id::withdraw(&mut state.common, tenant, &number);
             state.numbers.number_released(&state.common, step, tenant, &number)
         }
         HoldingChange::Tenant(_) | HoldingChange::Quantity => {}

@@ -1,8 +1,11 @@
 //! The DID that a tenant or an extension presents. Adding a DID changes neither, so older DIDs come first.
 
-use crate::config::{Number, NumberTarget};
+use crate::config::{Common, Extension, Number, NumberTarget};
 use crate::ids::TenantId;
 use crate::tables::State;
+
+/// The state machine version from which a DID that is removed is no longer any extension's `caller_id`.
+const WITHDRAWN_SINCE: u16 = 5;
 
 fn oldest(state: &State, tenant: TenantId, is_wanted: impl Fn(&Number) -> bool) -> Option<&str> {
     let dids = state.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+') && is_wanted(one));
@@ -28,4 +31,37 @@ pub fn presented<'a>(state: &'a State, tenant: TenantId, from: &str) -> Option<&
     let routed = || oldest(state, tenant, |did| matches!(&did.to, NumberTarget::Extension(to) if to == from));
     let own = own.filter(|own| !own.is_empty()).filter(is_free);
     own.or_else(itself).or_else(routed).or_else(|| main_number(state, tenant))
+}
+
+/// Clears the `caller_id` of the extensions that present a DID which their tenant has lost.
+pub(crate) fn withdraw(common: &mut Common, tenant: TenantId, did: &str) {
+    if common.apply_version < WITHDRAWN_SINCE {
+        return;
+    }
+    let presenting = common.all_of::<Extension>(tenant).filter(|extension| extension.caller_id == did);
+    for extension in presenting.cloned().collect::<Vec<Extension>>() {
+        common.put_resource(tenant, Extension { caller_id: String::new(), ..extension });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::links::tests::commit;
+    use crate::config::{ConfigChange, Kind};
+    use crate::fixture::{configure, extension, started};
+
+    #[test]
+    fn a_removed_did_is_not_presented() {
+        const DID: &str = "+442079460100";
+        let mut state = started().at_version(5);
+        let did =
+            Number { number: DID.into(), to: NumberTarget::Extension("102".into()), ..Number::default() };
+        let ann = Extension { caller_id: DID.into(), ..extension("101") };
+        commit(&mut state, configure(vec![ConfigChange::put("acme", did), ConfigChange::put("acme", ann)]));
+        assert_eq!(presented(&state, TenantId(1), "101"), Some(DID));
+        let removal = ConfigChange::Remove { tenant: "acme".into(), kind: Kind::Number, key: DID.into() };
+        commit(&mut state, configure(vec![removal]));
+        assert_eq!(presented(&state, TenantId(1), "101"), None);
+    }
 }

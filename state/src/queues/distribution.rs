@@ -134,7 +134,7 @@ impl State {
         if self.queues.offers.contains_key(&row) {
             return (AgentState::Offered, since(|agent| agent.last_offered));
         }
-        if self.calls.legs_per_number().contains_key(&(tenant, number.into())) {
+        if self.calls.is_on_call(tenant, number) {
             return (AgentState::Talking, since(|agent| agent.last_offered));
         }
         if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {
@@ -286,7 +286,7 @@ impl Queues {
             QueueStage::Served(by, answered) => {
                 let (by, answered) = (by.clone(), *answered);
                 let mut legs = call.legs.iter().filter_map(|leg| calls.legs().get(leg));
-                if legs.any(|leg| leg.party.number == by) {
+                if legs.any(|leg| leg.stands_for(&by)) {
                     call.queued = Some(queued);
                 } else {
                     self.start_wrap_up(common, step, call, &queued, by, answered);
@@ -297,7 +297,10 @@ impl Queues {
             QueueStage::Waiting | QueueStage::TurnedAway(_) => Vec::new(),
         };
         self.record_rejections(common, step, call, &queued);
-        let Some(by) = call.answered_by(&offered).map(str::to_owned) else {
+        let bridged = call.bridge.keys().filter_map(|leg| calls.legs().get(leg));
+        let forwarder = bridged.flat_map(|leg| leg.forwarders()).find(|agent| offered.contains(agent));
+        let forwarder = forwarder.map(String::as_str).filter(|_| !call.is_in_flow());
+        let Some(by) = forwarder.or_else(|| call.answered_by(&offered)).map(str::to_owned) else {
             return self.emit_queue_event(step, call, &queued, QueueEventKind::Left);
         };
         if common.apply_version < CORRECTED_SINCE {

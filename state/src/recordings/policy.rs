@@ -38,7 +38,8 @@ impl State {
         by: Option<&str>,
         on: Option<bool>,
     ) -> Outcome {
-        let mut call = self.calls.active().get(&id).cloned().ok_or(crate::outcome::Refusal::NoCall)?;
+        let recorder = super::conversation::recorder_of(&self.common, &self.calls, id);
+        let mut call = self.calls.active().get(&recorder).cloned().ok_or(crate::outcome::Refusal::NoCall)?;
         let Some(status) = call.recording.as_ref().filter(|status| !status.legs.is_empty()) else {
             let why = match self.recording_quota(call.tenant) {
                 Some(_) => reason!(NotConnected, "is not connected", was = "does not talk"),
@@ -69,6 +70,7 @@ impl State {
             _ => self.recordings.pause_recording(step, &mut call),
         }
         self.put_call(call);
+        super::conversation::share_request(self, recorder, on);
         Ok(Reply::Done)
     }
 
@@ -96,7 +98,8 @@ impl State {
 }
 
 impl Recordings {
-    /// Starts or stops the recording when the set of connected legs changes.
+    /// Starts or stops one call's recording when its connected legs change. From version 5, only a conference's
+    /// recording begins here; see [`super::conversation`].
     pub(crate) fn sync_recording(
         &mut self,
         common: &Common,
@@ -116,10 +119,14 @@ impl Recordings {
         if call.recording.as_ref().map_or(legs.is_empty(), |status| status.legs == legs) {
             return;
         }
-        let requested = call.recording.as_ref().and_then(|status| status.requested);
+        let RecordingStatus { requested, rule, .. } = call.recording.clone().unwrap_or_default();
         self.end_recording(step, call);
-        call.recording =
-            (is_connected || requested.is_some()).then_some(RecordingStatus { legs, since: None, requested });
+        call.recording = (is_connected || requested.is_some() || rule.is_some()).then_some(RecordingStatus {
+            legs,
+            since: None,
+            requested,
+            rule,
+        });
         if is_connected
             && (conferences.records_conference(common, calls, call)
                 || requested.unwrap_or_else(|| is_always_recorded(common, calls, call)))
@@ -128,7 +135,7 @@ impl Recordings {
         }
     }
 
-    fn start_recording(
+    pub(super) fn start_recording(
         &self,
         common: &Common,
         commerce: &Commerce,
@@ -137,7 +144,7 @@ impl Recordings {
         call: &mut Call,
         quota: &RecordingQuota,
     ) {
-        let (queue, interaction) = (queue_of(call).unwrap_or_default().to_owned(), call.interaction);
+        let (queue, interaction) = (call.recorded_queue().to_owned(), call.interaction);
         let Some(status) = call.recording.as_mut().filter(|status| status.since.is_none()) else { return };
         let kind = match self.recording_refusal(common, commerce, calls, call.tenant, step.now, quota) {
             Some(why) => RecordingEventKind::Refused(why.to_owned()),
@@ -250,7 +257,14 @@ impl Common {
     }
 }
 
-fn is_always_recorded(common: &Common, calls: &Calls, call: &Call) -> bool {
+impl Call {
+    /// The queue under which the call's recording is filed; empty if there is none.
+    pub fn recorded_queue(&self) -> &str {
+        queue_of(self).or_else(|| self.recording.as_ref()?.rule.as_deref()).unwrap_or_default()
+    }
+}
+
+pub(super) fn is_always_recorded(common: &Common, calls: &Calls, call: &Call) -> bool {
     let queue = queue_of(call).and_then(|queue| common.find::<Queue>(call.tenant, queue));
     queue.is_some_and(|queue| queue.record)
         || recording_modes(common, calls, call).any(|mode| mode == RecordingMode::Always)
@@ -264,7 +278,7 @@ fn recording_modes(common: &Common, calls: &Calls, call: &Call) -> impl Iterator
 }
 
 /// The queue that connected the call's parties.
-fn queue_of(call: &Call) -> Option<&str> {
+pub(super) fn queue_of(call: &Call) -> Option<&str> {
     let taken = call.monitor.as_ref().map(|observer| &observer.queue);
     let queue = call.queued.as_ref().map(|queued| &queued.queue).or(taken);
     queue.map(String::as_str).filter(|queue| !queue.is_empty())

@@ -8,9 +8,9 @@ use crate::ids::*;
 
 /// Whether a conversation is being recorded. This is decided when the parties are connected, and on each request to
 /// start or pause.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct RecordingStatus {
-    /// The connected legs. Empty while the call is between two conversations.
+    /// The connected legs, with those of linked calls. Empty while the call is between two conversations.
     #[n(1)]
     pub legs: BTreeSet<LegId>,
     /// When the running recording started, or `None` if the call is not being recorded.
@@ -20,4 +20,18 @@ pub struct RecordingStatus {
     /// transferred.
     #[n(3)]
     pub requested: Option<bool>,
+    /// Set once the setting of a queue or an extension has required a recording, which then goes on after every
+    /// transfer. It is the queue's name, or empty.
+    #[n(4, since = 5)]
+    pub rule: Option<String>,
+}
+
+impl RecordingStatus {
+    /// Takes on the request and the rule of another call of the conversation. A pause wins over a start.
+    pub(super) fn adopt(&mut self, other: &RecordingStatus) {
+        self.requested = self.requested.into_iter().chain(other.requested).min();
+        if self.rule.is_none() {
+            self.rule.clone_from(&other.rule);
+        }
+    }
 }

@@ -214,7 +214,7 @@ impl Resource for Tenant {
         StatField {
             name: "calls",
             description: "Active calls. The number of calls that the tenant currently has. Example: `12`.",
-            count: |state, tenant, _| state.calls.count_of(tenant),
+            count: |state, tenant, _| state.calls.slots_of(&state.common, tenant),
         },
         StatField {
             name: "registrations",

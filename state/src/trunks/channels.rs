@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::calls::links::INTERACTIONS_SINCE;
 use crate::calls::{Attempt, Call, CallDirection, Calls, LegRecord};
 use crate::config::{Common, Extension, Trunk};
 use crate::ids::*;
@@ -62,10 +63,14 @@ pub fn is_pbx_full(
         return false;
     };
     let uses_pbx = |call: &&Call| {
-        let is_from = call.direction != CallDirection::Inbound && call.from.number == extension.number;
+        let is_from = call.direction != CallDirection::Inbound
+            && call.from.number == extension.number
+            && !call.is_left_by_caller;
         let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
         let is_other = call.tenant == tenant && Some(call.id) != but;
-        is_other && (is_from || open.any(|attempt| attempt.to.number == extension.number))
+        let is_linked =
+            || common.apply_version >= INTERACTIONS_SINCE && calls.is_behind_link(call, &extension.number);
+        is_other && (is_from || open.any(|attempt| attempt.to.number == extension.number)) && !is_linked()
     };
     let mut since: Vec<ClusterTime> =
         calls.active().values().filter(uses_pbx).map(|call| call.start).collect();
@@ -87,7 +92,16 @@ pub(crate) fn check_pbx_channels(
     let new = call.attempts.values().filter(|attempt| !former.attempts.contains_key(&attempt.number));
     for attempt in new.filter(|attempt| attempt.end.is_none()) {
         let Some(extension) = common.extension(call.tenant, &attempt.to.number) else { continue };
-        if is_pbx_full(common, calls, call.tenant, extension, Some(call.id)) {
+        // An attended transfer takes over the channel of its consultation call.
+        let is_consultation = |other: &Call| {
+            let mut open = other.attempts.values().filter(|attempt| attempt.end.is_none());
+            other.interaction == call.interaction
+                && other.id != call.id
+                && open.any(|one| one.to.number == extension.number)
+        };
+        let has_channel =
+            || common.apply_version >= INTERACTIONS_SINCE && calls.active().values().any(is_consultation);
+        if is_pbx_full(common, calls, call.tenant, extension, Some(call.id)) && !has_channel() {
             let limit = extension.pbx.as_deref().map_or(0, |pbx| pbx.calls_max());
             return Err(Refusal::LimitReached { name: format!("calls of PBX {}", extension.number), limit });
         }

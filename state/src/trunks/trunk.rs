@@ -198,6 +198,12 @@ pub struct Trunk {
     #[n(45, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emergency_caller_id: Option<String>,
+    /// Follow redirects. Whether a 3xx from the carrier sends the call on to the gateway that it names, which must be
+    /// in `from`. With `false`, the next route is tried instead. Default: `true`. If omitted, an existing trunk keeps
+    /// its setting.
+    #[n(46, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub follow_redirects: Option<bool>,
 }
 
 /// How an INVITE carries the address of an emergency caller.
@@ -411,6 +417,7 @@ impl Resource for Trunk {
     ) -> Result<(), ValidationError> {
         credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
         self.complete_teams();
+        self.follow_redirects = self.follow_redirects.or_else(|| former?.follow_redirects).filter(|is| !*is);
         let known = former.and_then(|former| former.emergency_caller_id.as_ref());
         crate::emergency::location::complete_name(&mut self.emergency_caller_id, known);
         let location = self.emergency_location.or_else(|| former?.emergency_location);

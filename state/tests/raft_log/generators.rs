@@ -281,6 +281,7 @@ pub(super) fn change() -> impl Strategy<Value = CallChange> {
             verification: None,
             time_offset_ms: 0,
             timeline: None,
+            trail: None,
         },
     )
 }

@@ -85,7 +85,7 @@ fn commands() -> Vec<Command> {
         put::<Trunk>(
             "",
             json!({"name": "psap", "proxy": "sip:psap.example", "emergency_location": "pidf_lo",
-                "emergency_preferred": true}),
+                "emergency_preferred": true, "follow_redirects": false}),
         ),
         put::<MailRelay>(
             "",
@@ -139,7 +139,15 @@ fn timelines() -> Vec<Command> {
     let mut timeline = Timeline::of_dialled("+441134960700");
     timeline.note(3, Decision::at(DecisionKind::Schedule, "hours").with_result("open"));
     timeline.note(9, Decision::by(DecisionKind::Forward, "102").with_target("101").with_result("busy"));
-    let change = CallChange { timeline: timeline.for_change(), ..CallChange::default() };
+    let forwarder = tandem_state::calls::Diversion {
+        tenant: TenantId(1),
+        extension: "102".into(),
+        number: "+441134960700".into(),
+        reason: tandem_state::calls::DiversionReason::Busy,
+        is_private: true,
+    };
+    let trail = Some(Box::new(tandem_state::calls::Trail { diversions: vec![forwarder], origin: None }));
+    let change = CallChange { timeline: timeline.for_change(), trail, ..CallChange::default() };
     let epoch = tandem_state::CallEpoch(1);
     vec![
         create(81, None),

@@ -116,9 +116,6 @@ pub(crate) async fn recording(
     let command = Command::SetRecording { call, by: None, on: Some(body.recording) };
     let done = execute(&api, &session, key, command).await?;
     let view = api.cluster.view();
-    let recording = view.calls.active().get(&call).and_then(|call| call.recording.as_ref());
-    Ok(JsonResponse::ok(
-        done.position,
-        RecordingStateBody { recording: recording.is_some_and(|recording| recording.since.is_some()) },
-    ))
+    let recording = view.calls.active().get(&call).is_some_and(|call| view.calls.is_recorded(call));
+    Ok(JsonResponse::ok(done.position, RecordingStateBody { recording }))
 }

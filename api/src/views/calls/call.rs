@@ -153,7 +153,7 @@ impl CallView {
             node: node_name(state, call.owner),
             epoch: call.epoch.0,
             legs: legs.map(|leg| LegView::of(state, call, leg)).collect(),
-            recording: call.recording.as_ref().is_some_and(|status| status.since.is_some()),
+            recording: state.calls.is_recorded(call),
             recording_available: state.recording_quota(call.tenant).is_some(),
         }
     }

@@ -64,6 +64,7 @@ export function AuthenticationSection({ hasPassword }: { hasPassword?: boolean }
 }
 
 export function RoutingSection() {
+  const redirects = useField<boolean>("follow_redirects");
   return (
     <Section title="Routing">
       <PrefixesField
@@ -87,6 +88,12 @@ export function RoutingSection() {
         />
         <NumberField name="channels" label="Channels" placeholder="No limit" description="Concurrent calls." />
       </FieldRow>
+      <Switch
+        label="Follow the carrier's redirects"
+        description="A 302 sends the call on to a gateway within the source addresses. If off, the next route is tried."
+        checked={redirects.value ?? true}
+        onChange={(event) => redirects.onChange(event.currentTarget.checked)}
+      />
     </Section>
   );
 }

@@ -1,7 +1,7 @@
 //! Size and range checks for the call state that an owner proposes.
 
 use crate::bounds::*;
-use crate::calls::{Attempt, DialogRecord, LegRecord, Program, StepKind};
+use crate::calls::{Attempt, DIVERSIONS_MAX, DialogRecord, LegRecord, Program, StepKind, Trail};
 use crate::ids::CallId;
 use crate::outcome::Refusal;
 
@@ -27,6 +27,15 @@ pub(super) fn program(program: &Program) -> Result<(), Refusal> {
         }
     }
     Ok(())
+}
+
+pub(super) fn trail(trail: &Trail) -> Result<(), Refusal> {
+    if trail.diversions.len() > DIVERSIONS_MAX {
+        return Err(invalid("change.trail", format!("has more than {DIVERSIONS_MAX} diversions")));
+    }
+    let mut numbers = trail.diversions.iter().flat_map(|one| [&one.extension, &one.number]);
+    numbers.try_for_each(|number| check_len("change.trail", number, PARTY_NUMBER_MAX))?;
+    trail.origin.iter().try_for_each(program)
 }
 
 pub(super) fn attempts(attempts: &[Attempt]) -> Result<(), Refusal> {

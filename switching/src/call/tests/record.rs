@@ -25,6 +25,8 @@ pub(super) fn apply_to_record(record: &mut Option<Record>, command: &Command) {
                 owner_lost_at: None,
                 former_endpoints: Vec::new(),
                 timeline: Default::default(),
+                trail: None,
+                is_left_by_caller: false,
                 verification: None,
                 scheduled_call: String::new(),
                 id: new.id,

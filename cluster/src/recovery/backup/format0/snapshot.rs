@@ -131,6 +131,8 @@ impl Decode for Call {
             owner_lost_at: None,
             former_endpoints: Vec::new(),
             timeline: Default::default(),
+            trail: None,
+            is_left_by_caller: false,
             verification: None,
         })
     }

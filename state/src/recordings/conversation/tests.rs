@@ -1,0 +1,84 @@
+use crate::calls::links::tests::{CALLER, bridge, commit, consult, link, phone, transfer};
+use crate::config::{ConfigChange, Extension, RecordingMode, RecordingQuota, Tenant};
+use crate::fixture::*;
+use crate::*;
+
+/// A tenant that may record, and always records this extension.
+fn recording(number: &str) -> State {
+    let mut state = started().at_version(5);
+    let tenant = Tenant { recording: Some(RecordingQuota::default()), ..tenant("acme") };
+    let always = Extension { record: Some(RecordingMode::Always), ..extension(number) };
+    commit(&mut state, configure(vec![ConfigChange::tenant(tenant), ConfigChange::put("acme", always)]));
+    state
+}
+
+fn recorders(state: &State) -> Vec<u128> {
+    state.recordings.active.keys().map(|(_, call)| call.0).collect()
+}
+
+fn toggle(state: &mut State, call: u128, by: &str) {
+    commit(state, Command::SetRecording { call: CallId(call), by: Some(by.to_owned()), on: None });
+}
+
+#[test]
+fn linked_calls_have_one_recording_that_either_of_them_pauses() {
+    let mut state = recording("102");
+    consult(&mut state);
+    assert_eq!(recorders(&state), [3]);
+    transfer(&mut state);
+    assert_eq!(recorders(&state), [1]);
+    assert!(state.calls.active.values().all(|call| state.calls.is_recorded(call)));
+    toggle(&mut state, 3, "102");
+    assert!(recorders(&state).is_empty());
+    bridge(&mut state, vec![link(LegDirection::In), phone(33, 3, "102")], "");
+    assert!(recorders(&state).is_empty(), "the pause outlasts a call pull");
+    toggle(&mut state, 1, "102");
+    bridge(&mut state, vec![link(LegDirection::In), phone(34, 3, "102")], "");
+    assert_eq!(recorders(&state), [1], "and so does its end");
+}
+
+#[test]
+fn a_pause_in_the_first_call_holds_before_the_link_is_whole() {
+    let mut state = recording("102");
+    consult(&mut state);
+    commit(&mut state, Command::SetRecording { call: CallId(1), by: None, on: Some(false) });
+    bridge(&mut state, vec![link(LegDirection::In), phone(32, 3, "102")], "");
+    assert!(recorders(&state).is_empty());
+    bridge(&mut state, vec![phone(10, 1, CALLER), link(LegDirection::Out)], "");
+    assert!(recorders(&state).is_empty());
+}
+
+#[test]
+fn a_pause_in_the_consultation_holds_after_the_phone_has_replaced_it() {
+    let mut state = recording("102");
+    consult(&mut state);
+    toggle(&mut state, 3, "102");
+    commit(&mut state, Command::JoinInteraction { call: CallId(1), leg: LegId(31) });
+    commit(&mut state, end_call(3, CallChange::default()));
+    bridge(&mut state, vec![phone(10, 1, CALLER), phone(12, 1, "102")], "");
+    assert!(recorders(&state).is_empty());
+}
+
+#[test]
+fn a_recording_by_rule_goes_on_after_a_wait_in_a_call_flow() {
+    for (version, expected) in [(4, vec![]), (5, vec![1])] {
+        let mut state = recording("101").at_version(version);
+        commit(&mut state, create_call(1));
+        bridge(&mut state, vec![phone(10, 1, CALLER), phone(11, 1, "101")], "");
+        bridge(&mut state, vec![phone(10, 1, CALLER)], "(queue)");
+        assert!(recorders(&state).is_empty(), "music is not recorded");
+        bridge(&mut state, vec![phone(10, 1, CALLER), phone(12, 1, "102")], "");
+        assert_eq!(recorders(&state), expected);
+    }
+}
+
+#[test]
+fn the_first_call_stops_recording_while_the_linked_one_is_in_a_call_flow() {
+    let mut state = recording("101");
+    consult(&mut state);
+    transfer(&mut state);
+    bridge(&mut state, vec![link(LegDirection::In)], "(parked)");
+    assert!(recorders(&state).is_empty());
+    bridge(&mut state, vec![link(LegDirection::In), phone(33, 3, "102")], "");
+    assert_eq!(recorders(&state), [1]);
+}
