@@ -1,4 +1,5 @@
-//! Measures CDR searches and traffic reports over HTTP, and the Raft commits that run beside them. Prints one JSON line.
+//! Measures CDR searches, traffic reports and the call history over HTTP, and the Raft commits that run beside the
+//! first two. Prints one JSON line.
 //!
 //! `cargo run --release -p tandem-api --example reports [CDRS] [CSV_FILE]`
 //!
@@ -11,9 +12,8 @@ mod node;
 use std::time::{Duration, Instant};
 
 use node::Node;
-use node::cdrs::cdr;
 use serde_json::{Map, Value, json};
-use tandem_state::{Command, Principal};
+use tandem_state::{CallDirection, Cdr, Command, Principal, TenantId};
 
 /// A local month that starts and ends in the middle of UTC days.
 const MONTH: &str = "since=2026-11-01T05:00:00Z&until=2026-11-30T05:00:00Z";
@@ -32,16 +32,13 @@ async fn main() {
     let mut result =
         Map::from_iter([("cdrs".to_owned(), json!(count)), ("catalog_s".to_owned(), json!(catalog_s))]);
     for (name, path) in queries() {
-        let mut times = Vec::new();
-        for round in 0..ROUNDS {
-            times.push(timed(&node, &path.replace("ROUND", &round.to_string())).await);
-        }
-        times.sort();
-        result.insert(
-            name.to_owned(),
-            json!({"median_ms": percentile_ms(&times, 50), "max_ms": percentile_ms(&times, 100)}),
-        );
+        result.insert(name.to_owned(), measure(&node, &path).await);
     }
+    let mut history = Map::new();
+    for (name, path) in history_queries() {
+        history.insert(name.to_owned(), measure(&node, &path).await);
+    }
+    result.insert("history".to_owned(), history.into());
     result.insert("commit_idle_p99_ms".to_owned(), commit_p99_ms(&node).await.into());
     let busy = tokio::select! {
         p99 = commit_p99_ms(&node) => p99,
@@ -53,6 +50,17 @@ async fn main() {
     }
     println!("{}", Value::Object(result));
     node.stop().await;
+}
+
+/// One call in four is inbound.
+fn cdr(nth: u64, tenants: &[TenantId]) -> Cdr {
+    let mut cdr = node::cdrs::cdr(nth, tenants);
+    if nth.is_multiple_of(4) {
+        std::mem::swap(&mut cdr.from, &mut cdr.to);
+        (cdr.direction, cdr.cost, cdr.carrier_cost) = (CallDirection::Inbound, None, None);
+        cdr.carriers.clear();
+    }
+    cdr
 }
 
 /// Archives the CDRs in the order of their start. Returns the seconds that building the catalogue then takes.
@@ -81,6 +89,27 @@ fn queries() -> Vec<(&'static str, String)> {
         ("by_destination", report("destination")),
         ("one_tenant", report("destination&tenant=t2ROUND")),
     ]
+}
+
+/// Pages of 100 calls, and one report.
+fn history_queries() -> Vec<(&'static str, String)> {
+    let page = |tenants: u8, query: &str| format!("/v1/tenants/t{tenants}ROUND/interactions?{query}");
+    vec![
+        ("page", page(3, "")),
+        ("extension", page(4, "extension=11ROUND")),
+        ("not_called_back", page(5, "called_back=false")),
+        ("no_match", page(6, "q=nobody")),
+        ("report", format!("/v1/tenants/t7ROUND/reports/missed-calls?{MONTH}")),
+    ]
+}
+
+async fn measure(node: &Node, path: &str) -> Value {
+    let mut times = Vec::new();
+    for round in 0..ROUNDS {
+        times.push(timed(node, &path.replace("ROUND", &round.to_string())).await);
+    }
+    times.sort();
+    json!({"median_ms": percentile_ms(&times, 50), "max_ms": percentile_ms(&times, 100)})
 }
 
 async fn timed(node: &Node, path: &str) -> Duration {

@@ -1,10 +1,11 @@
-//! Derives the [`traffic`] and [`quality`] reports, and the [`call_metrics`], from CDRs.
+//! Derives the [`traffic`] and [`quality`] reports, the call [`history`] and the [`call_metrics`] from CDRs.
 //!
 //! This crate decides what a CDR adds to which row. The archive in `tandem-cluster` stores and reads the rows. Start
 //! reading at [`traffic`].
 
 pub mod call_metrics;
 pub mod endpoints;
+pub mod history;
 pub mod periods;
 pub mod quality;
 pub mod traffic;

@@ -92,13 +92,18 @@ impl Totals {
     fn of(cdr: &Cdr) -> Totals {
         let resale = cdr.charge.as_ref().and_then(|charge| charge.reseller_charges().last());
         let earned = resale.map_or(cdr.cost, |resale| resale.cost).unwrap_or_default().0;
+        let charged = cdr.cost.unwrap_or_default().0;
+        if cdr.is_stream() {
+            // A stream has a price, but is no call.
+            return Totals { charged, earned, ..Totals::default() };
+        }
         let used_carrier = cdr.direction == CallDirection::Outbound && !cdr.trunk.is_empty();
         let is_uncosted = used_carrier && cdr.answer.is_some() && cdr.carrier_cost.is_none();
         Totals {
             answered: cdr.answer.is_some().into(),
             billed_s: cdr.billed_s.into(),
             media_bytes: cdr.quality.map_or(0, |quality| quality.media_bytes),
-            charged: cdr.cost.unwrap_or_default().0,
+            charged,
             earned,
             carrier_cost: cdr.carrier_cost.as_ref().map_or(0, |cost| cost.amount.0),
             uncosted: is_uncosted.into(),

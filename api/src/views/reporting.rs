@@ -1,4 +1,6 @@
-//! CDRs, and the reports on traffic and quality.
+//! The call history, and the reports on traffic, quality and missed calls.
 
+pub(crate) mod interaction;
 pub(super) mod quality_report;
+pub(crate) mod timeline;
 pub(crate) mod traffic;

@@ -12,6 +12,7 @@ mod chat;
 mod cleanup;
 mod edits;
 mod endpoints;
+mod history;
 pub(crate) mod index;
 mod index_slot;
 mod periods;
@@ -37,11 +38,14 @@ use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, Tenant
 
 use self::index::Index as _;
 use crate::storage::segment::SegmentError;
+pub use catalog::plain_number;
 pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
+pub use history::{Candidates, HistoryQuery, HistoryReader};
 pub(crate) use read::SegmentId;
 pub(crate) use scrub::StreamScrub;
-pub use search::CdrFilter;
+pub use search::{CdrFilter, party_has_text};
 pub use tandem_reports::endpoints::EndpointFilter;
+pub use tandem_reports::history::{CallOutcome, History, Interaction, decisions, is_accepted_outbound};
 pub use tandem_reports::quality::{QualityDimension, QualityGroup, QualityReport, QualityTotals};
 pub use tandem_reports::traffic::{Dimension, Group, Totals, Traffic};
 pub(crate) use verify::STILL_VERIFYING;

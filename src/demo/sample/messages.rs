@@ -5,6 +5,7 @@ use tandem_media::audio::{decode_wav, encode_wav};
 use tandem_media::band::Band;
 use tandem_media::g711::Law;
 use tandem_state::config::{ConfigChange, Recording, VoicemailMessage};
+use tandem_state::phones::EndpointRole;
 use tandem_state::{CallDirection, Cdr, ClusterTime, Command, FileHash, Party};
 
 use super::calls::CallMaker;
@@ -40,8 +41,8 @@ impl Messages {
             caller_side.iter().zip(agent_side).flat_map(|(left, right)| [*left, right]).collect();
         let ago = |minutes: u64| ClusterTime(now.0 - minutes * MINUTE_MS);
         let voicemails = vec![
-            (answered(maker, (COLLEAGUE, GUEST), ago(25), greeting.len())?, greeting),
-            (answered(maker, (CALLER, GUEST), ago(190), call_me.len())?, call_me),
+            (in_mailbox(answered(maker, (COLLEAGUE, GUEST), ago(25), greeting.len())?), greeting),
+            (in_mailbox(answered(maker, (CALLER, GUEST), ago(190), call_me.len())?), call_me),
         ];
         let recorded = answered(maker, (CALLER, "105"), ago(140), caller_side.len())?;
         Ok(Messages { voicemails, recording: (recorded, stereo) })
@@ -97,6 +98,16 @@ fn answered(
     let mut cdr = maker.unanswered(tenant, direction, (party(from), party(to)), start);
     maker.answer(&mut cdr, u32::try_from(samples.div_ceil(SAMPLES_PER_S))?);
     Ok(cdr)
+}
+
+/// Removes the callee's phone and its audio, because a mailbox has answered.
+fn in_mailbox(mut cdr: Cdr) -> Cdr {
+    cdr.endpoints.retain(|endpoint| endpoint.role == EndpointRole::Caller);
+    cdr.faults.retain(|fault| !fault.is_callee);
+    if let Some(quality) = &mut cdr.quality {
+        (quality.callee_packets, quality.from_callee, quality.callee_xr) = (0, None, None);
+    }
+    cdr
 }
 
 fn voicemail(cdr: &Cdr, file: FileHash) -> VoicemailMessage {

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tandem_cluster::archive::{CdrFilter, CdrQuery};
-use tandem_state::{ClusterTime, TenantId};
+use tandem_state::{Cdr, ClusterTime, TenantId};
 use utoipa::IntoParams;
 
 use super::quality_reports::PartyConditions;
@@ -95,7 +95,7 @@ fn fault_code(code: String) -> Result<String, Problem> {
 }
 
 /// Parses the name of an enum's variant. The error lists the valid names.
-fn variant<T: DeserializeOwned>(parameter: &str, name: String) -> Result<T, Problem> {
+pub(super) fn variant<T: DeserializeOwned>(parameter: &str, name: String) -> Result<T, Problem> {
     serde_json::from_value(name.into()).map_err(|error| Problem::bad_parameter(parameter, error.to_string()))
 }
 
@@ -158,17 +158,24 @@ fn read(
         let all = session.view.index().by_name.values().copied();
         filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
     }
-    let mut found = api.cluster.archive().search_cdrs(&query, &filter)?;
-    if session.only_extension().is_some() {
-        found.items.iter_mut().flat_map(|cdr| &mut cdr.faults).for_each(|fault| fault.addresses.clear());
-    }
-    let view = if session.is_operator() { CdrView::for_operator } else { CdrView::of };
-    let mut items: Vec<CdrView> = found.items.iter().map(|cdr| view(&session.view, cdr)).collect();
-    if session.only_extension().is_some() {
-        // A colleague's site may be a home.
-        items.iter_mut().flat_map(|cdr| &mut cdr.phones).for_each(|phone| phone.site = None);
-    }
+    let found = api.cluster.archive().search_cdrs(&query, &filter)?;
+    let items = found.items.into_iter().map(|cdr| cdr_view(session, cdr)).collect();
     Ok(List { items, next_cursor: found.next_cursor })
+}
+
+/// A CDR with the details that the caller's role may see.
+pub(super) fn cdr_view(session: &Session, mut cdr: Cdr) -> CdrView {
+    if session.is_operator() {
+        return CdrView::for_operator(&session.view, &cdr);
+    }
+    if session.only_extension().is_none() {
+        return CdrView::of(&session.view, &cdr);
+    }
+    // A colleague's site may be a home.
+    cdr.faults.iter_mut().for_each(|fault| fault.addresses.clear());
+    let mut view = CdrView::of(&session.view, &cdr);
+    view.phones.iter_mut().for_each(|phone| phone.site = None);
+    view
 }
 
 /// Parses an optional RFC 3339 query parameter.

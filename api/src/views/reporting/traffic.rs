@@ -15,8 +15,8 @@ pub struct TrafficView {
     /// Key. The trunk's or tenant's name, the date, the start of the hour, or the called country's prefix.
     /// Example: `"carrier-a"`.
     pub key: String,
-    /// Attempts. The number of CDRs. By trunk, a call also counts at each carrier that failed before the last.
-    /// Example: `1200`.
+    /// Attempts. The number of CDRs, without those of streams. By trunk, a call also counts at each carrier that failed
+    /// before the last. Example: `1200`.
     pub attempts: u64,
     /// Answered. The attempts that were answered. Example: `780`.
     pub answered: u64,

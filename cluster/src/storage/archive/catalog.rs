@@ -4,7 +4,8 @@
 //! writer does not maintain them: a background job and each query call [`Archive::update_catalog`]. One atomic batch
 //! adds the rows of some CDRs and moves the position, so each CDR counts once.
 //!
-//! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`traffic`]); `P` -> the next CDR to add.
+//! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`traffic`]); `P`, `Q` -> the next CDR to add to
+//! each [`Part`].
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
@@ -14,19 +15,38 @@ use tandem_reports::endpoints::is_impaired;
 use tandem_reports::quality::QualityRollups;
 use tandem_reports::traffic::{self, Totals};
 use tandem_state::archive::{ArchivePayload, Stream};
-use tandem_state::{Cause, Cdr};
+use tandem_state::{Cause, Cdr, InteractionId, TenantId};
 
 use super::index::Index;
 use super::sled_index::SledIndex;
 use super::{Archive, ArchiveError};
 use crate::version::read_stored;
 
-const POSITION_KEY: &[u8] = b"P";
 /// The most CDRs in one batch. A batch briefly locks the index against the archive's writer.
 const BATCH_CDRS: usize = 500;
 const BATCH_BYTES: usize = 128 * 1024;
 /// A query waits for a catalogue that lags by at most this many CDRs.
 const QUERY_LAG_MAX: u64 = 20_000;
+
+/// Keys and their values.
+pub(super) type Rows = Vec<(Vec<u8>, Vec<u8>)>;
+
+/// The rows that share a position. An index from an earlier release lacks the history, and answers searches while that
+/// is added.
+#[derive(Debug, Clone, Copy)]
+enum Part {
+    SearchAndReports,
+    History,
+}
+
+impl Part {
+    fn position_key(self) -> &'static [u8] {
+        match self {
+            Part::SearchAndReports => b"P",
+            Part::History => b"Q",
+        }
+    }
+}
 
 /// A search term of a CDR.
 #[derive(Debug, Clone, Copy)]
@@ -38,6 +58,11 @@ pub(super) enum Term<'a> {
     Impaired,
     /// The code of a media fault, or [`super::CdrFilter::ANY_FAULT`].
     Fault(&'a str),
+    Interaction(InteractionId),
+    /// The first CDR of a call that may not have been answered.
+    Unanswered(TenantId),
+    /// The first inbound CDR of such a call.
+    UnansweredInbound(TenantId),
 }
 
 impl Term<'_> {
@@ -49,6 +74,9 @@ impl Term<'_> {
             Term::Cause(cause) => (b'c', encode(&cause)),
             Term::Impaired => (b'i', Vec::new()),
             Term::Fault(code) => (b'f', code.as_bytes().to_vec()),
+            Term::Interaction(id) => (b'x', id.0.to_be_bytes().to_vec()),
+            Term::Unanswered(tenant) => (b'u', tenant.0.to_be_bytes().to_vec()),
+            Term::UnansweredInbound(tenant) => (b'm', tenant.0.to_be_bytes().to_vec()),
         };
         [&[b'W', kind], value.as_slice(), &[0]].concat()
     }
@@ -60,7 +88,7 @@ impl Term<'_> {
 }
 
 /// A number without its plus sign and the punctuation that people type.
-pub(super) fn plain_number(number: &str) -> String {
+pub fn plain_number(number: &str) -> String {
     number.chars().filter(|c| !matches!(c, '+' | ' ' | '-' | '(' | ')' | '.' | '\0')).collect()
 }
 
@@ -77,6 +105,29 @@ fn terms(cdr: &Cdr) -> impl Iterator<Item = Term<'_>> {
         .chain(faults.map(Term::Fault))
 }
 
+/// The row that finds a CDR by a term.
+pub(super) fn term_row(term: Term<'_>, seq: u64, cdr: &Cdr) -> (Vec<u8>, Vec<u8>) {
+    let key = [&term.prefix()[..], &cdr.start.0.to_be_bytes(), &seq.to_be_bytes()].concat();
+    (key, cdr.tenant.0.to_be_bytes().to_vec())
+}
+
+/// The search terms of some CDRs, and the rollups with those CDRs added.
+fn search_and_report_rows(index: &SledIndex, cdrs: &[(u64, Cdr)]) -> Result<Rows, ArchiveError> {
+    let (mut rows, mut rollups) = (Rows::new(), BTreeMap::<Vec<u8>, Totals>::new());
+    let mut quality = QualityRollups::default();
+    for (seq, cdr) in cdrs {
+        rows.extend(terms(cdr).map(|term| term_row(term, *seq, cdr)));
+        traffic::roll_up(cdr, &mut rollups);
+        quality.add(cdr);
+    }
+    for (key, mut totals) in rollups {
+        totals.add(&index.get(&key)?.map(|bytes| read_totals(&bytes)).transpose()?.unwrap_or_default());
+        rows.push((key, encode(&totals)));
+    }
+    super::quality::write_rollups(quality, index, &mut rows)?;
+    Ok(rows)
+}
+
 impl Archive {
     /// Adds one batch of new CDRs to the catalogue. Returns how many are still missing.
     pub fn update_catalog(&self) -> Result<u64, ArchiveError> {
@@ -84,55 +135,66 @@ impl Archive {
         self.add_batch(&index, index.range(Stream::Cdrs)?.1)
     }
 
-    /// The index, once its catalogue has every CDR that was applied before the call.
+    /// The index, once its search terms and rollups have every CDR that was applied before the call.
     pub(super) fn current_catalog(&self) -> Result<Arc<SledIndex>, ArchiveError> {
+        self.with_current(&[Part::SearchAndReports])
+    }
+
+    /// Like [`Archive::current_catalog`], with the rows of the call history too.
+    pub(super) fn current_history(&self) -> Result<Arc<SledIndex>, ArchiveError> {
+        self.with_current(&[Part::History, Part::SearchAndReports])
+    }
+
+    fn with_current(&self, parts: &[Part]) -> Result<Arc<SledIndex>, ArchiveError> {
         let index = self.shared.current_index()?;
-        let (done, end) = (self.position(&index)?, index.range(Stream::Cdrs)?.1);
-        if end.saturating_sub(done) > QUERY_LAG_MAX {
-            return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
-        }
-        while self.position(&index)? < end {
-            self.add_batch(&index, end)?;
+        let end = index.range(Stream::Cdrs)?.1;
+        for part in parts {
+            let done = self.position(&index, *part)?;
+            if end.saturating_sub(done) > QUERY_LAG_MAX {
+                return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
+            }
+            while self.position(&index, *part)? < end {
+                self.add_to_part(&index, *part, end)?;
+            }
         }
         Ok(index)
     }
 
+    /// Adds one batch to each part. Returns how many CDRs below `end` are still missing.
     pub(super) fn add_batch(&self, index: &SledIndex, end: u64) -> Result<u64, ArchiveError> {
+        let missing = self.add_to_part(index, Part::SearchAndReports, end)?;
+        Ok(missing.max(self.add_to_part(index, Part::History, end)?))
+    }
+
+    fn add_to_part(&self, index: &SledIndex, part: Part, end: u64) -> Result<u64, ArchiveError> {
         let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
-        let first = self.position(index)?;
+        let first = self.position(index, part)?;
         if first >= end {
             return Ok(0);
         }
         let stored = self.shared.stored_from(Stream::Cdrs, first, BATCH_BYTES)?;
-        let (mut rows, mut rollups, mut next) = (Vec::new(), BTreeMap::<Vec<u8>, Totals>::new(), first);
-        let mut quality = QualityRollups::default();
+        let (mut cdrs, mut next) = (Vec::new(), first);
         for (seq, stored) in (first..end).zip(stored).take(BATCH_CDRS) {
             if let ArchivePayload::Cdr(cdr) = stored.decode()?.payload {
-                let key = |term: Term<'_>| {
-                    [&term.prefix()[..], &cdr.start.0.to_be_bytes(), &seq.to_be_bytes()].concat()
-                };
-                rows.extend(terms(&cdr).map(|term| (key(term), cdr.tenant.0.to_be_bytes().to_vec())));
-                traffic::roll_up(&cdr, &mut rollups);
-                quality.add(&cdr);
+                cdrs.push((seq, *cdr));
             }
             next = seq + 1;
         }
         if next == first {
             return Err(ArchiveError::Storage(format!("CDR {first} cannot be read")));
         }
-        for (key, mut totals) in rollups {
-            totals.add(&index.get(&key)?.map(|bytes| read_totals(&bytes)).transpose()?.unwrap_or_default());
-            rows.push((key, encode(&totals)));
-        }
-        super::quality::write_rollups(quality, index, &mut rows)?;
-        rows.push((POSITION_KEY.to_vec(), next.to_be_bytes().to_vec()));
+        let mut rows = match part {
+            Part::SearchAndReports => search_and_report_rows(index, &cdrs)?,
+            Part::History => super::history::history_rows(&cdrs),
+        };
+        rows.push((part.position_key().to_vec(), next.to_be_bytes().to_vec()));
         index.insert_all(rows)?;
         Ok(end - next)
     }
 
     /// The next CDR to add.
-    fn position(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
-        Ok(index.get_u64(POSITION_KEY)?.unwrap_or(0).max(self.shared.floor(Stream::Cdrs).count))
+    fn position(&self, index: &SledIndex, part: Part) -> Result<u64, ArchiveError> {
+        Ok(index.get_u64(part.position_key())?.unwrap_or(0).max(self.shared.floor(Stream::Cdrs).count))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use tandem_state::{CallDirection, CallId, Cause, Cdr, TenantId};
+use tandem_state::{CallDirection, CallId, Cause, Cdr, Party, TenantId};
 
 use super::catalog::{Term, plain_number};
 use super::index::CdrRange;
@@ -69,20 +69,26 @@ impl CdrFilter {
             })
             && self.is_answered.is_none_or(|is_answered| is_answered == cdr.answer.is_some())
             && self.direction.is_none_or(|direction| direction == cdr.direction)
-            && self.text.as_deref().is_none_or(|text| contains_text(cdr, text, [&from, &to]))
+            && self.text.as_deref().is_none_or(|text| contains_text(cdr, text))
     }
 }
 
-fn contains_text(cdr: &Cdr, text: &str, numbers: [&str; 2]) -> bool {
+fn contains_text(cdr: &Cdr, text: &str) -> bool {
+    let lower = text.trim().to_lowercase();
+    // A short number would occur in many IDs by chance.
+    let is_id = lower.len() >= 16 && cdr.id.contains(&lower);
+    is_id || cdr.trunk.to_lowercase().contains(&lower) || party_has_text(&[&cdr.from, &cdr.to], text)
+}
+
+/// Whether the text is a part of the name or the number of one of the parties, in any case.
+pub fn party_has_text(parties: &[&Party], text: &str) -> bool {
     let (text, digits) = (text.trim().to_lowercase(), plain_number(text));
     // A phone number may be typed with its national or international prefix, which CDRs do not have.
     let digits = if digits.len() >= PHONE_DIGITS_MIN { digits.trim_start_matches('0') } else { &digits };
-    let names = [&cdr.from.name, &cdr.to.name, &cdr.from.number, &cdr.to.number, &cdr.trunk];
-    // A short number would occur in many IDs by chance.
-    let is_id = text.len() >= 16 && cdr.id.contains(&text);
-    is_id
-        || names.iter().any(|name| name.to_lowercase().contains(&text))
-        || (!digits.is_empty() && numbers.iter().any(|number| number.contains(digits)))
+    parties.iter().any(|party| {
+        [&party.name, &party.number].iter().any(|name| name.to_lowercase().contains(&text))
+            || (!digits.is_empty() && plain_number(&party.number).contains(digits))
+    })
 }
 
 impl Archive {

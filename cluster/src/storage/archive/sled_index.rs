@@ -414,7 +414,7 @@ fn event_key(id: EventId) -> Vec<u8> {
 }
 
 /// The key prefix of a tenant's CDRs, or of all.
-fn cdr_prefix(tenant: Option<TenantId>) -> Vec<u8> {
+pub(super) fn cdr_prefix(tenant: Option<TenantId>) -> Vec<u8> {
     tenant.map_or_else(|| vec![b'A'], |tenant| join(b'T', &[&tenant.0.to_be_bytes()]))
 }
 

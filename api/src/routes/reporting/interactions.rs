@@ -1,0 +1,238 @@
+//! The call history: one item for each interaction.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use serde::Deserialize;
+use tandem_cluster::archive::{
+    ArchiveError, CallOutcome, Candidates, History, HistoryQuery, HistoryReader, Interaction, party_has_text,
+    plain_number,
+};
+use tandem_state::{CallDirection, Cdr, ClusterTime, InteractionId, TenantId};
+use utoipa::IntoParams;
+
+use super::cdrs::{cdr_view, parse_time, variant};
+use crate::api::Api;
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, blocking};
+use crate::session::Session;
+use crate::views::reporting::interaction::Visible;
+use crate::views::reporting::timeline::timeline;
+use crate::views::{InteractionDetailView, InteractionOutcome, InteractionView};
+
+/// A search returns a short page after this time.
+const SEARCH_BUDGET: Duration = Duration::from_millis(150);
+/// A search reads at least this many calls, however slow the node is.
+const READS_MIN: usize = 300;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::USER, BodyLimit::None, ListKind::Archive);
+    table.route(handler!(show), Access::USER, BodyLimit::None, ListKind::No);
+}
+
+/// Conditions on calls. An empty value is no condition.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct HistoryConditions {
+    /// Only calls that started at or after this time (RFC 3339).
+    #[param(format = DateTime)]
+    since: Option<String>,
+    /// Only calls that started before this time (RFC 3339).
+    #[param(format = DateTime)]
+    until: Option<String>,
+    /// `internal`, `inbound` or `outbound`.
+    direction: Option<String>,
+    /// `answered`, `missed`, `voicemail` or `failed`, or several of them, separated by commas.
+    #[param(example = "missed,voicemail")]
+    outcome: Option<String>,
+    /// Only calls that this extension placed, or that rang it.
+    extension: Option<String>,
+    /// Only calls with this number as a party or as the dialled number. The plus sign and punctuation do not count.
+    number: Option<String>,
+    /// `false` for the unanswered inbound calls that nobody has called back, or `true` for those that somebody has.
+    #[param(example = "false")]
+    called_back: Option<String>,
+    /// Only calls that have this text in a party's number or name, in any case.
+    q: Option<String>,
+}
+
+/// The parsed [`HistoryConditions`].
+struct Filter<'a> {
+    period: Range<ClusterTime>,
+    direction: Option<CallDirection>,
+    /// Empty means all.
+    outcomes: Vec<InteractionOutcome>,
+    extension: Option<&'a str>,
+    number: Option<&'a str>,
+    called_back: Option<bool>,
+    text: Option<&'a str>,
+}
+
+fn given(value: &Option<String>) -> Option<&str> {
+    value.as_deref().map(str::trim).filter(|text| !text.is_empty())
+}
+
+impl HistoryConditions {
+    fn filter(&self) -> Result<Filter<'_>, Problem> {
+        let since = parse_time("since", given(&self.since))?.unwrap_or_default();
+        let until = parse_time("until", given(&self.until))?.unwrap_or(ClusterTime(u64::MAX));
+        let outcomes = given(&self.outcome).into_iter().flat_map(|names| names.split(','));
+        let flag = |text: &str| {
+            text.parse::<bool>().map_err(|_| Problem::bad_parameter("called_back", "called_back must be true or false"))
+        };
+        Ok(Filter {
+            period: since..until,
+            direction: given(&self.direction).map(|name| variant("direction", name.to_owned())).transpose()?,
+            outcomes: outcomes.map(|name| variant("outcome", name.trim().to_owned())).collect::<Result<_, _>>()?,
+            extension: given(&self.extension),
+            number: given(&self.number),
+            called_back: given(&self.called_back).map(flag).transpose()?,
+            text: given(&self.q),
+        })
+    }
+}
+
+impl<'a> Filter<'a> {
+    /// The part of the index that has all matches, for a role that may be restricted to one extension.
+    fn candidates(&self, own: Option<&'a str>) -> Candidates<'a> {
+        let is_unanswered = !self.outcomes.is_empty() && !self.outcomes.contains(&InteractionOutcome::Answered);
+        let is_inbound = self.direction == Some(CallDirection::Inbound);
+        match self.number.or(self.extension).or(own) {
+            Some(number) => Candidates::Number(number),
+            None if self.called_back.is_some() || (is_unanswered && is_inbound) => Candidates::UnansweredInbound,
+            None if is_unanswered => Candidates::Unanswered,
+            None => Candidates::All,
+        }
+    }
+
+    /// Tests all conditions but `called_back`, which needs further reads.
+    fn matches(&self, visible: Visible<'_>) -> bool {
+        let (call, parties) = (visible.call, visible.parties());
+        let has_number = |wanted: &str| parties.iter().any(|one| plain_number(&one.number) == plain_number(wanted));
+        visible.is_shown()
+            && self.period.contains(&call.start)
+            && self.direction.is_none_or(|direction| direction == call.direction)
+            && (self.outcomes.is_empty() || self.outcomes.contains(&call.outcome.into()))
+            && self.extension.is_none_or(|wanted| parties.iter().any(|one| one.number == wanted))
+            && self.number.is_none_or(has_number)
+            && self.text.is_none_or(|text| party_has_text(&parties, text))
+    }
+}
+
+/// List a tenant's call history
+///
+/// Returns one item for each call that has ended, however many phones it rang, newest first. Users see only the calls
+/// of their own extension. A page of a search can be short or empty although more follow, so continue until
+/// `next_cursor` is `null`.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/interactions", tag = "cdrs",
+    params(("tenant" = String, Path), HistoryConditions, PageQuery, ReadConsistency),
+    responses((status = 200, body = List<InteractionView>)))]
+pub(crate) async fn list(
+    api: Shared,
+    list: Listing,
+    Path(tenant): Path<String>,
+    Query(conditions): Query<HistoryConditions>,
+) -> Listed {
+    list.read(move |session, page| {
+        let (tenant, _) = session.tenant(&tenant)?;
+        read(&api, session, tenant, &conditions.filter()?, page)
+    })
+    .await
+}
+
+fn read(
+    api: &Api,
+    session: &Session,
+    tenant: TenantId,
+    filter: &Filter<'_>,
+    page: &PageQuery,
+) -> Result<List<InteractionView>, Problem> {
+    let (limit, extension, archive) = (page.limit()?, session.only_extension(), api.cluster.archive());
+    let query = HistoryQuery {
+        tenant,
+        period: filter.period.clone(),
+        candidates: filter.candidates(extension),
+        cursor: page.cursor(),
+        reads_min: READS_MIN.max(limit),
+        budget: SEARCH_BUDGET,
+    };
+    let (reader, history) = (archive.history()?, History::new(&session.view, tenant));
+    let mut items: Vec<InteractionView> = Vec::new();
+    let next_cursor = reader.walk(&query, &mut |cdrs| {
+        let Some(call) = history.interaction(cdrs) else { return Ok(true) };
+        let visible = Visible { call: &call, extension };
+        if !filter.matches(visible) {
+            return Ok(true);
+        }
+        let view = visible.view(callback(&reader, tenant, &call)?);
+        if filter.called_back.is_some_and(|wanted| view.called_back != Some(wanted)) {
+            return Ok(true);
+        }
+        let has_room = items.len() < limit;
+        items.extend(has_room.then_some(view));
+        Ok(has_room)
+    })?;
+    // A search by number finds each call at that number's first attempt.
+    items.sort_by(|one, other| other.started_at.cmp(&one.started_at));
+    Ok(List { items, next_cursor })
+}
+
+/// `None` for a call that nobody has to return, or can.
+fn callback(
+    reader: &HistoryReader<'_>,
+    tenant: TenantId,
+    call: &Interaction,
+) -> Result<Option<Option<Cdr>>, ArchiveError> {
+    let has_caller_id = call.from.number.ends_with(|last: char| last.is_ascii_digit());
+    let is_due = call.direction == CallDirection::Inbound && call.outcome != CallOutcome::Answered;
+    (is_due && has_caller_id).then(|| reader.callback(tenant, call)).transpose()
+}
+
+/// Get a call with its timeline
+///
+/// Returns a call that has ended, with the decisions that it met and its CDRs. Users get only the CDRs and the
+/// decisions of their own extension, and those of call flows and queues.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/interactions/{id}", tag = "cdrs",
+    params(("tenant" = String, Path), ("id" = String, Path, description = "The interaction's ID."), ReadConsistency),
+    responses((status = 200, body = InteractionDetailView)))]
+pub(crate) async fn show(
+    api: Shared,
+    session: Session,
+    Path((tenant, id)): Path<(String, String)>,
+) -> Result<JsonResponse<InteractionDetailView>, Problem> {
+    let (tenant, _) = session.tenant(&tenant)?;
+    let id = id.parse::<InteractionId>().map_err(|_| unknown())?;
+    blocking(move || detail(&api, &session, tenant, id).map(|view| session.respond(view))).await?
+}
+
+fn detail(
+    api: &Api,
+    session: &Session,
+    tenant: TenantId,
+    id: InteractionId,
+) -> Result<InteractionDetailView, Problem> {
+    let archive = api.cluster.archive();
+    let reader = archive.history()?;
+    let call = History::new(&session.view, tenant).interaction(reader.cdrs_of(tenant, id)?).ok_or_else(unknown)?;
+    let visible = Visible { call: &call, extension: session.only_extension() };
+    if !visible.is_shown() {
+        return Err(unknown());
+    }
+    let mut summaries = call.cdrs.iter().filter_map(|cdr| cdr.summary.as_ref());
+    Ok(InteractionDetailView {
+        call: visible.view(callback(&reader, tenant, &call)?),
+        timeline: timeline(visible, session.is_operator()),
+        timeline_truncated: summaries.any(|summary| summary.timeline.is_truncated()),
+        cdrs: visible.cdrs().map(|cdr| cdr_view(session, cdr.clone())).collect(),
+    })
+}
+
+fn unknown() -> Problem {
+    Problem::not_found("the tenant has no ended call with this interaction ID")
+}

@@ -1,0 +1,70 @@
+//! The timeline of an interaction: its stored decisions, merged with the attempts and carriers in its CDRs.
+
+use serde::{Deserialize, Serialize};
+use tandem_cluster::archive::decisions;
+use tandem_state::calls::Decision;
+use tandem_state::{CarrierResponse, Cdr, ClusterTime};
+use utoipa::ToSchema;
+
+use super::interaction::Visible;
+use crate::views::{non_empty, variant_name};
+
+/// One thing that happened to a call.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TimelineEntryView {
+    /// Time. When it happened, in UTC. A `carrier` entry has the time of its attempt.
+    #[schema(format = DateTime)]
+    pub at: String,
+    /// Kind. `dialled`, `flow`, `schedule`, `menu`, `step`, `forward`, `skipped`, `queue`, `callback`, `conference`,
+    /// `attempt`, `carrier`, `connected`, `pickup`, `transfer`, `parked`, `mailbox`, `message` or `ended`. Later
+    /// releases may add kinds. Example: `"menu"`.
+    pub kind: String,
+    /// Name. The call flow, step, queue, conference, parking slot or trunk. Example: `"main-menu"`.
+    pub name: Option<String>,
+    /// Party. The number of the party that acted, was connected, or whose settings decided. Example: `"101"`.
+    pub party: Option<String>,
+    /// Target. The number that was dialled, tried, or forwarded or transferred to. Example: `"102"`.
+    pub to: Option<String>,
+    /// Result. A step's exit, such as a menu key, a forwarding rule, `answered` or the hangup cause of an attempt, or a
+    /// carrier's SIP status. Example: `"1"`.
+    pub result: Option<String>,
+}
+
+type Timed = (ClusterTime, TimelineEntryView);
+
+fn entry(at: ClusterTime, kind: &str, [name, party, to, result]: [&str; 4]) -> Timed {
+    let [name, party, to, result] = [name, party, to, result].map(non_empty);
+    (at, TimelineEntryView { at: at.rfc3339(), kind: kind.to_owned(), name, party, to, result })
+}
+
+/// Only operators see the carriers that failed, as in a CDR.
+pub(crate) fn timeline(visible: Visible<'_>, is_operator: bool) -> Vec<TimelineEntryView> {
+    let call = visible.call;
+    let mut entries = vec![entry(call.start, "dialled", ["", &call.from.number, &call.dialled.number, ""])];
+    let noted = call.cdrs.iter().flat_map(decisions).filter(|(_, decision)| is_shown(visible, decision));
+    entries.extend(noted.map(|(at, Decision { kind, name, party, to, result })| {
+        entry(at.min(call.end).max(call.start), &variant_name(kind), [name, party, to, result].map(String::as_str))
+    }));
+    for cdr in visible.cdrs().filter(|cdr| !cdr.is_stream()) {
+        let result = if cdr.answer.is_some() { "answered".to_owned() } else { variant_name(cdr.cause) };
+        entries.push(entry(cdr.start, "attempt", ["", "", &cdr.to.number, &result]));
+        let carriers = cdr.carriers.iter().filter(|one| is_operator || one.trunk == cdr.trunk);
+        entries.extend(carriers.map(|one| carrier(cdr, one)));
+    }
+    entries.push(entry(call.end, "ended", [""; 4]));
+    entries.sort_by_key(|(at, _)| *at);
+    entries.into_iter().map(|(_, view)| view).collect()
+}
+
+/// A user sees the decisions of call flows and queues, and those about the own extension.
+fn is_shown(visible: Visible<'_>, decision: &Decision) -> bool {
+    let is_impersonal = decision.party.is_empty() && decision.to.is_empty();
+    visible.extension.is_none_or(|own| is_impersonal || own == decision.party || own == decision.to)
+}
+
+fn carrier(cdr: &Cdr, response: &CarrierResponse) -> Timed {
+    let has_answered = cdr.answer.is_some() && response.trunk == cdr.trunk;
+    let status = if has_answered { Some(200) } else { response.failure() };
+    let status = status.map(|status| status.to_string()).unwrap_or_default();
+    entry(cdr.start, "carrier", [&response.trunk, "", &cdr.to.number, &status])
+}

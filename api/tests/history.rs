@@ -1,0 +1,295 @@
+//! Tests the call history and the report of missed calls, on CDRs with and without a timeline.
+
+use serde_json::{Value, json};
+use tandem_state::billing::money::Money;
+use tandem_state::calls::{CallSummary, Decision, DecisionKind as Kind, Timeline};
+use tandem_state::phones::{DialogKey, Endpoint, EndpointRole};
+use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, InteractionId, Party, Quality};
+
+use crate::node::Node;
+use crate::node::cdrs::{MONTH_START, cdr};
+
+const HISTORY: &str = "/v1/tenants/acme/interactions";
+const DID: &str = "+441";
+const MOBILE: &str = "+447700900999";
+
+/// Writes the CDRs of one call. Call N starts N hours after the month, and comes from `caller(N)`.
+struct Call {
+    id: u64,
+    cdrs: Vec<Cdr>,
+    blank: Cdr,
+}
+
+fn caller(id: u64) -> String {
+    format!("+4477009001{id:02}")
+}
+
+fn at(id: u64, second: u64) -> ClusterTime {
+    MONTH_START.plus_ms((id * 3_600 + second) * 1_000)
+}
+
+fn party(number: &str) -> Party {
+    Party { number: number.into(), name: String::new() }
+}
+
+impl Call {
+    fn inbound(node: &Node, id: u64) -> Call {
+        let (call, interaction) = (CallId(id.into()), InteractionId(u128::from(id) + 1_000));
+        let (direction, from) = (CallDirection::Inbound, party(&caller(id)));
+        let base = Cdr { call, interaction, direction, from, ..cdr(0, &[node.tenant_id("acme")]) };
+        let blank = Cdr { cost: None, quality: None, carriers: Vec::new(), carrier_cost: None, ..base };
+        Call { id, cdrs: Vec::new(), blank }
+    }
+
+    /// Adds an attempt, with its start, answer and end in seconds.
+    fn attempt(mut self, to: &str, (start, answer, end): (u64, Option<u64>, u64), cause: Cause) -> Call {
+        let attempt = u32::try_from(self.cdrs.len()).unwrap() + 1;
+        self.cdrs.push(Cdr {
+            id: format!("{}-{attempt}", self.blank.call),
+            attempt,
+            to: party(to),
+            start: at(self.id, start),
+            answer: answer.map(|answer| at(self.id, answer)),
+            end: at(self.id, end),
+            billed_s: answer.map_or(0, |answer| u32::try_from(end - answer).unwrap()),
+            cause,
+            ..self.blank.clone()
+        });
+        self
+    }
+
+    fn rings(self, to: &str, cause: Cause) -> Call {
+        self.attempt(to, (0, None, 20), cause)
+    }
+
+    fn answers(self, to: &str, start: u64, answer: u64, end: u64) -> Call {
+        self.attempt(to, (start, Some(answer), end), Cause::NormalClearing)
+    }
+
+    /// Changes the last attempt.
+    fn with(mut self, change: impl FnOnce(&mut Cdr)) -> Call {
+        change(self.cdrs.last_mut().unwrap());
+        self
+    }
+
+    /// Makes the last attempt an outbound call of this extension.
+    fn paid_by(self, extension: &str) -> Call {
+        self.with(|cdr| {
+            (cdr.direction, cdr.from) = (CallDirection::Outbound, party(extension));
+            cdr.cost = cdr.answer.map(|_| Money(250_000));
+        })
+    }
+
+    fn packets(self, caller_packets: u64, callee_packets: u64) -> Call {
+        self.with(|cdr| cdr.quality = Some(Quality { caller_packets, callee_packets, ..Quality::default() }))
+    }
+
+    fn timeline(mut self, decisions: Vec<(u64, Decision)>) -> Call {
+        let mut timeline = Timeline::of_dialled(DID);
+        decisions.into_iter().for_each(|(second, decision)| timeline.note(second * 1_000, decision));
+        let from = Some(self.blank.from.clone()).filter(|from| *from != self.cdrs[0].from);
+        let summary = CallSummary { start: at(self.id, 0), direction: CallDirection::Inbound, from, timeline };
+        self.cdrs[0].summary = Some(Box::new(summary));
+        self
+    }
+}
+
+fn callee() -> Endpoint {
+    let (trunk, user_agent) = Default::default();
+    Endpoint { role: EndpointRole::Callee, trunk, user_agent, address: None, dialog: DialogKey(0) }
+}
+
+/// The calls 1 to 4 have a timeline, and the others are as earlier releases wrote them.
+async fn with_calls() -> Node {
+    let node = Node::with_tenants().await;
+    let extension = |number: &str| json!({"number": number, "password": "very-secret"});
+    node.apply(json!({"tenants": [{"name": "acme", "extensions": [extension("102"), extension("103")]}]})).await;
+    let call = |id| Call::inbound(&node, id);
+    let group = |id| call(id).rings("101", Cause::NoAnswer).rings("102", Cause::NotRegistered);
+    let open = || (0, Decision::at(Kind::Schedule, "hours").with_result("open"));
+    let forward = Decision::by(Kind::Forward, "102").with_target(MOBILE).with_result("always");
+    let calls = [
+        group(1).answers(DID, 0, 20, 32).timeline(vec![open(), (32, Decision::by(Kind::Message, "101"))]),
+        group(2).answers(DID, 0, 20, 22).timeline(vec![open(), (20, Decision::by(Kind::Mailbox, "101"))]),
+        call(3).rings("101", Cause::AnsweredElsewhere).answers(MOBILE, 1, 9, 69).paid_by("102").timeline(vec![
+            open(),
+            (1, forward),
+            (9, Decision::by(Kind::Connected, MOBILE)),
+        ]),
+        call(4).answers("102", 0, 5, 45).packets(2_000, 0).timeline(vec![(5, Decision::by(Kind::Connected, "102"))]),
+        group(5).answers(DID, 0, 20, 32).packets(600, 0),
+        call(6).answers("101", 0, 20, 50).packets(1_500, 0),
+        call(7).answers("101", 0, 5, 25).packets(1_000, 0).with(|cdr| cdr.endpoints = vec![callee()]),
+        call(8)
+.answers(DID, 0, 0, 15).attempt("101", (10, None, 15), Cause::AnsweredElsewhere).answers("103", 10, 15, 75),
+        // An attended transfer: 103 consults 102 in a second call.
+        call(9).answers("102", 60, 65, 100).with(|cdr| {
+            (cdr.direction, cdr.from, cdr.interaction) = (CallDirection::Internal, party("103"), InteractionId(1_008));
+            (cdr.start, cdr.answer, cdr.end) = (at(8, 60), Some(at(8, 65)), at(8, 100));
+        }),
+        call(10).rings(&caller(1), Cause::NoAnswer).paid_by("101"),
+        call(11).answers(&caller(1), 0, 5, 35).paid_by("102"),
+        call(12).rings("+4930123", Cause::NoCredit).paid_by("101"),
+    ];
+    node.archive(calls.into_iter().flat_map(|call| call.cdrs)).await;
+    node
+}
+
+/// The numbers of the listed calls, through pages of two.
+async fn listed(node: &Node, token: &str, query: &str) -> Vec<u128> {
+    let (mut ids, mut cursor) = (Vec::new(), String::new());
+    loop {
+        let reply = node.request("GET", &format!("{HISTORY}?limit=2&{query}{cursor}"), token, None, &[]).await;
+        assert_eq!(reply.status, 200, "{query}: {}", reply.text);
+        ids.extend(reply.column("id").iter().map(|id| id.parse::<InteractionId>().unwrap().0 - 1_000));
+        let Some(next) = reply.body["next_cursor"].as_str() else { return ids };
+        cursor = format!("&cursor={next}");
+    }
+}
+
+fn path_of(id: u128) -> String {
+    format!("{HISTORY}/{}", InteractionId(id + 1_000))
+}
+
+/// These fields of each item.
+fn fields(items: &Value, names: &[&str]) -> Value {
+    let of = |item: &Value| names.iter().map(|name| item[*name].clone()).collect::<Value>();
+    items.as_array().unwrap().iter().map(of).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_call_is_one_item_with_its_outcome() {
+    let node = with_calls().await;
+    let items = node.get(HISTORY).await.body["items"].clone();
+    let expected = json!([
+        ["101", "+4930123", "failed", null, 0, null],
+        ["102", caller(1), "answered", caller(1), 30, "0.25"],
+        ["101", caller(1), "missed", null, 0, null],
+        [caller(8), DID, "answered", "102", 85, null],
+        [caller(7), "101", "answered", "101", 20, null],
+        [caller(6), "101", "voicemail", null, 0, null],
+        [caller(5), DID, "missed", null, 0, null],
+        [caller(4), DID, "answered", "102", 40, null],
+        [caller(3), DID, "answered", MOBILE, 60, "0.25"],
+        [caller(2), DID, "missed", null, 0, null],
+        [caller(1), DID, "voicemail", null, 0, null],
+    ]);
+    assert_eq!(fields(&items, &["from", "dialled", "outcome", "answered_by", "talk_s", "cost"]), expected);
+    assert_eq!(items[10]["started_at"], at(1, 0).rfc3339());
+    let callback = &items[10]["callback"];
+    assert_eq!(json!([callback["by"], callback["answered"]]), json!(["102", true]));
+    assert_eq!(callback["interaction"], items[1]["id"]);
+    assert_eq!(json!([items[8]["called_back"], items[9]["called_back"]]), json!([null, false]));
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_filter_finds_each_matching_call_once_across_pages() {
+    let node = with_calls().await;
+    let period = format!("since={}&until={}", at(3, 0).rfc3339(), at(8, 1).rfc3339());
+    for (query, expected) in [
+        ("", vec![12, 11, 10, 8, 7, 6, 5, 4, 3, 2, 1]),
+        ("outcome=missed,voicemail", vec![10, 6, 5, 2, 1]),
+        ("outcome=missed&direction=inbound", vec![5, 2]),
+        ("outcome=answered&direction=outbound", vec![11]),
+        ("called_back=false", vec![6, 5, 2]),
+        ("called_back=true", vec![1]),
+        ("extension=102", vec![11, 8, 5, 4, 3, 2, 1]),
+        ("number=441", vec![8, 5, 4, 3, 2, 1]),
+        ("q=07700%20900107", vec![7]),
+        (period.as_str(), vec![8, 7, 6, 5, 4, 3]),
+        (format!("{period}&extension=102").as_str(), vec![8, 5, 4, 3]),
+    ] {
+        assert_eq!(listed(&node, &node.operator, query).await, expected, "{query}");
+    }
+    for field in ["outcome", "direction", "called_back", "since", "cursor"] {
+        let reply = node.get(&format!("{HISTORY}?{field}=perhaps")).await;
+        assert_eq!((reply.status, &reply.body["field"]), (400, &json!(field)));
+    }
+    assert_eq!(node.get("/v1/tenants/globex/interactions").await.body["items"], json!([]));
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_calls_page_has_its_timeline_and_the_cdrs_of_all_its_calls() {
+    let node = with_calls().await;
+    let expected = json!([
+        ["dialled", DID, null],
+        ["schedule", null, "open"],
+        ["attempt", "101", "answered_elsewhere"],
+        ["forward", MOBILE, "always"],
+        ["attempt", MOBILE, "answered"],
+        ["connected", null, null],
+        ["ended", null, null],
+    ]);
+    assert_eq!(fields(&node.get(&path_of(3)).await.body["timeline"], &["kind", "to", "result"]), expected);
+    let transferred = node.get(&path_of(8)).await.body;
+    assert_eq!(fields(&transferred["cdrs"], &["to"]), json!([[DID], ["103"], ["101"], ["102"]]));
+    for path in [path_of(9), path_of(3).replace("acme", "globex"), format!("{HISTORY}/nonsense")] {
+        assert_eq!(node.get(&path).await.status, 404, "{path}");
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_user_sees_only_own_calls_and_not_where_a_colleague_forwards_to() {
+    let node = with_calls().await;
+    let user = json!({"tenant": "acme", "role": "user", "extension": "101"});
+    let token = node.send("POST", "/v1/tokens", &node.operator, user).await.field("token");
+    let get = async |path: &str| node.request("GET", path, &token, None, &[]).await;
+    assert_eq!(listed(&node, &token, "").await, [12, 10, 8, 7, 6, 5, 3, 2, 1]);
+    assert_eq!(listed(&node, &token, "number=441").await, [8, 5, 3, 2, 1]);
+    assert!(listed(&node, &token, &format!("number={}", &MOBILE[1..])).await.is_empty());
+    assert_eq!(get(&path_of(4)).await.status, 404);
+    let forwarded = get(&path_of(3)).await;
+    assert!(!forwarded.text.contains(MOBILE), "{}", forwarded.text);
+    assert_eq!(json!([forwarded.body["answered_by"], forwarded.body["cost"]]), json!(["102", null]));
+    assert_eq!(fields(&forwarded.body["cdrs"], &["to"]), json!([["101"]]));
+    assert_eq!(get("/v1/tenants/acme/reports/missed-calls").await.status, 403);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_erased_number_is_in_no_item_and_no_timeline() {
+    let node = with_calls().await;
+    let erased = node.send("POST", "/v1/tenants/acme/erasures", &node.operator, json!({"number": MOBILE})).await;
+    assert!(erased.status < 300, "{}", erased.text);
+    for path in [HISTORY.to_owned(), path_of(3)] {
+        let reply = node.get(&path).await;
+        assert!(reply.status == 200 && !reply.text.contains(MOBILE), "{}", reply.text);
+    }
+    let call = node.get(&path_of(3)).await.body;
+    assert_eq!(json!([call["outcome"], call["talk_s"]]), json!(["answered", 60]));
+    assert!(listed(&node, &node.operator, &format!("number={}", &MOBILE[1..])).await.is_empty());
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_report_counts_each_unanswered_inbound_call_once_by_number_and_local_hour() {
+    let node = with_calls().await;
+    let report = async |query: &str| {
+        let path = format!("/v1/tenants/acme/reports/missed-calls?since={}&{query}", MONTH_START.rfc3339());
+        fields(&node.get(&path).await.body["items"], &["number", "hour", "missed", "voicemail"])
+    };
+    assert_eq!(report("by=number").await, json!([[DID, null, 2, 1], ["101", null, 0, 1]]));
+    let until = format!("until={}", at(5, 0).rfc3339());
+    assert_eq!(report(&format!("timezone=UTC&{until}")).await, json!([[DID, 1, 0, 1], [DID, 2, 1, 0]]));
+    assert_eq!(
+        report(&format!("by=hour&timezone=Asia/Tokyo&{until}")).await,
+        json!([[null, 10, 0, 1], [null, 11, 1, 0]])
+    );
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stream_adds_to_the_cost_of_its_call_and_is_no_call_in_a_traffic_report() {
+    let node = Node::with_tenants().await;
+    let call = Call::inbound(&node, 1).answers(DID, 0, 0, 30).answers("stream", 0, 0, 30).with(|cdr| {
+        (cdr.attempt, cdr.id, cdr.cost) = (1_001, format!("{}-1001", cdr.call), Some(Money(250_000)));
+    });
+    node.archive(call.cdrs.into_iter()).await;
+    assert_eq!(fields(&node.get(HISTORY).await.body["items"], &["dialled", "cost"]), json!([[DID, "0.25"]]));
+    let rows = node.get("/v1/tenants/acme/reports/traffic").await.body["items"].clone();
+    assert_eq!(fields(&rows, &["attempts", "answered", "minutes", "revenue"]), json!([[1, 1, 0.5, "0.25"]]));
+    node.stop().await;
+}

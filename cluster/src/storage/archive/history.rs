@@ -1,0 +1,213 @@
+//! Finds the CDRs of interactions, for the [call history](tandem_reports::history).
+//!
+//! A list walks candidate CDRs, newest first, and has each interaction at its oldest candidate. A cursor is therefore a
+//! CDR's position, and no interaction comes twice.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use tandem_reports::history::{Interaction, is_accepted_outbound, numbers, proves_answer, summary_numbers};
+use tandem_reports::periods::{DAY_MS, HOUR_MS};
+use tandem_state::archive::Stream;
+use tandem_state::{CallDirection, Cdr, ClusterTime, InteractionId, TenantId};
+
+use super::catalog::{Rows, Term, plain_number, term_row};
+use super::index::CdrRange;
+use super::runs::{self, Position};
+use super::sled_index::{SledIndex, cdr_prefix};
+use super::{Archive, ArchiveError, parse_cursor};
+
+/// The most CDRs of one interaction that are read.
+const CDRS_MAX: usize = 1_000;
+/// The candidates that are taken from the index at once.
+const CHUNK: usize = 250;
+/// Looking at this many rows of other tenants takes about as long as reading one interaction.
+const ROWS_PER_READ: usize = 50;
+/// A number's first CDR can start this long after its interaction, as for the target of a transfer.
+const LATE_PARTY_MS: u64 = 4 * HOUR_MS;
+/// A call to the caller counts as a callback for this long.
+const CALLBACK_WITHIN_MS: u64 = 7 * DAY_MS;
+/// The most CDRs of the caller's number that are read in search of a callback.
+const CALLBACK_READS_MAX: usize = 200;
+
+/// The interactions that a walk visits.
+#[derive(Debug, Clone, Copy)]
+pub enum Candidates<'a> {
+    All,
+    /// Those that have this number as a party, or as the dialled number.
+    Number(&'a str),
+    /// All unanswered ones, and some others.
+    Unanswered,
+    /// All unanswered inbound ones, and some others.
+    UnansweredInbound,
+}
+
+impl Candidates<'_> {
+    fn prefix(self, tenant: TenantId) -> Vec<u8> {
+        match self {
+            Candidates::All => cdr_prefix(Some(tenant)),
+            Candidates::Number(number) => Term::Number(number).prefix(),
+            Candidates::Unanswered => Term::Unanswered(tenant).prefix(),
+            Candidates::UnansweredInbound => Term::UnansweredInbound(tenant).prefix(),
+        }
+    }
+
+    /// The CDR at which an interaction is listed.
+    fn anchor(self, cdrs: &[(u64, Cdr)]) -> Option<&(u64, Cdr)> {
+        let is_candidate = |cdr: &Cdr| match self {
+            Candidates::All | Candidates::Unanswered => true,
+            Candidates::Number(wanted) => numbers(cdr).any(|one| plain_number(one) == plain_number(wanted)),
+            Candidates::UnansweredInbound => cdr.direction == CallDirection::Inbound,
+        };
+        cdrs.iter().filter(|(_, cdr)| is_candidate(cdr)).min_by_key(|(seq, cdr)| (cdr.start, *seq))
+    }
+}
+
+/// A walk through a tenant's interactions.
+#[derive(Debug, Clone)]
+pub struct HistoryQuery<'a> {
+    pub tenant: TenantId,
+    /// All interactions that started in this period are visited, and some near it.
+    pub period: Range<ClusterTime>,
+    pub candidates: Candidates<'a>,
+    /// Where the previous walk ended.
+    pub cursor: Option<&'a str>,
+    /// The walk ends early once it has read `reads_min` interactions, and has taken `budget`.
+    pub reads_min: usize,
+    pub budget: Duration,
+}
+
+/// Receives the CDRs of one interaction. Returns false to leave it for the next walk.
+type Visit<'a> = &'a mut dyn FnMut(Vec<Cdr>) -> Result<bool, ArchiveError>;
+
+/// The catalogue's rows for consecutive CDRs and their sequence numbers. A call whose CDRs are not all among them can
+/// count as unanswered although it was answered.
+pub(super) fn history_rows(cdrs: &[(u64, Cdr)]) -> Rows {
+    let mut rows = Rows::new();
+    for call in cdrs.chunk_by(|(_, one), (_, next)| one.call == next.call) {
+        for (seq, cdr) in call {
+            let terms = summary_numbers(cdr).map(Term::Number).chain([Term::Interaction(cdr.interaction)]);
+            rows.extend(terms.map(|term| term_row(term, *seq, cdr)));
+        }
+        if call.iter().any(|(_, cdr)| proves_answer(cdr)) {
+            continue;
+        }
+        let first = Candidates::Unanswered.anchor(call);
+        rows.extend(first.map(|(seq, cdr)| term_row(Term::Unanswered(cdr.tenant), *seq, cdr)));
+        let inbound = Candidates::UnansweredInbound.anchor(call);
+        rows.extend(inbound.map(|(seq, cdr)| term_row(Term::UnansweredInbound(cdr.tenant), *seq, cdr)));
+    }
+    rows
+}
+
+impl Archive {
+    /// A reader of the call history, which has every CDR that was applied before the call.
+    pub fn history(&self) -> Result<HistoryReader<'_>, ArchiveError> {
+        Ok(HistoryReader { archive: self, index: self.current_history()? })
+    }
+}
+
+/// Reads the CDRs of interactions. Its methods block on file reads.
+#[derive(Debug)]
+pub struct HistoryReader<'a> {
+    archive: &'a Archive,
+    index: Arc<SledIndex>,
+}
+
+impl HistoryReader<'_> {
+    /// The CDRs of an interaction.
+    pub fn cdrs_of(&self, tenant: TenantId, id: InteractionId) -> Result<Vec<Cdr>, ArchiveError> {
+        Ok(self.numbered_cdrs(tenant, id)?.into_iter().map(|(_, cdr)| cdr).collect())
+    }
+
+    /// Visits interactions, newest first. Returns the cursor from which to go on, unless it has seen all.
+    pub fn walk(&self, query: &HistoryQuery<'_>, visit: Visit<'_>) -> Result<Option<String>, ArchiveError> {
+        let late_ms = if matches!(query.candidates, Candidates::Number(_)) { LATE_PARTY_MS } else { 0 };
+        let (since, until) = (query.period.start, ClusterTime(query.period.end.0.saturating_add(late_ms)));
+        let before = query.cursor.map(parse_cursor).transpose()?;
+        let mut range = CdrRange { tenant: Some(query.tenant), since: Some(since), until: Some(until), before };
+        let prefix = query.candidates.prefix(query.tenant);
+        let (began, mut known, mut rows) = (Instant::now(), BTreeMap::new(), 0);
+        loop {
+            let found = self.index.cdrs_under(&prefix, &range, CHUNK)?;
+            for (position, tenant) in &found {
+                let is_late = rows > query.reads_min.saturating_mul(ROWS_PER_READ) && began.elapsed() > query.budget;
+                let is_own = tenant.is_none_or(|tenant| tenant == query.tenant) && !is_late;
+                let cdrs = if is_own { self.listed_at(position.1, query, &mut known)? } else { None };
+                rows += if cdrs.is_some() { ROWS_PER_READ } else { 1 };
+                if is_late || !cdrs.map_or(Ok(true), &mut *visit)? {
+                    return Ok(Some(cursor_at(*position)));
+                }
+            }
+            if found.len() < CHUNK {
+                return Ok(None);
+            }
+            range.before = found.last().map(|(position, _)| *position);
+        }
+    }
+
+    /// The tenant's call back to the caller of an interaction: the first that was answered, or else the latest.
+    pub fn callback(&self, tenant: TenantId, call: &Interaction) -> Result<Option<Cdr>, ArchiveError> {
+        let period = call.start..call.end.plus_ms(CALLBACK_WITHIN_MS);
+        let mut latest = None;
+        for seq in self.oldest_first(Term::Number(&call.from.number), tenant, period).take(CALLBACK_READS_MAX) {
+            let cdr = self.archive.cdr(seq?)?;
+            let is_to_caller = plain_number(&cdr.to.number) == plain_number(&call.from.number);
+            if cdr.direction == CallDirection::Outbound && is_to_caller && cdr.call != call.first_call {
+                if is_accepted_outbound(&cdr) {
+                    return Ok(Some(cdr));
+                }
+                latest = Some(cdr);
+            }
+        }
+        Ok(latest)
+    }
+
+    /// The CDRs of the interaction that is listed at this CDR. `known` has the answer for the CDRs that were read before.
+    fn listed_at(
+        &self,
+        seq: u64,
+        query: &HistoryQuery<'_>,
+        known: &mut BTreeMap<u64, Option<Vec<Cdr>>>,
+    ) -> Result<Option<Vec<Cdr>>, ArchiveError> {
+        if !known.contains_key(&seq) {
+            let cdrs = self.numbered_cdrs(query.tenant, self.archive.cdr(seq)?.interaction)?;
+            let anchor = query.candidates.anchor(&cdrs).map(|(anchor, _)| *anchor);
+            known.extend(cdrs.iter().map(|(other, _)| (*other, None)));
+            known.extend(anchor.map(|anchor| (anchor, Some(cdrs.into_iter().map(|(_, cdr)| cdr).collect()))));
+        }
+        Ok(known.remove(&seq).flatten())
+    }
+
+    fn numbered_cdrs(&self, tenant: TenantId, id: InteractionId) -> Result<Vec<(u64, Cdr)>, ArchiveError> {
+        let always = ClusterTime(0)..ClusterTime(u64::MAX);
+        let read = |seq: Result<u64, ArchiveError>| seq.and_then(|seq| Ok((seq, self.archive.cdr(seq)?)));
+        self.oldest_first(Term::Interaction(id), tenant, always).take(CDRS_MAX).map(read).collect()
+    }
+
+    /// The sequence numbers of the tenant's retained CDRs that have a term, and started in a period.
+    fn oldest_first(
+        &self,
+        term: Term<'_>,
+        tenant: TenantId,
+        period: Range<ClusterTime>,
+    ) -> impl Iterator<Item = Result<u64, ArchiveError>> + use<> {
+        let (prefix, first) = (term.prefix(), self.archive.first_retained(Stream::Cdrs));
+        let [from, to] = [period.start, period.end].map(|at| [&prefix[..], &at.0.to_be_bytes()].concat());
+        let seq_at = from.len();
+        self.index.rows(from..to).filter_map(move |row| match row {
+            Ok((key, value)) => {
+                let is_own = value.starts_with(&tenant.0.to_be_bytes());
+                runs::number(&key, seq_at).filter(|seq| is_own && *seq >= first).map(Ok)
+            }
+            Err(error) => Some(Err(error)),
+        })
+    }
+}
+
+/// The cursor of a page that begins with this CDR.
+fn cursor_at((start, seq): Position) -> String {
+    format!("{}.{}", start.0, seq.saturating_add(1))
+}

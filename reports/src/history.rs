@@ -1,0 +1,267 @@
+//! Call history: sums up the CDRs of an interaction as one call, with its outcome.
+//!
+//! A call's [timeline](tandem_state::calls::Timeline) says who was connected, and whether a message was left. For CDRs
+//! without one, that is inferred from their media statistics and endpoints, and from the tenant's present resources.
+
+use std::cell::OnceCell;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use tandem_state::calls::{Decision, DecisionKind};
+use tandem_state::config::{Number, NumberTarget, VoicemailMessage};
+use tandem_state::phones::EndpointRole;
+use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, Common, InteractionId, Party, TenantId};
+
+/// Without a timeline, a mailbox that has had the caller for this long counts as having taken a message. The message
+/// itself may have been deleted.
+const GREETING_S: u32 = 10;
+
+/// How a call ended for its caller.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CallOutcome {
+    Answered,
+    Missed,
+    Voicemail,
+    Failed,
+}
+
+/// A call as its caller experienced it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Interaction {
+    pub id: InteractionId,
+    /// The call with which it began.
+    pub first_call: CallId,
+    pub start: ClusterTime,
+    pub end: ClusterTime,
+    pub direction: CallDirection,
+    pub from: Party,
+    pub dialled: Party,
+    pub outcome: CallOutcome,
+    /// The last party that the caller was connected to.
+    pub answered_by: Option<Party>,
+    /// The mailbox that took a message.
+    pub mailbox: Option<String>,
+    pub talk_s: u32,
+    /// Oldest first.
+    pub cdrs: Vec<Cdr>,
+}
+
+/// The numbers by which a CDR's interaction is found. Some may be empty.
+pub fn numbers(cdr: &Cdr) -> impl Iterator<Item = &str> {
+    [cdr.from.number.as_str(), cdr.to.number.as_str()].into_iter().chain(summary_numbers(cdr))
+}
+
+/// The call's caller and dialled number, where the CDR's own parties differ from them.
+pub fn summary_numbers(cdr: &Cdr) -> impl Iterator<Item = &str> {
+    let summary = cdr.summary.as_deref();
+    let from = summary.and_then(|summary| summary.from.as_ref()).map(|from| from.number.as_str());
+    let dialled = summary.map(|summary| summary.timeline.dialled());
+    from.into_iter().chain(dialled).filter(|number| !number.is_empty())
+}
+
+/// The decisions that a CDR has, each with its time.
+pub fn decisions(cdr: &Cdr) -> impl Iterator<Item = (ClusterTime, &Decision)> {
+    cdr.summary.iter().flat_map(|summary| {
+        let entries = summary.timeline.entries().iter();
+        entries.map(move |entry| (summary.start.plus_ms(entry.after_ms), &entry.decision))
+    })
+}
+
+/// Whether this CDR alone shows that its interaction is [`CallOutcome::Answered`], whatever the tenant's resources are.
+pub fn proves_answer(cdr: &Cdr) -> bool {
+    let is_joined = |kind| matches!(kind, DecisionKind::Connected | DecisionKind::Conference);
+    has_callees_audio(cdr) || decisions(cdr).any(|(_, decision)| is_joined(decision.kind))
+}
+
+/// The endpoints tell a callee's audio from the early media of a carrier that did not answer.
+fn has_callees_audio(cdr: &Cdr) -> bool {
+    let has_packets = cdr.quality.is_some_and(|quality| quality.callee_packets > 0);
+    is_answered(cdr) && has_packets && (cdr.endpoints.is_empty() || has_callee(cdr))
+}
+
+fn has_callee(cdr: &Cdr) -> bool {
+    cdr.endpoints.iter().any(|endpoint| endpoint.role == EndpointRole::Callee)
+}
+
+fn is_answered(cdr: &Cdr) -> bool {
+    cdr.answer.is_some() && !cdr.is_stream()
+}
+
+/// Whether a PSTN party took the call. One that fails answer confirmation is billed, but ends with another cause.
+pub fn is_accepted_outbound(cdr: &Cdr) -> bool {
+    cdr.direction == CallDirection::Outbound && is_answered(cdr) && !is_unanswered_cause(cdr.cause)
+}
+
+fn is_unanswered_cause(cause: Cause) -> bool {
+    use Cause::{AnsweredElsewhere, Busy, Cancelled, Declined, NoAnswer, NotRegistered};
+    matches!(cause, Cancelled | AnsweredElsewhere | Busy | Declined | NoAnswer | NotRegistered)
+}
+
+/// Sums up the interactions of one tenant.
+#[derive(Debug)]
+pub struct History<'a> {
+    common: &'a Common,
+    tenant: TenantId,
+    /// The mailbox of each stored message, by its call.
+    messages: OnceCell<BTreeMap<CallId, &'a str>>,
+}
+
+impl<'a> History<'a> {
+    pub fn new(common: &'a Common, tenant: TenantId) -> History<'a> {
+        History { common, tenant, messages: OnceCell::new() }
+    }
+
+    /// The interaction that these CDRs make up. `None` if there are none.
+    pub fn interaction(&self, mut cdrs: Vec<Cdr>) -> Option<Interaction> {
+        // The attempt of a call flow starts with those of the phones that it rings, and outlasts them.
+        cdrs.sort_by_key(|cdr| (cdr.start, Reverse(cdr.end), cdr.attempt));
+        let (id, first_call, start) = cdrs.first().map(|cdr| (cdr.interaction, cdr.call, cdr.start))?;
+        let end = cdrs.iter().map(|cdr| cdr.end).max()?;
+        let (direction, from, dialled) = origin(&cdrs, first_call)?;
+        let mut talks: Vec<&Cdr> = cdrs.iter().filter(|cdr| self.is_talk(cdr, &cdrs)).collect();
+        let is_connected = !talks.is_empty() || cdrs.iter().any(proves_answer);
+        let mailbox = (!is_connected).then(|| self.mailbox(&cdrs)).flatten();
+        let is_served = mailbox.is_none() && direction != CallDirection::Inbound && self.is_service(&cdrs);
+        let answered_by = is_connected.then(|| self.last_party(&cdrs, &talks, &from)).flatten();
+        let outcome = match mailbox {
+            _ if is_connected || is_served => CallOutcome::Answered,
+            Some(_) => CallOutcome::Voicemail,
+            None if cdrs.iter().any(is_missed) => CallOutcome::Missed,
+            None => CallOutcome::Failed,
+        };
+        if outcome == CallOutcome::Answered && talks.is_empty() {
+            talks.extend(cdrs.iter().filter(|cdr| is_answered(cdr)).max_by_key(|cdr| cdr.answer));
+        }
+        let talk_s = talk_s(talks);
+        Some(Interaction {
+            id,
+            first_call,
+            start,
+            end,
+            direction,
+            from,
+            dialled,
+            outcome,
+            answered_by,
+            mailbox,
+            talk_s,
+            cdrs,
+        })
+    }
+
+    /// Whether this attempt is a conversation with a person, or in a conference.
+    fn is_talk(&self, cdr: &Cdr, all: &[Cdr]) -> bool {
+        // An originated call first rings its own caller.
+        if !is_answered(cdr) || (cdr.from.number == cdr.to.number && !cdr.to.number.is_empty()) {
+            return false;
+        }
+        if let Some(first) = all.iter().find(|other| other.call == cdr.call && other.summary.is_some()) {
+            let is_party = |one: &Decision| one.kind == DecisionKind::Connected && one.party == cdr.to.number;
+            return decisions(first).any(|(_, one)| is_party(one)) && !is_unanswered_cause(cdr.cause);
+        }
+        let did = self.common.find::<Number>(self.tenant, &cdr.to.number);
+        has_callees_audio(cdr)
+            || is_accepted_outbound(cdr)
+            || did.is_some_and(|did| matches!(did.to, NumberTarget::Room(_)))
+            || (cdr.direction != CallDirection::Outbound && has_callee(cdr))
+            || (self.is_extension(cdr) && !self.is_mailbox(cdr))
+    }
+
+    fn is_extension(&self, cdr: &Cdr) -> bool {
+        self.common.extension(self.tenant, &cdr.to.number).is_some()
+    }
+
+    /// A mailbox answers under its extension's number, but has no endpoint, and sends no packets to Tandem.
+    fn is_mailbox(&self, cdr: &Cdr) -> bool {
+        let is_one_way = cdr.quality.is_some_and(|one| one.caller_packets > 0 && one.callee_packets == 0);
+        let has_message = || self.stored_message(cdr.call) == Some(cdr.to.number.as_str());
+        !has_callee(cdr) && (is_one_way || !cdr.endpoints.is_empty() || has_message())
+    }
+
+    fn stored_message(&self, call: CallId) -> Option<&'a str> {
+        let common = self.common;
+        let all = || {
+            let messages = common.all_of::<VoicemailMessage>(self.tenant);
+            messages.map(|message| (message.call, message.extension.as_str())).collect()
+        };
+        self.messages.get_or_init(all).get(&call).copied()
+    }
+
+    /// The mailbox in which the caller left a message.
+    fn mailbox(&self, cdrs: &[Cdr]) -> Option<String> {
+        let mut all = cdrs.iter().flat_map(decisions).map(|(_, decision)| decision);
+        let noted = all.find(|one| one.kind == DecisionKind::Message).map(|one| one.party.as_str());
+        let stored = || cdrs.iter().filter(|cdr| is_answered(cdr)).find_map(|cdr| self.stored_message(cdr.call));
+        let inferred = || {
+            let is_old = cdrs.iter().all(|cdr| cdr.summary.is_none());
+            let mut long = cdrs.iter().filter(|cdr| is_old && cdr.billed_s >= GREETING_S);
+            long.find(|cdr| self.is_extension(cdr) && self.is_mailbox(cdr)).map(|cdr| cdr.to.number.clone())
+        };
+        noted.map(str::to_owned).or_else(|| stored().map(str::to_owned)).or_else(inferred)
+    }
+
+    /// Whether Tandem itself was the destination, as for a feature code or a wake-up call.
+    fn is_service(&self, cdrs: &[Cdr]) -> bool {
+        let is_for_person = |cdr: &Cdr| {
+            let is_unreached = self.is_extension(cdr) && cdr.to.number != cdr.from.number && !has_callee(cdr);
+            let waits = |kind| matches!(kind, DecisionKind::Queue | DecisionKind::Mailbox);
+            is_unreached || decisions(cdr).any(|(_, decision)| waits(decision.kind))
+        };
+        cdrs.iter().all(|cdr| cdr.answer.is_some() && !is_for_person(cdr))
+    }
+
+    /// After an attended transfer, the caller is the last party to join the second call, and does not count.
+    fn last_party(&self, cdrs: &[Cdr], talks: &[&Cdr], caller: &Party) -> Option<Party> {
+        let connected = cdrs.iter().flat_map(decisions).filter(|(_, one)| one.kind == DecisionKind::Connected);
+        let others = connected.filter(|(_, one)| one.party != caller.number);
+        if let Some((_, last)) = others.max_by_key(|(at, _)| *at) {
+            let known = cdrs.iter().map(|cdr| &cdr.to).find(|to| to.number == last.party).cloned();
+            let name = self.common.extension(self.tenant, &last.party).map(|one| one.name.clone());
+            return known.or_else(|| Some(Party { number: last.party.clone(), name: name.unwrap_or_default() }));
+        }
+        let heard = cdrs.iter().filter(|cdr| has_callees_audio(cdr));
+        // A forwarded call's own CDR is answered together with that of the PSTN party.
+        let order = |cdr: &&Cdr| (cdr.answer, cdr.direction == CallDirection::Outbound);
+        let all = talks.iter().copied().chain(heard).filter(|cdr| cdr.to.number != caller.number);
+        all.max_by_key(order).map(|cdr| cdr.to.clone())
+    }
+}
+
+/// Whether the attempt rang, or reached a call flow, without a fault.
+fn is_missed(cdr: &Cdr) -> bool {
+    let is_phone_offline = cdr.cause == Cause::Unreachable && cdr.direction != CallDirection::Outbound;
+    is_answered(cdr) || is_unanswered_cause(cdr.cause) || is_phone_offline
+}
+
+/// The direction, the caller and the dialled number of a call.
+fn origin(cdrs: &[Cdr], call: CallId) -> Option<(CallDirection, Party, Party)> {
+    let own = || cdrs.iter().filter(|cdr| cdr.call == call && !cdr.is_stream());
+    // The outbound CDR of a forwarded call names the extension that pays, and not the caller.
+    let original = || own().find(|cdr| cdr.direction != CallDirection::Outbound);
+    let head = own().find(|cdr| cdr.summary.is_some()).or_else(original).or_else(|| cdrs.first())?;
+    let (mut direction, mut from, mut dialled) = (head.direction, &head.from, head.to.number.as_str());
+    if let Some(summary) = &head.summary {
+        direction = summary.direction;
+        from = summary.from.as_ref().filter(|caller| caller.number != from.number).unwrap_or(from);
+        dialled = Some(summary.timeline.dialled()).filter(|number| !number.is_empty()).unwrap_or(dialled);
+    } else if let Some(charged) = own().find(|cdr| cdr.direction == CallDirection::Inbound && cdr.charge.is_some()) {
+        dialled = &charged.to.number;
+    }
+    let is_originated = dialled == from.number && !dialled.is_empty();
+    if let Some(onward) = own().find(|cdr| is_originated && cdr.to.number != dialled) {
+        return Some((onward.direction, from.clone(), onward.to.clone()));
+    }
+    let name = own().find(|cdr| cdr.to.number == dialled).map(|cdr| cdr.to.name.clone());
+    Some((direction, from.clone(), Party { number: dialled.to_owned(), name: name.unwrap_or_default() }))
+}
+
+/// The time that the conversations cover. Those of an attended transfer overlap.
+fn talk_s(mut talks: Vec<&Cdr>) -> u32 {
+    talks.sort_by_key(|cdr| cdr.answer);
+    let (mut sum_ms, mut covered) = (0_u64, ClusterTime(0));
+    for cdr in &talks {
+        sum_ms += cdr.end.since_ms(cdr.answer.unwrap_or(cdr.end).max(covered));
+        covered = covered.max(cdr.end);
+    }
+    u32::try_from((sum_ms + 500) / 1_000).unwrap_or(u32::MAX).max(u32::from(!talks.is_empty()))
+}
