@@ -2,6 +2,7 @@
 //! outside number, the agent and the outcome.
 
 use tandem_state::config::{Number, NumberTarget, User, VoicemailMessage};
+use tandem_state::phones::EndpointRole;
 use tandem_state::{
     Call, CallDirection, CallId, Cause, Cdr, ClusterTime, InteractionId, LegDirection, Party, State, TenantId,
 };
@@ -226,10 +227,11 @@ fn inbound_ending<'a>(view: &State, first: &'a Cdr, cdrs: &[&'a Cdr]) -> Ending<
         view.find::<Number>(cdr.tenant, &cdr.to.number)
             .is_some_and(|did| matches!(did.to, NumberTarget::Room(_)))
     };
-    // A mailbox answers under its extension's number, but no packets come from it.
+    // A mailbox answers under its extension's number, but it is no endpoint, and no packets come from it.
     let is_mailbox = |cdr: &Cdr| {
-        message.is_some_and(|message| message.extension == cdr.to.number)
-            || cdr.quality.is_some_and(|quality| quality.caller_packets > 0 && quality.callee_packets == 0)
+        let has_phone = cdr.endpoints.iter().any(|endpoint| endpoint.role == EndpointRole::Callee);
+        let is_one_way = cdr.quality.is_some_and(|one| one.caller_packets > 0 && one.callee_packets == 0);
+        !has_phone && (is_one_way || message.is_some_and(|message| message.extension == cdr.to.number))
     };
     let is_person = |cdr: &Cdr| view.extension(cdr.tenant, &cdr.to.number).is_some() && !is_mailbox(cdr);
     let mut taken: Vec<&Cdr> = cdrs.iter().copied().filter(|cdr| cdr.answer.is_some()).collect();

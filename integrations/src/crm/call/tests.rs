@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use tandem_state::config::Extension;
+use tandem_state::phones::{DialogKey, Endpoint};
 use tandem_state::{CallEpoch, NodeId, Quality};
 
 use super::*;
@@ -80,6 +81,15 @@ fn a_mailbox_is_no_answer_but_a_forward_to_a_mobile_is() {
     assert_eq!(logged(std::slice::from_ref(&mailbox)), "inbound +442079460321 missed 0 101@acme.example");
     let mobile = cdr("101", "+447700900123", Some(20), Cause::NormalClearing);
     assert_eq!(logged(&[mobile, mailbox]), "inbound +442079460321 answered 50 101@acme.example");
+}
+
+#[test]
+fn a_phone_that_answers_but_sends_no_rtp_is_no_mailbox() {
+    let quality = Some(Quality { caller_packets: 50, ..Quality::default() });
+    let (trunk, user_agent) = Default::default();
+    let phone = Endpoint { role: EndpointRole::Callee, trunk, user_agent, address: None, dialog: DialogKey(0) };
+    let one_way = Cdr { quality, endpoints: vec![phone], ..cdr(DANA, "101", Some(20), Cause::NormalClearing) };
+    assert_eq!(logged(&[one_way]), "inbound +442079460321 answered 50 101@acme.example");
 }
 
 #[test]
