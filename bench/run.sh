@@ -589,6 +589,10 @@ bench_reports() {
             take "$peer" "reports/$size/$query/sqlite" ".$query"
         done
         take "$own" "reports/$size/max" '[.[] | objects | .max_ms] | max'
+        for query in page extension not_called_back no_match report; do
+            take "$own" "reports/$size/history/$query" ".history.$query.median_ms"
+        done
+        take "$own" "reports/$size/history/max" '[.history | del(.report) | .[].max_ms] | max'
         take "$own" "reports/$size/idle" .commit_idle_p99_ms
         take "$own" "reports/$size/busy" .commit_busy_p99_ms
         take "$own" "reports/$size/catalog" .catalog_s
@@ -737,6 +741,12 @@ table() { # table PART
             row '... the slowest of all these requests, ms' "reports/$size/max" - ''
             row '... Raft commit p99 without queries, ms' "reports/$size/idle" - ''
             row '... Raft commit p99 during continuous queries, ms' "reports/$size/busy" - ''
+            row '... call history: a page of 100 calls, ms' "reports/$size/history/page" - ''
+            row '... call history of one extension, ms' "reports/$size/history/extension" - ''
+            row '... call history: calls that nobody has called back, ms' "reports/$size/history/not_called_back" - ''
+            row '... call history: a text that no call has, ms' "reports/$size/history/no_match" - ''
+            row '... the slowest of these pages, ms' "reports/$size/history/max" - ''
+            row "... one tenant's month of missed calls by number and hour, ms" "reports/$size/history/report" - ''
             row '... building the catalogue from the CDRs, s' "reports/$size/catalog" - ''
         done
         ;;

@@ -11,6 +11,7 @@ mod delete;
 mod demo;
 mod devices;
 pub(crate) mod erase;
+pub(crate) mod history;
 pub(crate) mod line_test;
 mod objects;
 pub(crate) mod quality;
@@ -186,6 +187,9 @@ pub(crate) enum Command {
     /// List call detail records (CDRs), newest first
     #[command(after_help = "Example:\n  tandem cdrs --tenant acme --since 24h --layout csv > yesterday.csv")]
     Cdrs(CdrsArgs),
+    /// List a tenant's calls with their outcomes, newest first, or show the timeline of one
+    #[command(after_help = "Example:\n  tandem history --tenant acme --since 24h --not-called-back")]
+    History(history::HistoryArgs),
     /// Show audio quality by phone model, firmware, site or carrier
     #[command(after_help = "Example:\n  tandem quality --by firmware --since 30d")]
     Quality(quality::QualityArgs),

@@ -16,6 +16,7 @@ mod doctor;
 mod drain;
 mod erase;
 mod force_quorum;
+mod history;
 mod invoices;
 mod line_test;
 mod manual;
@@ -152,6 +153,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             })
         }
         Command::Cdrs(args) => with_client(&args.remote, |client| cdrs::list(client, &args)),
+        Command::History(args) => with_client(&args.remote, |client| history::run(client, &args)),
         Command::Quality(args) => with_client(&args.remote, |client| quality::report(client, &args)),
         Command::Devices(DevicesCommand::Import { file, tenant, usual, remote }) => {
             with_client(&remote, |client| devices::import(client, file, tenant, usual, remote.format()))

@@ -43,7 +43,11 @@ pub use phones::ban::{AuthFailureView, BanView};
 pub use phones::phone_model::{DeviceImportView, ImportedDeviceView, PhoneModelView};
 pub use phones::registration::RegistrationView;
 pub(crate) use phones::registration::bound_or_asleep;
+pub use reporting::interaction::{
+    CallbackView, InteractionDetailView, InteractionOutcome, InteractionView, MissedCallsView,
+};
 pub use reporting::quality_report::{PhoneReportView, QualityRowView, RegisteredPhoneView};
+pub use reporting::timeline::TimelineEntryView;
 pub use reporting::traffic::TrafficView;
 pub use search::{SearchKind, SearchResultView};
 pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};

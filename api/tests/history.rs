@@ -88,7 +88,8 @@ impl Call {
         let mut timeline = Timeline::of_dialled(DID);
         decisions.into_iter().for_each(|(second, decision)| timeline.note(second * 1_000, decision));
         let from = Some(self.blank.from.clone()).filter(|from| *from != self.cdrs[0].from);
-        let summary = CallSummary { start: at(self.id, 0), direction: CallDirection::Inbound, from, timeline };
+        let summary =
+            CallSummary { start: at(self.id, 0), direction: CallDirection::Inbound, from, timeline };
         self.cdrs[0].summary = Some(Box::new(summary));
         self
     }
@@ -103,7 +104,8 @@ fn callee() -> Endpoint {
 async fn with_calls() -> Node {
     let node = Node::with_tenants().await;
     let extension = |number: &str| json!({"number": number, "password": "very-secret"});
-    node.apply(json!({"tenants": [{"name": "acme", "extensions": [extension("102"), extension("103")]}]})).await;
+    node.apply(json!({"tenants": [{"name": "acme", "extensions": [extension("102"), extension("103")]}]}))
+        .await;
     let call = |id| Call::inbound(&node, id);
     let group = |id| call(id).rings("101", Cause::NoAnswer).rings("102", Cause::NotRegistered);
     let open = || (0, Decision::at(Kind::Schedule, "hours").with_result("open"));
@@ -111,20 +113,26 @@ async fn with_calls() -> Node {
     let calls = [
         group(1).answers(DID, 0, 20, 32).timeline(vec![open(), (32, Decision::by(Kind::Message, "101"))]),
         group(2).answers(DID, 0, 20, 22).timeline(vec![open(), (20, Decision::by(Kind::Mailbox, "101"))]),
-        call(3).rings("101", Cause::AnsweredElsewhere).answers(MOBILE, 1, 9, 69).paid_by("102").timeline(vec![
-            open(),
-            (1, forward),
-            (9, Decision::by(Kind::Connected, MOBILE)),
-        ]),
-        call(4).answers("102", 0, 5, 45).packets(2_000, 0).timeline(vec![(5, Decision::by(Kind::Connected, "102"))]),
+        call(3)
+            .rings("101", Cause::AnsweredElsewhere)
+            .answers(MOBILE, 1, 9, 69)
+            .paid_by("102")
+            .timeline(vec![open(), (1, forward), (9, Decision::by(Kind::Connected, MOBILE))]),
+        call(4)
+            .answers("102", 0, 5, 45)
+            .packets(2_000, 0)
+            .timeline(vec![(5, Decision::by(Kind::Connected, "102"))]),
         group(5).answers(DID, 0, 20, 32).packets(600, 0),
         call(6).answers("101", 0, 20, 50).packets(1_500, 0),
         call(7).answers("101", 0, 5, 25).packets(1_000, 0).with(|cdr| cdr.endpoints = vec![callee()]),
         call(8)
-.answers(DID, 0, 0, 15).attempt("101", (10, None, 15), Cause::AnsweredElsewhere).answers("103", 10, 15, 75),
+            .answers(DID, 0, 0, 15)
+            .attempt("101", (10, None, 15), Cause::AnsweredElsewhere)
+            .answers("103", 10, 15, 75),
         // An attended transfer: 103 consults 102 in a second call.
         call(9).answers("102", 60, 65, 100).with(|cdr| {
-            (cdr.direction, cdr.from, cdr.interaction) = (CallDirection::Internal, party("103"), InteractionId(1_008));
+            (cdr.direction, cdr.from, cdr.interaction) =
+                (CallDirection::Internal, party("103"), InteractionId(1_008));
             (cdr.start, cdr.answer, cdr.end) = (at(8, 60), Some(at(8, 65)), at(8, 100));
         }),
         call(10).rings(&caller(1), Cause::NoAnswer).paid_by("101"),
@@ -139,7 +147,8 @@ async fn with_calls() -> Node {
 async fn listed(node: &Node, token: &str, query: &str) -> Vec<u128> {
     let (mut ids, mut cursor) = (Vec::new(), String::new());
     loop {
-        let reply = node.request("GET", &format!("{HISTORY}?limit=2&{query}{cursor}"), token, None, &[]).await;
+        let reply =
+            node.request("GET", &format!("{HISTORY}?limit=2&{query}{cursor}"), token, None, &[]).await;
         assert_eq!(reply.status, 200, "{query}: {}", reply.text);
         ids.extend(reply.column("id").iter().map(|id| id.parse::<InteractionId>().unwrap().0 - 1_000));
         let Some(next) = reply.body["next_cursor"].as_str() else { return ids };
@@ -252,7 +261,8 @@ async fn a_user_sees_only_own_calls_and_not_where_a_colleague_forwards_to() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_erased_number_is_in_no_item_and_no_timeline() {
     let node = with_calls().await;
-    let erased = node.send("POST", "/v1/tenants/acme/erasures", &node.operator, json!({"number": MOBILE})).await;
+    let erased =
+        node.send("POST", "/v1/tenants/acme/erasures", &node.operator, json!({"number": MOBILE})).await;
     assert!(erased.status < 300, "{}", erased.text);
     for path in [HISTORY.to_owned(), path_of(3)] {
         let reply = node.get(&path).await;

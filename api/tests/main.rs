@@ -10,6 +10,7 @@ mod conditional;
 mod crm;
 mod events;
 mod guards;
+mod history;
 mod http;
 mod idempotency;
 mod imports;

@@ -191,7 +191,8 @@ impl<'a> History<'a> {
     fn mailbox(&self, cdrs: &[Cdr]) -> Option<String> {
         let mut all = cdrs.iter().flat_map(decisions).map(|(_, decision)| decision);
         let noted = all.find(|one| one.kind == DecisionKind::Message).map(|one| one.party.as_str());
-        let stored = || cdrs.iter().filter(|cdr| is_answered(cdr)).find_map(|cdr| self.stored_message(cdr.call));
+        let stored =
+            || cdrs.iter().filter(|cdr| is_answered(cdr)).find_map(|cdr| self.stored_message(cdr.call));
         let inferred = || {
             let is_old = cdrs.iter().all(|cdr| cdr.summary.is_none());
             let mut long = cdrs.iter().filter(|cdr| is_old && cdr.billed_s >= GREETING_S);
@@ -212,12 +213,14 @@ impl<'a> History<'a> {
 
     /// After an attended transfer, the caller is the last party to join the second call, and does not count.
     fn last_party(&self, cdrs: &[Cdr], talks: &[&Cdr], caller: &Party) -> Option<Party> {
-        let connected = cdrs.iter().flat_map(decisions).filter(|(_, one)| one.kind == DecisionKind::Connected);
+        let connected =
+            cdrs.iter().flat_map(decisions).filter(|(_, one)| one.kind == DecisionKind::Connected);
         let others = connected.filter(|(_, one)| one.party != caller.number);
         if let Some((_, last)) = others.max_by_key(|(at, _)| *at) {
             let known = cdrs.iter().map(|cdr| &cdr.to).find(|to| to.number == last.party).cloned();
             let name = self.common.extension(self.tenant, &last.party).map(|one| one.name.clone());
-            return known.or_else(|| Some(Party { number: last.party.clone(), name: name.unwrap_or_default() }));
+            return known
+                .or_else(|| Some(Party { number: last.party.clone(), name: name.unwrap_or_default() }));
         }
         let heard = cdrs.iter().filter(|cdr| has_callees_audio(cdr));
         // A forwarded call's own CDR is answered together with that of the PSTN party.
@@ -244,7 +247,9 @@ fn origin(cdrs: &[Cdr], call: CallId) -> Option<(CallDirection, Party, Party)> {
         direction = summary.direction;
         from = summary.from.as_ref().filter(|caller| caller.number != from.number).unwrap_or(from);
         dialled = Some(summary.timeline.dialled()).filter(|number| !number.is_empty()).unwrap_or(dialled);
-    } else if let Some(charged) = own().find(|cdr| cdr.direction == CallDirection::Inbound && cdr.charge.is_some()) {
+    } else if let Some(charged) =
+        own().find(|cdr| cdr.direction == CallDirection::Inbound && cdr.charge.is_some())
+    {
         dialled = &charged.to.number;
     }
     let is_originated = dialled == from.number && !dialled.is_empty();

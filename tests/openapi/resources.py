@@ -30,6 +30,9 @@ def reports(api: Api) -> None:
     api.call("get_registered_phones", model="Yealink *", firmware_max="66.85")
     call = api.items("get_tenants_tenant_cdrs", TENANT)[0]["call"]
     assert api.items("get_tenants_tenant_calls_id_quality_reports", TENANT, call) == []
+    interaction = api.items("get_tenants_tenant_interactions", TENANT, outcome="answered,missed,voicemail,failed")[0]
+    assert api.call("get_tenants_tenant_interactions_id", TENANT, interaction["id"])["timeline"][0]["kind"] == "dialled"
+    api.call("get_tenants_tenant_reports_missed_calls", TENANT, timezone="Europe/London")
     api.call("get_tenants_tenant_explain", TENANT, from_="101", to="+442079460000")
     api.call("get_tenants_tenant_queues_queue_figures", TENANT, "support")
 

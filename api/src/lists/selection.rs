@@ -52,7 +52,8 @@ impl Selection {
     pub(super) fn of(route: &ListRoute, uri: &Uri) -> Result<Selection, Problem> {
         let given: Parameters = parse_uri(uri)?;
         let sort = given.sort.as_str();
-        let is_own_order = sort.is_empty() || (route.is_archive && matches!(sort, "-start" | "-at"));
+        let is_own_order =
+            sort.is_empty() || (route.is_archive && matches!(sort, "-start" | "-started_at" | "-at"));
         let sorted_by = || route.field("sort", sort.strip_prefix('-').unwrap_or(sort));
         Ok(Selection {
             sort: (!is_own_order).then(sorted_by).transpose()?,

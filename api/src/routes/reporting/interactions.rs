@@ -84,12 +84,17 @@ impl HistoryConditions {
         let until = parse_time("until", given(&self.until))?.unwrap_or(ClusterTime(u64::MAX));
         let outcomes = given(&self.outcome).into_iter().flat_map(|names| names.split(','));
         let flag = |text: &str| {
-            text.parse::<bool>().map_err(|_| Problem::bad_parameter("called_back", "called_back must be true or false"))
+            text.parse::<bool>()
+                .map_err(|_| Problem::bad_parameter("called_back", "called_back must be true or false"))
         };
         Ok(Filter {
             period: since..until,
-            direction: given(&self.direction).map(|name| variant("direction", name.to_owned())).transpose()?,
-            outcomes: outcomes.map(|name| variant("outcome", name.trim().to_owned())).collect::<Result<_, _>>()?,
+            direction: given(&self.direction)
+                .map(|name| variant("direction", name.to_owned()))
+                .transpose()?,
+            outcomes: outcomes
+                .map(|name| variant("outcome", name.trim().to_owned()))
+                .collect::<Result<_, _>>()?,
             extension: given(&self.extension),
             number: given(&self.number),
             called_back: given(&self.called_back).map(flag).transpose()?,
@@ -101,11 +106,14 @@ impl HistoryConditions {
 impl<'a> Filter<'a> {
     /// The part of the index that has all matches, for a role that may be restricted to one extension.
     fn candidates(&self, own: Option<&'a str>) -> Candidates<'a> {
-        let is_unanswered = !self.outcomes.is_empty() && !self.outcomes.contains(&InteractionOutcome::Answered);
+        let is_unanswered =
+            !self.outcomes.is_empty() && !self.outcomes.contains(&InteractionOutcome::Answered);
         let is_inbound = self.direction == Some(CallDirection::Inbound);
         match self.number.or(self.extension).or(own) {
             Some(number) => Candidates::Number(number),
-            None if self.called_back.is_some() || (is_unanswered && is_inbound) => Candidates::UnansweredInbound,
+            None if self.called_back.is_some() || (is_unanswered && is_inbound) => {
+                Candidates::UnansweredInbound
+            }
             None if is_unanswered => Candidates::Unanswered,
             None => Candidates::All,
         }
@@ -114,7 +122,8 @@ impl<'a> Filter<'a> {
     /// Tests all conditions but `called_back`, which needs further reads.
     fn matches(&self, visible: Visible<'_>) -> bool {
         let (call, parties) = (visible.call, visible.parties());
-        let has_number = |wanted: &str| parties.iter().any(|one| plain_number(&one.number) == plain_number(wanted));
+        let has_number =
+            |wanted: &str| parties.iter().any(|one| plain_number(&one.number) == plain_number(wanted));
         visible.is_shown()
             && self.period.contains(&call.start)
             && self.direction.is_none_or(|direction| direction == call.direction)
@@ -219,7 +228,8 @@ fn detail(
 ) -> Result<InteractionDetailView, Problem> {
     let archive = api.cluster.archive();
     let reader = archive.history()?;
-    let call = History::new(&session.view, tenant).interaction(reader.cdrs_of(tenant, id)?).ok_or_else(unknown)?;
+    let call =
+        History::new(&session.view, tenant).interaction(reader.cdrs_of(tenant, id)?).ok_or_else(unknown)?;
     let visible = Visible { call: &call, extension: session.only_extension() };
     if !visible.is_shown() {
         return Err(unknown());

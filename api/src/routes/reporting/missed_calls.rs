@@ -80,7 +80,8 @@ pub(crate) async fn missed_calls(
     };
     let until = parse_time("until", query.until.as_deref())?;
     let earliest = ClusterTime(until.unwrap_or(session.view.time).0.saturating_sub(PERIOD_MS));
-    let period = parse_time("since", query.since.as_deref())?.unwrap_or(earliest)..until.unwrap_or(ClusterTime(u64::MAX));
+    let period = parse_time("since", query.since.as_deref())?.unwrap_or(earliest)
+        ..until.unwrap_or(ClusterTime(u64::MAX));
     if period.end < period.start {
         return Err(Problem::bad_parameter("until", "until must not be before since"));
     }
@@ -122,7 +123,8 @@ impl Report {
             Ok(true)
         })?;
         if rest.is_some() {
-            let why = format!("more than {CALLS_MAX} calls were not answered in this period; choose a shorter one");
+            let why =
+                format!("more than {CALLS_MAX} calls were not answered in this period; choose a shorter one");
             return Err(Problem::bad_parameter("since", why));
         }
         let row = |((number, hour), (missed, voicemail))| MissedCallsView { number, hour, missed, voicemail };

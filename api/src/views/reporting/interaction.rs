@@ -154,7 +154,8 @@ impl<'a> Visible<'a> {
         let is_hidden = |cdr: &&Cdr| {
             cdr.direction == CallDirection::Outbound && cdr.to.number == party.number && !self.has_cdr(cdr)
         };
-        let payer = self.call.cdrs.iter().find(is_hidden).filter(|_| party.number != self.call.dialled.number);
+        let payer =
+            self.call.cdrs.iter().find(is_hidden).filter(|_| party.number != self.call.dialled.number);
         Some(payer.map_or(party, |cdr| &cdr.from))
     }
 

@@ -43,7 +43,11 @@ pub(crate) fn timeline(visible: Visible<'_>, is_operator: bool) -> Vec<TimelineE
     let mut entries = vec![entry(call.start, "dialled", ["", &call.from.number, &call.dialled.number, ""])];
     let noted = call.cdrs.iter().flat_map(decisions).filter(|(_, decision)| is_shown(visible, decision));
     entries.extend(noted.map(|(at, Decision { kind, name, party, to, result })| {
-        entry(at.min(call.end).max(call.start), &variant_name(kind), [name, party, to, result].map(String::as_str))
+        entry(
+            at.min(call.end).max(call.start),
+            &variant_name(kind),
+            [name, party, to, result].map(String::as_str),
+        )
     }));
     for cdr in visible.cdrs().filter(|cdr| !cdr.is_stream()) {
         let result = if cdr.answer.is_some() { "answered".to_owned() } else { variant_name(cdr.cause) };

@@ -151,7 +151,9 @@ impl Archive {
         for part in parts {
             let done = self.position(&index, *part)?;
             if end.saturating_sub(done) > QUERY_LAG_MAX {
-                return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
+                return Err(ArchiveError::Rebuilding {
+                    percent: u8::try_from(done * 100 / end).unwrap_or(99),
+                });
             }
             while self.position(&index, *part)? < end {
                 self.add_to_part(&index, *part, end)?;

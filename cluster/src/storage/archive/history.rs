@@ -127,13 +127,15 @@ impl HistoryReader<'_> {
         let late_ms = if matches!(query.candidates, Candidates::Number(_)) { LATE_PARTY_MS } else { 0 };
         let (since, until) = (query.period.start, ClusterTime(query.period.end.0.saturating_add(late_ms)));
         let before = query.cursor.map(parse_cursor).transpose()?;
-        let mut range = CdrRange { tenant: Some(query.tenant), since: Some(since), until: Some(until), before };
+        let mut range =
+            CdrRange { tenant: Some(query.tenant), since: Some(since), until: Some(until), before };
         let prefix = query.candidates.prefix(query.tenant);
         let (began, mut known, mut rows) = (Instant::now(), BTreeMap::new(), 0);
         loop {
             let found = self.index.cdrs_under(&prefix, &range, CHUNK)?;
             for (position, tenant) in &found {
-                let is_late = rows > query.reads_min.saturating_mul(ROWS_PER_READ) && began.elapsed() > query.budget;
+                let is_late =
+                    rows > query.reads_min.saturating_mul(ROWS_PER_READ) && began.elapsed() > query.budget;
                 let is_own = tenant.is_none_or(|tenant| tenant == query.tenant) && !is_late;
                 let cdrs = if is_own { self.listed_at(position.1, query, &mut known)? } else { None };
                 rows += if cdrs.is_some() { ROWS_PER_READ } else { 1 };
@@ -152,7 +154,8 @@ impl HistoryReader<'_> {
     pub fn callback(&self, tenant: TenantId, call: &Interaction) -> Result<Option<Cdr>, ArchiveError> {
         let period = call.start..call.end.plus_ms(CALLBACK_WITHIN_MS);
         let mut latest = None;
-        for seq in self.oldest_first(Term::Number(&call.from.number), tenant, period).take(CALLBACK_READS_MAX) {
+        for seq in self.oldest_first(Term::Number(&call.from.number), tenant, period).take(CALLBACK_READS_MAX)
+        {
             let cdr = self.archive.cdr(seq?)?;
             let is_to_caller = plain_number(&cdr.to.number) == plain_number(&call.from.number);
             if cdr.direction == CallDirection::Outbound && is_to_caller && cdr.call != call.first_call {
