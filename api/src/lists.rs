@@ -4,6 +4,7 @@
 //! listing calls it on another thread, examines the rows in place, and renders only those that it returns. The OpenAPI
 //! document tells it which fields a list has.
 
+mod cursor;
 mod export;
 mod order;
 mod probe;

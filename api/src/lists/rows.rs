@@ -35,17 +35,27 @@ impl<V: Serialize> Row for V {
 
 trait Rows {
     fn row(&self, at: usize) -> Option<&dyn Row>;
+
+    fn count(&self) -> usize;
 }
 
 impl<R: Row> Rows for Vec<R> {
     fn row(&self, at: usize) -> Option<&dyn Row> {
         self.get(at).map(|row| -> &dyn Row { row })
     }
+
+    fn count(&self) -> usize {
+        self.len()
+    }
 }
 
 impl<R: Row> Rows for Arc<Vec<R>> {
     fn row(&self, at: usize) -> Option<&dyn Row> {
         Vec::row(self, at)
+    }
+
+    fn count(&self) -> usize {
+        self.len()
     }
 }
 
@@ -66,6 +76,10 @@ impl<'a> Page<'a> {
 
     pub(super) fn row(&self, at: usize) -> Option<&dyn Row> {
         self.rows.row(at)
+    }
+
+    pub(super) fn count(&self) -> usize {
+        Rows::count(&*self.rows)
     }
 
     pub(super) fn rows(&self) -> impl Iterator<Item = &dyn Row> {

@@ -2,7 +2,8 @@
 
 use std::time::Instant;
 
-use super::order::Order;
+use super::cursor::{Cursor, KEY_BYTES_MAX};
+use super::order::{Boundary, Order, Ties};
 use super::routes::ListRoute;
 use super::rows::Page;
 use super::selection::Selection;
@@ -36,8 +37,8 @@ pub(super) struct Matches<'a> {
 
 impl Matches<'_> {
     /// The JSON of up to `limit` matches, from the rank `first` on.
-    pub(super) fn select(self, first: usize, limit: usize) -> impl Iterator<Item = Vec<u8>> {
-        let Matches { mut earlier, last, order } = self;
+    pub(super) fn select(&mut self, first: usize, limit: usize) -> impl Iterator<Item = Vec<u8>> {
+        let Matches { earlier, last, order } = self;
         order.select(first, limit).into_iter().inspect(|_| yielding::step()).filter_map(move |at| {
             match at.checked_sub(earlier.len()) {
                 Some(at) => last.row(at).map(|row| row.json()),
@@ -53,21 +54,42 @@ impl Search {
         if self.route.is_archive { Priority::Normal } else { Priority::Low }
     }
 
-    /// The page that the caller asks for. Unless the archive is read in its own order, the cursor is an offset.
+    /// The page that the caller asks for.
     pub(super) fn page(&self, page: &PageQuery) -> Result<Rendered, Problem> {
         if self.route.is_archive && self.selection.sort.is_none() {
             return self.scan(page);
         }
-        let matches = self.all()?;
-        let bad =
-            || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of the same search");
-        let offset =
-            |cursor: &str| cursor.strip_prefix("at").and_then(|offset| offset.parse().ok()).ok_or_else(bad);
-        let first: usize = page.cursor().map_or(Ok(0), offset)?;
+        let bad = || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of the same search");
+        let mut matches = self.all()?;
+        let (total, mut first) = (matches.order.count(), 0);
+        match page.cursor().map_or(Some(Cursor::Offset(0)), Cursor::parse).ok_or_else(bad)? {
+            Cursor::Offset(offset) => first = offset,
+            Cursor::Remaining(key, count) => matches.order.skip_to(&key, Ties::Last(count)),
+            Cursor::Row(..) if self.route.is_archive => return Err(bad()),
+            Cursor::Row(key, own) => {
+                let following = (self.read)(&self.session, &PageQuery::all(Some(own)))?.count();
+                matches.order.skip_to(&key, Ties::From(matches.last.count().saturating_sub(following)));
+            }
+        }
         let limit = if self.route.is_paged { page.limit()? } else { usize::MAX };
-        let (next, total) = (first.saturating_add(limit), matches.order.count());
+        let (end, skipped) = (first.saturating_add(limit), total - matches.order.count());
         let items = matches.select(first, limit).collect();
-        Ok(Rendered { items, next_cursor: (next < total).then(|| format!("at{next}")), total: Some(total) })
+        let next = matches.order.boundary(end).map(|last| self.cursor_after(last, skipped + end)).transpose()?;
+        Ok(Rendered { items, next_cursor: next.map(|cursor| cursor.to_string()), total: Some(total) })
+    }
+
+    /// The cursor after a page's last row, which is the match number `rank`.
+    fn cursor_after(&self, Boundary { key, row, ties }: Boundary, rank: usize) -> Result<Cursor, Problem> {
+        if key.len() > KEY_BYTES_MAX {
+            return Ok(Cursor::Offset(rank));
+        }
+        if ties == 0 || self.route.is_archive {
+            return Ok(Cursor::Remaining(key, ties));
+        }
+        Ok(match (self.read)(&self.session, &PageQuery::at(None, row + 1))?.next_cursor {
+            Some(own) => Cursor::Row(key, own),
+            None => Cursor::Remaining(key, ties),
+        })
     }
 
     /// The matches among the `limit` rows after a cursor of the route.
