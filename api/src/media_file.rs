@@ -81,7 +81,10 @@ pub fn prepare(file: Vec<u8>) -> Result<Vec<u8>, FileError> {
     }
     let is_playable = samples.is_some();
     match read(&file, Mix::AllChannels) {
-        Ok(mono) if mono.has_cancelled() => read(&file, Mix::FirstChannel)?.into_wav(),
+        Ok(mono) if mono.has_cancelled() => {
+            drop(mono);
+            read(&file, Mix::FirstChannel)?.into_wav()
+        }
         _ if is_playable => Ok(file),
         mono => mono?.into_wav(),
     }

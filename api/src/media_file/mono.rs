@@ -10,7 +10,10 @@ use super::{FileError, MINUTES_MAX};
 /// The supported sample rates in Hz.
 const RATES: RangeInclusive<u32> = 4_000..=384_000;
 /// The seconds that are resampled at once. The filter also gets the second before them and the second after them.
-const BLOCK_S: usize = 10;
+const BLOCK_S: usize = 2;
+/// Sample rates are rounded to a multiple of this, as all usual ones are. The filter of any other rate can take 50 MB.
+const RATE_STEP: u32 = 25;
+const HEADER_BYTES: usize = 44;
 
 #[derive(Clone, Copy)]
 pub(super) enum Mix {
@@ -25,7 +28,8 @@ pub(super) struct Mono {
     frames: usize,
     /// Input on the scale of 16-bit samples. Once there is output, the first second has already been resampled.
     pending: Vec<f32>,
-    output: Vec<i16>,
+    /// The WAV file, with room for its header. Empty before the first resampled block.
+    output: Vec<u8>,
     /// The energy of the first channel, and of the sum of all channels.
     energy: (f64, f64),
 }
@@ -37,6 +41,7 @@ impl Mono {
 
     /// Adds interleaved samples between -1 and 1.
     pub(super) fn push(&mut self, rate: u32, channels: usize, samples: &[f32]) -> Result<(), FileError> {
+        let rate = rate.saturating_add(RATE_STEP / 2) / RATE_STEP * RATE_STEP;
         let count = u16::try_from(channels).unwrap_or(0);
         if count == 0 || !RATES.contains(&rate) || (self.rate != 0 && self.rate != rate) {
             return Err(FileError::Unsupported);
@@ -79,7 +84,12 @@ impl Mono {
     fn resample(&mut self, end: usize) {
         let done = if self.output.is_empty() { 0 } else { second(self.output_rate()) };
         let resampled = audio::resample(&self.pending, self.rate, self.output_rate());
-        self.output.extend(resampled.into_iter().take(end).skip(done));
+        if self.output.is_empty() {
+            // Growing would copy the file, and pages that are never written take no memory.
+            self.output.reserve_exact(HEADER_BYTES + 2 * MINUTES_MAX * 60 * second(self.output_rate()));
+            self.output.resize(HEADER_BYTES, 0);
+        }
+        self.output.extend(resampled.into_iter().take(end).skip(done).flat_map(i16::to_le_bytes));
     }
 
     fn resample_block(&mut self) {
@@ -92,13 +102,14 @@ impl Mono {
         if self.frames > 0 {
             self.resample(usize::MAX);
         }
-        if self.output.is_empty() {
+        let length = self.output.len().saturating_sub(HEADER_BYTES);
+        if length == 0 {
             return Err(FileError::DamagedAudio);
         }
-        let length = u32::try_from(2 * self.output.len()).map_err(|_| FileError::TooLong)?;
-        let mut file = wav_header(self.output_rate(), length);
-        file.extend(self.output.into_iter().flat_map(i16::to_le_bytes));
-        Ok(file)
+        let header = wav_header(self.output_rate(), u32::try_from(length).map_err(|_| FileError::TooLong)?);
+        self.output.iter_mut().zip(header).for_each(|(byte, value)| *byte = value);
+        self.output.shrink_to_fit();
+        Ok(self.output)
     }
 }
 
@@ -117,4 +128,22 @@ fn wav_header(rate: u32, data_length: u32) -> Vec<u8> {
     header.extend(b"\x02\0\x10\0data");
     header.extend(data_length.to_le_bytes());
     header
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_buffers_for_the_longest_audio_take_under_32_mb_and_never_move() {
+        let (mut mono, mut places) = (Mono::new(Mix::AllChannels), Vec::new());
+        for _ in 0..200 {
+            mono.push(48_001, 1, &[0.1; 2_400]).unwrap();
+            places.extend((!mono.output.is_empty()).then_some(mono.output.as_ptr()));
+        }
+        places.dedup();
+        assert_eq!((places.len(), mono.rate), (1, 48_000));
+        assert!(mono.output.capacity() >= 2 * MINUTES_MAX * 60 * 16_000);
+        assert!(mono.output.capacity() + 4 * mono.pending.capacity() < 31_000_000);
+    }
 }
