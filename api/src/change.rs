@@ -7,20 +7,15 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, header};
 use serde::de::DeserializeOwned;
 use sha2::{Digest, Sha256};
-use tandem_state::bounds::truncate;
 use tandem_state::command::IdempotencyKey;
-use tandem_state::config::with_example;
 use tandem_state::{Command, Refusal, Reply};
 
 use crate::api::Api;
-use crate::problem::Problem;
+use crate::problem::{Problem, field};
 use crate::session::Session;
 
 /// Maximum length of an idempotency key.
 const KEY_BYTES_MAX: usize = 255;
-
-/// Maximum length of a serde error in a problem detail, in bytes.
-const DETAIL_MAX: usize = 300;
 
 /// An authenticated write request with a JSON body.
 #[derive(Debug)]
@@ -169,20 +164,7 @@ fn from_json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Problem> {
     if !bytes.trim_ascii_start().starts_with(b"{") {
         return Err(Problem::bad_request("the request body must be a JSON object"));
     }
-    serde_json::from_slice(bytes).map_err(|error| match error.classify() {
-        serde_json::error::Category::Data => schema_mismatch(&error),
-        serde_json::error::Category::Io
-        | serde_json::error::Category::Syntax
-        | serde_json::error::Category::Eof => Problem::bad_request(format!(
-            "the request body is not valid JSON: {}",
-            truncate(&error.to_string(), DETAIL_MAX)
-        )),
-    })
-}
-
-/// The problem for valid JSON that does not match the schema. The error quotes the input, so it is truncated.
-pub(crate) fn schema_mismatch(error: &serde_json::Error) -> Problem {
-    Problem::invalid("body", with_example(truncate(&error.to_string(), DETAIL_MAX)))
+    field::parse(bytes)
 }
 
 pub(crate) fn idempotency_key(parts: &Parts, body: &[u8]) -> Result<Option<IdempotencyKey>, Problem> {

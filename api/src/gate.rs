@@ -8,11 +8,12 @@ use axum::extract::{FromRequestParts, RawPathParams, Request, State};
 use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::Response;
+use futures_util::FutureExt as _;
 use tandem_state::config::UserRole;
 
 use crate::api::Api;
 use crate::connections::ConnectionSlot;
-use crate::problem::Problem;
+use crate::problem::{Problem, field};
 use crate::route_table::{Access, BodyLimit, ListKind, Route};
 use crate::routes::tenants::session::ConsoleSession;
 use crate::session::Session;
@@ -35,9 +36,11 @@ pub(crate) async fn admit(
     }
     parts.extensions.insert(route);
     let (bytes, memory) = body::read(&api, route.body, client, &parts.headers, body).await?;
-    let is_large = matches!(route.body, BodyLimit::Text(_)) && bytes.len() > LARGE_JSON;
+    let is_text = matches!(route.body, BodyLimit::Text(_));
+    let is_large = is_text && bytes.len() > LARGE_JSON;
     let handled =
         workers::on_behalf_of(client, memory, next.run(Request::from_parts(parts, Body::from(bytes))));
+    let handled = handled.map(move |response| if is_text { field::without_resource(response) } else { response });
     if !is_large {
         return Ok(handled.await);
     }

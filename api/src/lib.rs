@@ -61,7 +61,7 @@ pub use mailer::{LinkMail, MailFuture, Mailer};
 pub use metrics_access::MetricsAccess;
 pub use openapi::{openapi, published as published_openapi};
 pub use page::List;
-pub use problem::{ErrorCode, Problem};
+pub use problem::{ErrorCode, Problem, Subject};
 pub use routes::nodes::backup::BACKUP_FAILED;
 pub use routes::phones::phone_failover::{PhoneFailoverView, SitePhonesView};
 pub use server::serve;

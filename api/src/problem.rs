@@ -1,6 +1,7 @@
 //! API errors as RFC 9457 problem details, and the mapping of internal errors to HTTP status codes.
 
 mod code;
+pub(crate) mod field;
 
 use axum::Json;
 use axum::http::{HeaderValue, StatusCode, header};
@@ -25,7 +26,8 @@ pub struct Problem {
     /// Type. A URI of the form `urn:tandem:problem:<name>` that identifies the kind of error.
     /// Example: `"urn:tandem:problem:invalid"`.
     #[serde(rename = "type")]
-    pub kind: String,
+    #[schema(value_type = String)]
+    pub kind: Box<str>,
     /// Code. A stable identifier of the reason, for programs. Later releases add codes, so handle an unknown one by its
     /// status. Example: `"invalid_value"`.
     #[serde(default)]
@@ -44,9 +46,15 @@ pub struct Problem {
     /// Detail. An explanation of this occurrence of the error.
     /// Example: `"role must be full or witness"`.
     pub detail: String,
-    /// Field. The request field, parameter or header that caused the error, if there is one. Example: `"role"`.
+    /// Field. The request field, parameter or header that caused the error, if there is one. A field is a path into the
+    /// JSON body, such as `items[0].to`, or `body` for all of it. A refused deletion names a resource.
+    /// Example: `"role"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<String>,
+    /// Subject. The field with the name of its resource, for people. Example: `"extension acme/101 name"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub subject: Option<Box<Subject>>,
     /// Errors. The individual messages when there are several, such as one for each fault of an imported file.
     /// Example: `["line 4: the MAC address is missing"]`.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
@@ -57,17 +65,22 @@ pub struct Problem {
     pub retry_after_s: Option<u32>,
 }
 
+/// The text of [`Problem::subject`]. It is boxed, because every handler's result holds a problem.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Subject(pub String);
+
 impl Problem {
     pub(crate) fn new(code: ErrorCode, detail: impl Into<String>) -> Problem {
         let Class(status, name, title) = code.class();
         Problem {
-            kind: format!("urn:tandem:problem:{name}"),
+            kind: format!("urn:tandem:problem:{name}").into(),
             title: title.into(),
             code,
             reason: None,
             status,
             detail: detail.into(),
             field: None,
+            subject: None,
             errors: Box::default(),
             retry_after_s: None,
         }
@@ -75,6 +88,12 @@ impl Problem {
 
     fn with_field(self, field: impl Into<String>) -> Problem {
         Problem { field: Some(field.into()), ..self }
+    }
+
+    /// Replaces the field with a path into the request, and keeps the former one as the subject.
+    pub(crate) fn at_path(self, path: String) -> Problem {
+        let subject = self.field.map(|name| Box::new(Subject(name)));
+        Problem { field: Some(path), subject, ..self }
     }
 
     /// Appends to the detail.
@@ -210,7 +229,10 @@ impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         let retry_after_s = self.retry_after_s;
-        let mut response = (status, Json(self)).into_response();
+        let mut response = (status, Json(&self)).into_response();
+        if status == StatusCode::UNPROCESSABLE_ENTITY {
+            response.extensions_mut().insert(self);
+        }
         let headers = response.headers_mut();
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         if let Some(seconds) = retry_after_s {

@@ -102,7 +102,7 @@ async fn a_file_is_applied_once_and_exported_without_passwords() {
     assert_eq!(pruned.body["changes"], json!(["- tenant globex (1 extension, 1 number)"]));
     let odd = json!({"tenants": [{"name": "acme", "timezone": "Mars/Base"}]});
     let odd = node.request("POST", "/v1/config", &operator, Some(&odd), &[]).await;
-    assert_eq!((odd.status, &odd.body["field"]), (422, &json!("tenants.acme.timezone")));
+    assert_eq!((odd.status, &odd.body["field"]), (422, &json!("tenants[0].timezone")));
     let audit = node.get("/v1/audit").await;
     assert!(audit.body["items"].as_array().unwrap().iter().any(|one| one["principal"] == "token:admin"));
     assert!(!audit.text.contains("secret"));
@@ -472,5 +472,32 @@ async fn a_cdr_can_be_salvaged_once_its_tenant_exists() {
     let again = salvage().await;
     assert_eq!(again["imported"], 1, "{again}");
     assert_eq!(salvage().await["known"], 1);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_field_of_a_422_is_a_path_into_the_request() {
+    let node = Node::with_tenants().await;
+    let (ann, long) = ("/v1/tenants/acme/extensions/101", "x".repeat(500));
+    let file = |second: serde_json::Value| {
+        json!({"tenants": [{"name": "globex"}, {"name": "acme", "extensions": [{"number": "101"}, second]}]})
+    };
+    let named = json!({"number": "1011", "password": "very-secret", "name": long});
+    for (method, path, body, field) in [
+        ("PUT", ann, json!({"name": long}), "name"),
+        ("PUT", ann, json!({"name": 7}), "name"),
+        ("PUT", ann, json!({"nmae": ""}), "nmae"),
+        ("PATCH", ann, json!({"speed_dials": {"1": []}}), "speed_dials.1"),
+        ("POST", "/v1/session", json!({"email": 7}), "email"),
+        ("POST", "/v1/session/password-reset", json!({}), "email"),
+        ("POST", "/v1/config", file(json!({"number": 7})), "tenants[1].extensions[1].number"),
+        ("POST", "/v1/config", file(json!({"number": "1011", "password": "x"})), "tenants[1].extensions[1].password"),
+        ("POST", "/v1/config", file(named), "tenants[1].extensions[1].name"),
+    ] {
+        let reply = node.send(method, path, &node.operator, body).await;
+        assert_eq!((reply.status, reply.body["field"].as_str()), (422, Some(field)), "{}", reply.text);
+    }
+    let reply = node.send("PUT", ann, &node.operator, json!({"name": long})).await;
+    assert_eq!(reply.body["subject"], "extension acme/101 name");
     node.stop().await;
 }

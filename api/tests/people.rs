@@ -130,7 +130,7 @@ async fn a_password_hash_with_excessive_memory_cost_is_rejected() {
         node.request("PUT", "/v1/tenants/acme/users/greedy@acme.example", &token, Some(&greedy), &[]).await;
     assert_eq!(
         (requested.status, &requested.body["field"]),
-        (422, &"user greedy@acme.example password_hash".into())
+        (422, &"password_hash".into())
     );
     // A conflict does not reveal which tenant has the user.
     let globex = node.tenant_token("globex").await;

@@ -1,5 +1,7 @@
 //! Exports, applies and checks the replicated configuration as a whole, as `tandem export` and `tandem apply` do.
 
+mod paths;
+
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -121,7 +123,7 @@ pub(crate) async fn apply(
     JsonRequest { session, key, body: file }: JsonRequest<ApplyFile>,
 ) -> Result<JsonResponse<AppliedView>, Problem> {
     let view = Arc::clone(&session.view);
-    let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune)).await;
+    let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune).map_err(|problem| paths::locate(problem, &file))).await;
     let ApplyPlan { lines, mut warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
     warnings.extend(crate::guards::warnings(&session, parts.iter().flatten()));
     crate::routes::integrations::crm::check_changes(&session.view, parts.iter().flatten())?;

@@ -18,12 +18,12 @@ use self::conditional::{expected_version, until_settled};
 use super::commerce::is_repeated;
 use crate::api::Api;
 use crate::caller_id;
-use crate::change::{JsonRequest, WriteRequest, schema_mismatch};
+use crate::change::{JsonRequest, WriteRequest};
 use crate::config_edge::HostEnv;
 use crate::lists::Page;
 use crate::media_file::references;
 use crate::page::{List, PageQuery};
-use crate::problem::Problem;
+use crate::problem::{Problem, field};
 use crate::resale;
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
@@ -340,7 +340,14 @@ pub(super) fn parse_body<T: ResourceTable>(mut body: Fields, key: String) -> Res
         return Err(Problem::invalid(T::KEY, format!("{} in the body differs from the path", T::KEY)));
     }
     body.insert(T::KEY.to_owned(), Value::String(key));
-    serde_json::from_value(Value::Object(body)).map_err(|error| schema_mismatch(&error))
+    let json = serde_json::to_vec(&body).map_err(|_| Problem::internal())?;
+    field::parse(&json).map_err(|mut problem| {
+        // The position is not one in the request.
+        if let Some((error, rest)) = problem.detail.rsplit_once(" at line 1 column ") {
+            problem.detail = format!("{error}{}", rest.trim_start_matches(|c: char| c.is_ascii_digit()));
+        }
+        problem
+    })
 }
 
 /// Serialises a resource for this session. Users do not see the private fields of other extensions.

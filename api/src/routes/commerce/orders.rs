@@ -100,16 +100,17 @@ async fn place(
         Ok(()) => lines::order_lines(&api, &Buyer::of(&session.view, tenant, config), &body.items).await,
         Err(problem) => Err(problem),
     };
-    let id = act(&api, &mut session, key, tenant, lines.map(TenantAction::PlaceOrder)).await?;
+    let id = act(&api, &mut session, key, tenant, lines.map(TenantAction::PlaceOrder)).await;
+    let id = id.map_err(|problem| lines::locate(problem, &body.items))?;
     let order = find(&session, tenant, id.ok_or_else(Problem::internal)?)?;
     Ok(JsonResponse::created(session.view.position, view_of(&session, tenant, order)))
 }
 
 fn check_destinations(state: &State, tenant: TenantId, items: &[OrderItemBody]) -> Result<(), Problem> {
-    for item in items {
-        item.to.iter().try_for_each(|to| check_destination(state, tenant, "to", to))?;
+    for (at, item) in items.iter().enumerate() {
+        item.to.iter().try_for_each(|to| check_destination(state, tenant, &format!("items[{at}].to"), to))?;
         if !item.extension.is_empty() {
-            check_destination(state, tenant, "extension", &NumberTarget::Extension(item.extension.clone()))?;
+            check_destination(state, tenant, &format!("items[{at}].extension"), &NumberTarget::Extension(item.extension.clone()))?;
         }
     }
     Ok(())

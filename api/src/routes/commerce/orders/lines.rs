@@ -11,7 +11,7 @@ use tandem_state::{State, TenantId};
 
 use crate::api::Api;
 use crate::config_edge::HostEnv;
-use crate::problem::Problem;
+use crate::problem::{ErrorCode, Problem, field};
 use crate::routes::numbers::inventory::available::Buyer;
 use crate::routes::numbers::inventory::{suppliers, typed};
 use crate::views::commerce::order::OrderItemBody;
@@ -30,10 +30,31 @@ pub(crate) async fn order_lines(
         return Err(Problem::invalid("items", format!("an order must have 1 to {ORDER_ITEMS_MAX} items")));
     }
     let (mut stock, mut lines) = (Stock::default(), Vec::new());
-    for item in items {
-        lines.push(with_offer(api, buyer, line_of(buyer, item, &mut stock)?));
+    for (at, item) in items.iter().enumerate() {
+        let line = line_of(buyer, item, &mut stock).map_err(|problem| Problem {
+            field: problem.field.as_ref().map(|name| format!("items[{at}].{name}")),
+            ..problem
+        })?;
+        lines.push(with_offer(api, buyer, line));
     }
     try_join_all(lines).await
+}
+
+/// Points a refusal of the state machine at its item, which it identifies only by quoting a value.
+pub(super) fn locate(problem: Problem, items: &[OrderItemBody]) -> Problem {
+    let is_unlocated = |name: &&str| problem.code == ErrorCode::InvalidValue && !name.starts_with("items");
+    let Some(name) = problem.field.as_deref().filter(is_unlocated) else { return problem };
+    let text = format!("{name} {}", problem.detail);
+    let is_meant = |item: &OrderItemBody| {
+        let mut given = [&item.number, &item.product, &item.plan].into_iter().filter(|one| !one.is_empty()).peekable();
+        items.len() == 1 || given.peek().is_none() || given.any(|one| text.contains(one.as_str()))
+    };
+    let mut meant = items.iter().enumerate().filter(|(_, item)| is_meant(item));
+    let path = match (meant.next(), meant.next()) {
+        (Some((at, _)), None) => format!("items[{at}].{}", field::path_in(name).unwrap_or(name)),
+        _ => "items".to_owned(),
+    };
+    problem.at_path(path)
 }
 
 async fn with_offer(api: &Api, buyer: &Buyer<'_>, mut line: OrderLine) -> Result<OrderLine, Problem> {
