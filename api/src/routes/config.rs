@@ -5,11 +5,11 @@ mod paths;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use tandem_encoding::encode;
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::apply_file::ApplyFile;
-use tandem_state::config::diff::{PlanError, plan};
-use tandem_state::config::{ConfigChange, ReferenceReport};
+use tandem_state::config::diff::{PlanError, plan_packed};
+use tandem_state::config::packed::PackedChange;
+use tandem_state::config::{AnyResource, ConfigChange, ReferenceReport};
 use tandem_state::emergency::setup;
 use tandem_state::{Command, Reply, State};
 use utoipa::{IntoParams, ToSchema};
@@ -29,6 +29,8 @@ use crate::warnings::report;
 
 /// Maximum encoded size of one command's changes. A larger Raft entry would delay the heartbeats behind it.
 const PART_BYTES: usize = 1024 * 1024;
+/// The number of changes that are unpacked together for a check.
+const CHECKED_AT_ONCE: usize = 256;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(dangling), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
@@ -125,12 +127,16 @@ pub(crate) async fn apply(
     let view = Arc::clone(&session.view);
     let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune).map_err(|problem| paths::locate(problem, &file))).await;
     let ApplyPlan { lines, mut warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
-    warnings.extend(crate::guards::warnings(&session, parts.iter().flatten()));
-    crate::routes::integrations::crm::check_changes(&session.view, parts.iter().flatten())?;
-    for changes in &parts {
-        references::check_changes(&api, &session.view, changes).await?;
-        crate::routes::billing::invoices::printable::check_changes(&session.view, changes).await?;
+    let mut of_crms = Vec::new();
+    for batch in parts.iter().flat_map(|part| part.chunks(CHECKED_AT_ONCE)) {
+        let changes = unpack(batch);
+        warnings.extend(crate::guards::warnings(&session, changes.iter()));
+        references::check_changes(&api, &session.view, &changes).await?;
+        crate::routes::billing::invoices::printable::check_changes(&session.view, &changes).await?;
+        of_crms.extend(changes.into_iter().filter(is_of_crm));
+        tokio::task::yield_now().await;
     }
+    crate::routes::integrations::crm::check_changes(&session.view, &of_crms)?;
     if options.dry_run || (parts.is_empty() && key.is_none()) {
         return Ok(session.respond(AppliedView { changes: lines, dry_run: options.dry_run, warnings }));
     }
@@ -150,7 +156,7 @@ pub(crate) async fn apply(
         return Ok(JsonResponse::ok(position, AppliedView { changes: lines, dry_run: false, warnings }));
     }
     let keyed = key.is_some();
-    let changes = parts.into_iter().next().unwrap_or_default();
+    let changes = parts.first().map(|part| unpack(part)).unwrap_or_default();
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
     let changes = match done.reply {
         // With an idempotency key, return the stored reply, so that a retry gets the same response.
@@ -174,16 +180,27 @@ struct ApplyPlan {
     warnings: Vec<String>,
     busy: Vec<String>,
     /// The changes in a valid order, grouped into one part per command.
-    parts: Vec<Vec<ConfigChange>>,
+    parts: Vec<Vec<PackedChange>>,
+}
+
+fn unpack(changes: &[PackedChange]) -> Vec<ConfigChange> {
+    let mut unpacked = Vec::with_capacity(changes.len());
+    unpacked.extend(changes.iter().filter_map(PackedChange::unpack));
+    unpacked
+}
+
+/// A CRM is checked against its template, which can be anywhere in the file.
+fn is_of_crm(change: &ConfigChange) -> bool {
+    matches!(change, ConfigChange::Put { resource: AnyResource::Crm(_) | AnyResource::CrmTemplate(_), .. })
 }
 
 /// Plans and validates the changes. This may compute thousands of digests, so run it on the blocking pool.
 fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan, Problem> {
-    let plan = plan(file, view, prune, &HostEnv)?;
-    let mut parts: Vec<Vec<ConfigChange>> = Vec::new();
+    let plan = plan_packed(file, view, prune, &HostEnv)?;
+    let mut parts: Vec<Vec<PackedChange>> = Vec::new();
     let mut bytes = PART_BYTES;
     for change in plan.changes {
-        let more = encode(&change).len();
+        let more = change.size();
         match parts.last_mut() {
             Some(part) if bytes + more <= PART_BYTES && part.len() < CHANGES_MAX => part.push(change),
             _ => {
@@ -193,7 +210,7 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
         }
         bytes += more;
     }
-    let changes = || parts.iter().flatten();
+    let changes = || parts.iter().flatten().filter_map(PackedChange::unpack);
     let preview = ReferenceReport { state: view, is_for_operator: true }.preview(changes());
     let warnings = match preview {
         Ok(after) => {
@@ -218,10 +235,10 @@ fn emergency_warnings<'a>(file: &'a ApplyFile, after: &'a State) -> impl Iterato
 }
 
 /// Commits the parts in order, and returns the log position of the last.
-async fn write(api: &Api, session: &Session, parts: Vec<Vec<ConfigChange>>) -> Result<u64, Problem> {
+async fn write(api: &Api, session: &Session, parts: Vec<Vec<PackedChange>>) -> Result<u64, Problem> {
     let (mut position, all) = (0, parts.len());
-    for (written, changes) in parts.into_iter().enumerate() {
-        match execute(api, session, None, Command::Configure { changes }).await {
+    for (written, part) in parts.into_iter().enumerate() {
+        match execute(api, session, None, Command::Configure { changes: unpack(&part) }).await {
             Ok(done) => position = done.position,
             Err(problem) if written == 0 => return Err(problem),
             Err(problem) => {
