@@ -1,13 +1,16 @@
 //! Makes every authenticated write honour `Idempotency-Key`.
 //!
 //! Most handlers propose their command with the key, and `apply` runs it once. Others act outside the state machine:
-//! they issue a join token, transfer leadership or control a call. [`middleware`] stores their successful response
-//! under the key, and gives it to each repetition without running the handler again.
+//! they issue a join token, transfer leadership or control a call, and take a cluster-wide lock with [`Exclusive`].
+//! [`middleware`] stores each successful response under the key, and gives it to each repetition without running the
+//! handler again.
 //!
 //! A response may hold a secret, such as a join token, and the state goes into backups. Its body is therefore encrypted
 //! with a key from the request's bearer token, of which the cluster has only a hash.
 //!
 //! Only a handler's extractor reads the body, after it has checked the rights. It then calls [`admit`].
+
+mod stored;
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -15,33 +18,30 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use axum::body::{Body, HttpBody, to_bytes};
 use axum::extract::{FromRequestParts, Request, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, Method, StatusCode, header};
+use axum::http::{Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use tandem_cluster::MessageKey;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::nodes::CachedOutcome;
 use tandem_state::outcome::StoredResponse;
-use tandem_state::{Command, Principal, Reply};
+use tandem_state::{Command, Principal, Refusal, Reply};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 use crate::api::Api;
+use crate::change::internal_key;
 use crate::freshness::catch_up;
 use crate::problem::Problem;
-use crate::response::APPLIED;
 use crate::session::bearer;
 use crate::token;
 
-/// The state machine version that has `Command::StoreResponse`.
+/// The state machine version that has `Command::StoreResponse` and `Command::LockKey`.
 const STORES_SINCE: u16 = 5;
-/// The longest body that is stored. Encrypted and in base 64, it fits [`StoredResponse::BYTES_MAX`].
-const BODY_BYTES_MAX: usize = 2_048;
+/// How often a request looks whether another node has released its key.
+const LOCK_POLL: Duration = Duration::from_millis(20);
 /// Without a quorum, the request goes on after this time, and its handler decides whether it needs one.
 const CATCH_UP_WAIT: Duration = Duration::from_secs(1);
 
@@ -75,17 +75,74 @@ impl Drop for Turn {
 }
 
 /// The state that the middleware shares with a request's extractors.
-#[derive(Default)]
 struct Attempt {
+    row: Row,
+    cipher: MessageKey,
     /// The outcome that the key already has.
-    earlier: Option<CachedOutcome>,
+    earlier: OnceLock<CachedOutcome>,
     /// The key with the request's hash, once [`admit`] has accepted it.
     key: OnceLock<IdempotencyKey>,
+    /// The lock that the request may hold.
+    lock: OnceLock<IdempotencyKey>,
     is_repeatable: AtomicBool,
 }
 
-/// The extractor of a handler that may run again for a repetition, because it only reads or tests. Its response is not
-/// stored, and uses none of the limited keys.
+impl Attempt {
+    fn outcome_now(&self, api: &Api) -> Option<CachedOutcome> {
+        api.cluster.view().nodes.idempotency().get(&self.row).cloned()
+    }
+
+    /// Looks for an earlier request's outcome, and returns whether there is one.
+    fn find_earlier(&self, api: &Api) -> bool {
+        self.outcome_now(api).is_some_and(|earlier| self.earlier.set(earlier).is_ok()) || self.earlier.get().is_some()
+    }
+
+    /// The response that takes the place of the handler's. A command's handler can run again for another token of the
+    /// same user, which cannot decrypt the first response.
+    fn first_response(&self) -> Option<&StoredResponse> {
+        match self.earlier.get()? {
+            CachedOutcome { outcome: Ok(Reply::Response(first)), .. } => Some(first),
+            earlier => earlier.response.as_ref().filter(|first| stored::is_readable(&self.cipher, first)),
+        }
+    }
+}
+
+/// The extractor of a handler that acts outside the state machine. It waits until no other node handles the key.
+pub(crate) struct Exclusive;
+
+impl FromRequestParts<Api> for Exclusive {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
+        let Some(attempt) = parts.extensions.get::<Arc<Attempt>>().cloned() else { return Ok(Exclusive) };
+        // Without a quorum, the handler decides whether it can act.
+        if api.cluster.view().apply_version < STORES_SINCE || !api.cluster.has_quorum() {
+            return Ok(Exclusive);
+        }
+        let (principal, key) = &attempt.row;
+        let holder = token::hash(&token::random_id().map_err(|_| Problem::internal())?);
+        let name = internal_key(&format!("lock {}", token::hex(&token::hash(key))));
+        let (row, lock) = ((principal.clone(), name.key.clone()), IdempotencyKey { body_hash: holder, ..name });
+        while !attempt.find_earlier(api) {
+            if api.cluster.view().nodes.idempotency().contains_key(&row) {
+                tokio::time::sleep(LOCK_POLL).await;
+                continue;
+            }
+            let lock = attempt.lock.get_or_init(|| lock.clone()).clone();
+            let taken = api.cluster.propose(principal.clone(), Some(lock), Command::LockKey { is_held: true }).await?;
+            if taken.outcome != Err(Refusal::KeyReused) {
+                taken.outcome?;
+                // The previous holder has stored its response before it released the lock.
+                attempt.find_earlier(api);
+                break;
+            }
+        }
+        Ok(Exclusive)
+    }
+}
+
+/// The extractor of a handler that runs again for a repetition, because it only reads or tests, or because it shows a
+/// secret only once. Its response is not stored.
 pub(crate) struct Repeatable;
 
 impl FromRequestParts<Api> for Repeatable {
@@ -102,15 +159,12 @@ impl FromRequestParts<Api> for Repeatable {
 /// Lets a request reach its handler, unless its key belongs to another request or has a stored response.
 pub(crate) fn admit(parts: &Parts, key: IdempotencyKey) -> Result<IdempotencyKey, Problem> {
     let Some(attempt) = parts.extensions.get::<Arc<Attempt>>() else { return Ok(key) };
-    if attempt.earlier.as_ref().is_some_and(|earlier| earlier.body_hash != key.body_hash) {
+    if attempt.earlier.get().is_some_and(|earlier| earlier.body_hash != key.body_hash) {
         return Err(Problem::key_reused());
     }
     let _ = attempt.key.set(key.clone());
-    match &attempt.earlier {
-        // The middleware replaces this error with the response.
-        Some(CachedOutcome { outcome: Ok(Reply::Response(_)), .. }) => Err(Problem::internal()),
-        Some(_) | None => Ok(key),
-    }
+    // The middleware replaces this error with the response.
+    if attempt.first_response().is_some() { Err(Problem::internal()) } else { Ok(key) }
 }
 
 pub(crate) async fn middleware(
@@ -126,7 +180,7 @@ pub(crate) async fn middleware(
     // A client repeats a request when it has given up on it, so the response must be stored after a disconnect too.
     let task = tokio::spawn(async move {
         let response =
-            timeout(api.limits.request_timeout, handle(&api, &turn.1, &cipher, request, next)).await;
+            timeout(api.limits.request_timeout, handle(&api, turn.1.clone(), cipher, request, next)).await;
         drop(turn);
         response
     });
@@ -155,80 +209,55 @@ async fn row_of(api: &Api, parts: &Parts) -> Option<(Row, MessageKey)> {
     ))
 }
 
-async fn handle(api: &Api, row: &Row, cipher: &MessageKey, mut request: Request, next: Next) -> Response {
+async fn handle(api: &Api, row: Row, cipher: MessageKey, request: Request, next: Next) -> Response {
     // The first request may have gone to another node.
     let _ = timeout(CATCH_UP_WAIT, catch_up(api)).await;
-    let outcome_now = || api.cluster.view().nodes.idempotency().get(row).cloned();
-    let attempt = Arc::new(Attempt { earlier: outcome_now(), ..Attempt::default() });
-    request.extensions_mut().insert(Arc::clone(&attempt));
-    let is_dry_run =
-        request.uri().query().is_some_and(|query| query.split('&').any(|one| one == "dry_run=true"));
+    let (earlier, key, lock, is_repeatable) = Default::default();
+    let attempt = Arc::new(Attempt { row, cipher, earlier, key, lock, is_repeatable });
+    attempt.find_earlier(api);
+    let response = respond(api, &attempt, request, next).await;
+    if let Some(lock) = attempt.lock.get().cloned() {
+        let (cluster, principal) = (api.cluster.clone(), attempt.row.0.clone());
+        // If this fails, the lock expires.
+        tokio::spawn(async move { cluster.propose(principal, Some(lock), Command::LockKey { is_held: false }).await });
+    }
+    response
+}
+
+async fn respond(api: &Api, attempt: &Arc<Attempt>, mut request: Request, next: Next) -> Response {
+    request.extensions_mut().insert(Arc::clone(attempt));
+    let is_dry_run = request.uri().query().is_some_and(|query| query.split('&').any(|one| one == "dry_run=true"));
     let is_delete = request.method() == Method::DELETE;
     let response = next.run(request).await;
     let Some(key) = attempt.key.get() else { return response };
-    let leaves_no_trace = is_dry_run || attempt.is_repeatable.load(Ordering::Relaxed);
-    match attempt.earlier.as_ref().map(|earlier| &earlier.outcome) {
-        Some(Ok(Reply::Response(stored))) => replay(api, cipher, stored),
-        // The handler misses what the first request has deleted.
-        Some(Ok(_)) if is_delete && response.status() == StatusCode::NOT_FOUND => {
-            replay(api, cipher, &no_content())
-        }
-        None if response.status().is_success() && !leaves_no_trace && outcome_now().is_none() => {
-            store(api, cipher, row.0.clone(), key.clone(), response).await
-        }
-        Some(_) | None => response,
+    if let Some(first) = attempt.first_response() {
+        return stored::replay(api, &attempt.cipher, first);
     }
+    let has_succeeded = attempt.earlier.get().is_some_and(|earlier| earlier.outcome.is_ok());
+    if has_succeeded && is_delete && response.status() == StatusCode::NOT_FOUND {
+        // The handler misses what the first request has deleted.
+        return stored::replay(api, &attempt.cipher, &stored::no_content());
+    }
+    let leaves_no_trace = is_dry_run || attempt.is_repeatable.load(Ordering::Relaxed);
+    if leaves_no_trace || !response.status().is_success() || api.cluster.view().apply_version < STORES_SINCE {
+        return response;
+    }
+    store(api, attempt, key.clone(), response).await
 }
 
 /// Stores a response, and returns it. If another node has stored one first, returns that.
-async fn store(
-    api: &Api,
-    cipher: &MessageKey,
-    principal: Principal,
-    key: IdempotencyKey,
-    response: Response,
-) -> Response {
-    if api.cluster.view().apply_version < STORES_SINCE {
+async fn store(api: &Api, attempt: &Attempt, key: IdempotencyKey, response: Response) -> Response {
+    let (response, own) = stored::capture(&attempt.cipher, response).await;
+    // If the response cannot be kept, a command's handler can run again, but an action's repetition gets no body.
+    let Some(own) = own.or_else(|| attempt.outcome_now(api).is_none().then(stored::no_content)) else {
         return response;
-    }
-    let (parts, mut body) = response.into_parts();
-    let is_json = parts.headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
-    let bytes = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
-    // If the body cannot be kept, a repetition gets none.
-    let mut own = no_content();
-    if bytes.is_some_and(|bytes| bytes == 0 || (is_json && bytes <= BODY_BYTES_MAX)) {
-        let bytes = to_bytes(body, BODY_BYTES_MAX).await.unwrap_or_default();
-        if bytes.is_empty() {
-            own.status = parts.status.as_u16();
-        } else if let Ok(encrypted) = cipher.encrypt(&bytes) {
-            own = StoredResponse { status: parts.status.as_u16(), body: STANDARD.encode(encrypted) };
-        }
-        body = Body::from(bytes);
-    }
-    let committed = api.cluster.propose(principal, Some(key), Command::StoreResponse(own.clone())).await;
+    };
+    let committed = api.cluster.propose(attempt.row.0.clone(), Some(key), Command::StoreResponse(own.clone())).await;
     match committed.map(|committed| committed.outcome) {
-        Ok(Ok(Reply::Response(first))) if first != own => replay(api, cipher, &first),
-        // The action has succeeded, whether or not its response is stored.
-        Ok(_) | Err(_) => Response::from_parts(parts, body),
+        Ok(Ok(Reply::Response(first))) if first != own && stored::is_readable(&attempt.cipher, &first) => {
+            stored::replay(api, &attempt.cipher, &first)
+        }
+        // The request has succeeded, whether or not its response is stored.
+        Ok(_) | Err(_) => response,
     }
-}
-
-fn no_content() -> StoredResponse {
-    StoredResponse { status: StatusCode::NO_CONTENT.as_u16(), body: String::new() }
-}
-
-fn replay(api: &Api, cipher: &MessageKey, stored: &StoredResponse) -> Response {
-    let body = match stored.body.is_empty() {
-        true => Some(Vec::new()),
-        false => STANDARD.decode(&stored.body).ok().and_then(|encrypted| cipher.decrypt(&encrypted)),
-    };
-    let Some(body) = body else {
-        let detail =
-            "this request has already succeeded, and only the token that sent it can get its response again";
-        return Problem::conflict(detail).into_response();
-    };
-    let status = StatusCode::from_u16(stored.status).unwrap_or(StatusCode::OK);
-    let json =
-        (!body.is_empty()).then(|| [(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
-    (status, [(APPLIED, api.cluster.applied().to_string())], json, Body::from(body)).into_response()
 }

@@ -93,3 +93,30 @@ async fn the_state_has_no_join_token_and_a_repetition_gets_it_after_a_key_rotati
     assert_eq!(keyed(&node, "POST", "/v1/cluster/invite", &body, "k").await.field("token"), token);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_action_that_goes_to_two_nodes_at_once_runs_once() {
+    let (node, body) = (Node::start().await, json!({}));
+    let other = node.twin().await;
+    for key in ["a", "b", "c"] {
+        let before = node.cluster.view().archive.count(Stream::Audit);
+        let send = async |at: &Node| keyed(at, "POST", "/v1/cluster/invite", &body, key).await.field("token");
+        let (first, second) = tokio::join!(send(&node), send(&other));
+        assert_eq!((first, node.cluster.view().archive.count(Stream::Audit)), (second, before + 1));
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_repeated_change_gets_its_first_response_although_the_resource_has_changed() {
+    let node = Node::with_tenants().await;
+    let (path, body) = ("/v1/tenants/acme/extensions/101", json!({"name": "Anna"}));
+    let first = keyed(&node, "PATCH", path, &body, "k").await;
+    assert_eq!(node.send("PATCH", path, &node.operator, json!({"group": "sales"})).await.status, 200);
+    let again = keyed(&node, "PATCH", path, &body, "k").await;
+    assert_eq!((again.status, &again.text), (200, &first.text));
+    for name in ["etag", "content-type"] {
+        assert!(first.header(name).is_some() && again.header(name) == first.header(name), "{name}");
+    }
+    node.stop().await;
+}

@@ -19,9 +19,9 @@ operation names the lowest [role](../guide/tenants.md#users-and-roles) that may 
 - **Errors** are RFC 9457 problem details of the type [Problem](api-types.md#problem). Each has a stable \
 [code](#error-codes).
 - **Retries.** Send an `Idempotency-Key` header with a change. For 24 hours, the same request with the same key is \
-applied only once, at any node. A repetition gets the same status, but may show later changes. An action on the \
-cluster or on a call gets its first response, or 204 if that was over 2 KB. Such an action can run twice if it goes to \
-a second node while the first still handles it. Routes that take no \
+applied only once, at any node. A repetition gets the first response. If that was over 2 KB, a change shows the \
+present state, and an action on the cluster or on a call gets 204. A new token or link is not shown again: its \
+repetition gets 409. An action can run twice only if its node fails or loses its quorum meanwhile. Routes that take no \
 token, and those under `/v1/session`, ignore the header.
 - **Concurrent changes.** A single resource has an `ETag` for `If-Match`, and `PATCH` changes only some of its fields; \
 see [Change one resource](../guide/tenants.md#change-one-resource).

@@ -123,6 +123,22 @@ impl Node {
         node
     }
 
+    /// A second API of the same cluster, which knows as little of the first one's running requests as another node.
+    pub async fn twin(&self) -> Node {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        tokio::spawn(tandem_api::serve(self.api.clone(), listener, None));
+        Node {
+            cluster: self.cluster.clone(),
+            operator: self.operator.clone(),
+            mailbox: self.mailbox.clone(),
+            suppliers: self.suppliers.clone(),
+            address,
+            api: self.api.clone(),
+            _dir: tempfile::tempdir().unwrap(),
+        }
+    }
+
     /// Two tenants, each with extension 101 and a number.
     pub async fn with_tenants() -> Node {
         let node = Node::start().await;

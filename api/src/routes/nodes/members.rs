@@ -9,6 +9,7 @@ use utoipa::IntoParams;
 
 use crate::api::Api;
 use crate::change::{WriteRequest, write_audit_record};
+use crate::idempotency::Exclusive;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
@@ -33,7 +34,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is a voter")))]
 pub(crate) async fn promote(
-    api: Shared,
+    api: Shared, _: Exclusive,
     Path(node): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<NoContent, Problem> {
@@ -47,7 +48,7 @@ pub(crate) async fn promote(
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is the leader")))]
 pub(crate) async fn transfer_leadership(
-    api: Shared,
+    api: Shared, _: Exclusive,
     Path(node): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<NoContent, Problem> {
@@ -120,7 +121,7 @@ async fn set_draining(
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is removed")))]
 pub(crate) async fn remove(
-    api: Shared,
+    api: Shared, _: Exclusive,
     Path(node): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<NoContent, Problem> {

@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::idempotency::Repeatable;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
@@ -71,7 +72,7 @@ async fn list(list: Listing) -> Listed {
 #[utoipa::path(post, path = "/v1/line-tests", tag = "line_tests", request_body = LineTestBody,
     responses((status = 201, body = LineTestView)))]
 async fn create(
-    api: Shared,
+    api: Shared, _: Repeatable,
     JsonRequest { session, key, body }: JsonRequest<LineTestBody>,
 ) -> Result<JsonResponse<LineTestView>, Problem> {
     let secret = random_hex::<16>()?;

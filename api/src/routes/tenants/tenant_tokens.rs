@@ -10,6 +10,7 @@ use tandem_state::{Command, TenantId};
 use super::tokens::{self, TokenBody};
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::idempotency::Repeatable;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
@@ -58,7 +59,7 @@ pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/tokens", tag = "tokens", params(("tenant" = String, Path)),
     request_body = TokenBody, responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
-    api: Shared,
+    api: Shared, _: Repeatable,
     Path(tenant): Path<String>,
     JsonRequest { session, key, body }: JsonRequest<TokenBody>,
 ) -> Result<JsonResponse<NewTokenView>, Problem> {

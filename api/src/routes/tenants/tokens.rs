@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
+use crate::idempotency::Repeatable;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
@@ -182,7 +183,7 @@ pub(crate) async fn list(list: Listing) -> Listed {
 #[utoipa::path(post, path = "/v1/tokens", tag = "tokens", request_body = TokenBody,
     responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
-    api: Shared,
+    api: Shared, _: Repeatable,
     JsonRequest { session, key, body }: JsonRequest<TokenBody>,
 ) -> Result<JsonResponse<NewTokenView>, Problem> {
     let owner = body.owner(&session.view)?;
