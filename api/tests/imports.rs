@@ -74,3 +74,51 @@ async fn a_list_of_phones_is_previewed_mapped_and_checked() {
     let too_large = post_declaring(&node, DEVICES, 257 << 20, "").await;
     assert!(too_large.status == 413 && too_large.text.contains("256 MiB"), "{}", too_large.text);
 }
+
+/// Imports `file` while one request after the other patches a row. Returns the rows afterwards.
+async fn import_beside_patches(node: &Node, (path, file): (&str, &str), rows: &[String], patch: Value) -> Vec<String> {
+    let patches = async {
+        for row in rows {
+            let reply = node.send("PATCH", row, &node.operator, patch.clone()).await;
+            assert_eq!(reply.status, 200, "{}", reply.text);
+        }
+    };
+    let (imported, ()) = tokio::join!(post(node, path, file), patches);
+    assert_eq!(imported.status, 200, "{}", imported.text);
+    let mut after = Vec::new();
+    for row in rows {
+        after.push(node.get(row).await.text);
+    }
+    after
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_of_phones_undoes_no_concurrent_change() {
+    let node = Node::with_tenants().await;
+    let macs: Vec<String> = (0..300).map(|at| format!("001565aa{at:04x}")).collect();
+    let file = format!("mac\n{}\n", macs.join("\n"));
+    assert_eq!(post(&node, &format!("{DEVICES}?vendor=yealink&model=t54w"), &file).await.status, 200);
+    let rows: Vec<String> = macs.iter().take(40).map(|mac| format!("{DEVICES}/{mac}")).collect();
+    let path = format!("{DEVICES}?model=t46u");
+    for device in import_beside_patches(&node, (&path, &file), &rows, json!({"extension": "101"})).await {
+        assert!(device.contains("t46u") && device.contains(r#""extension":"101""#), "{device}");
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_of_contacts_undoes_no_concurrent_change() {
+    let (node, book) = (Node::with_tenants().await, "/v1/tenants/acme/phone-book");
+    let file = |prefix: &str| {
+        let lines: Vec<String> = (100..400).map(|at| format!("Person {at},{prefix}{at}")).collect();
+        format!("Name,Phone\n{}\n", lines.join("\n"))
+    };
+    assert_eq!(post(&node, book, &file("+442079460")).await.body["added"], 300);
+    let listed = node.get("/v1/tenants/acme/contacts?limit=40").await;
+    let rows: Vec<String> = listed.column("id").iter().map(|id| format!("/v1/tenants/acme/contacts/{id}")).collect();
+    let patch = json!({"numbers": [{"number": "+441134960000"}]});
+    for contact in import_beside_patches(&node, (book, &file("+447700900")), &rows, patch).await {
+        assert!(contact.contains("+441134960000"), "{contact}");
+    }
+    node.stop().await;
+}

@@ -29,7 +29,7 @@ use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::warnings::{Warned, configure_if};
 
-pub(crate) use conditional::{edit, if_unchanged};
+pub(crate) use conditional::{edit, if_all_unchanged, if_unchanged, import as import_all};
 pub(crate) use patch::MergePatch;
 pub(crate) use rights::Served;
 pub(super) use row::ResourceRow;

@@ -6,18 +6,19 @@ use serde::Deserialize;
 use tandem_import::phones::{self, Phone, PhoneList};
 use tandem_import::{ImportError, Limits, Mapping};
 use tandem_state::bounds::CHANGES_MAX;
-use tandem_state::config::{ConfigChange, Device, Resource, ValidationError};
-use tandem_state::{Command, State, TenantId};
+use tandem_state::config::{Device, Resource, ValidationError};
+use tandem_state::{State, TenantId};
 use utoipa::IntoParams;
 
-use crate::change::{Upload, execute};
+use crate::change::Upload;
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::refusal_text::render;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::routes::{Shared, blocking};
+use crate::routes::Shared;
+use crate::routes::resources::import_all;
 use crate::views::{DeviceImportView, ImportColumnView, ImportedDeviceView};
 
 /// The provisioning templates, by `vendor/name`.
@@ -62,23 +63,20 @@ pub(crate) async fn import(
     api: Shared,
     Path(name): Path<String>,
     Query(options): Query<DeviceImportOptions>,
-    Upload { session, key, bytes }: Upload,
+    Upload { mut session, key, bytes }: Upload,
 ) -> Result<JsonResponse<DeviceImportView>, Problem> {
-    let (tenant, own) = session.tenant(&name)?;
+    if !options.dry_run {
+        session.view = api.consistent_view().await?;
+    }
+    let (tenant, _) = session.tenant(&name)?;
     let mapping = Mapping::parse(&options.map).map_err(ImportError::from)?;
-    let (state, domain, dry_run) = (session.view.clone(), own.domain.clone(), options.dry_run);
     let limits = if session.is_operator() { Limits::OPERATOR } else { Limits::of_tenant(bytes.len()) };
-    let (devices, view) = blocking(move || {
-        let importer = Importer { state: &state, tenant, domain: &domain, options, vendors: vendors() };
+    import_all(&api, session, key, (name.as_str(), options.dry_run), move |state: &State| {
+        let domain = state.tenant(tenant).map_or("", |own| own.domain.as_str());
+        let importer = Importer { state, tenant, domain, options: &options, vendors: vendors() };
         importer.devices(phones::read(&bytes, &mapping, limits)?)
     })
-    .await??;
-    if dry_run {
-        return Ok(session.respond(view));
-    }
-    let changes = devices.into_iter().map(|device| ConfigChange::put(name.as_str(), device)).collect();
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, view))
+    .await
 }
 
 /// The vendors that have a provisioning template.
@@ -94,7 +92,7 @@ struct Importer<'a> {
     state: &'a State,
     tenant: TenantId,
     domain: &'a str,
-    options: DeviceImportOptions,
+    options: &'a DeviceImportOptions,
     vendors: Vec<&'static str>,
 }
 

@@ -3,8 +3,10 @@
 //! A write checks its conditions against this node's view, and proposes its changes with the stored version that it
 //! saw. If another write gets in between, `apply` refuses them, and the write starts again on the newer view.
 
+use std::sync::Arc;
 use std::time::Instant;
 
+use tandem_import::ImportError;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{ConfigChange, ResourceTable};
@@ -12,8 +14,11 @@ use tandem_state::{Command, State};
 
 use super::owner;
 use crate::api::Api;
+use crate::change::execute;
 use crate::freshness::catch_up;
 use crate::problem::{ErrorCode, Problem};
+use crate::response::JsonResponse;
+use crate::routes::blocking;
 use crate::routes::commerce::is_repeated;
 use crate::session::Session;
 use crate::warnings::{Warned, configure_if};
@@ -84,6 +89,43 @@ pub(crate) async fn edit<T: ResourceTable>(
         }
     };
     until_settled(api, session, attempt).await
+}
+
+/// Stores the resources that `plan` derives from a state, and responds with its report. `plan` runs again if another
+/// write changes one of them in between.
+pub(crate) async fn import<T: ResourceTable + Send + 'static, R: Send + 'static>(
+    api: &Api,
+    session: Session,
+    key: Option<IdempotencyKey>,
+    (tenant, is_dry_run): (&str, bool),
+    plan: impl Fn(&State) -> Result<(Vec<T>, R), ImportError> + Send + Sync + 'static,
+) -> Result<JsonResponse<R>, Problem> {
+    let plan = Arc::new(plan);
+    let attempt = |session: Session| {
+        let (plan, view, name, key) = (Arc::clone(&plan), Arc::clone(&session.view), tenant.to_owned(), key.clone());
+        let prepare = move || {
+            let (all, report) = plan(&view)?;
+            let changes = all.into_iter().map(|one| ConfigChange::put(name.as_str(), one)).collect();
+            Ok::<_, ImportError>((if_all_unchanged(&view, changes), report))
+        };
+        async move {
+            let (command, report) = blocking(prepare).await??;
+            if is_dry_run {
+                return Ok(session.respond(report));
+            }
+            let done = execute(api, &session, key, command).await?;
+            Ok::<_, Problem>(JsonResponse::ok(done.position, report))
+        }
+    };
+    until_settled(api, session, attempt).await
+}
+
+/// The command for changes that are refused unless each resource that they put is still as `view` has it.
+pub(crate) fn if_all_unchanged(view: &State, changes: Vec<ConfigChange>) -> Command {
+    if view.apply_version < ATOMIC_SINCE {
+        return Command::Configure { changes };
+    }
+    ConditionalChanges::on_all_puts(view, changes)
 }
 
 /// The command for changes that are built on a resource as `view` has it, for requests without a [`Session`].

@@ -5,17 +5,18 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tandem_import::ImportError;
 use tandem_import::contacts::{self, Merged};
-use tandem_state::config::{ConfigChange, Contact};
+use tandem_state::config::Contact;
 use tandem_state::crm::CONTACTS_PER_TENANT_MAX;
-use tandem_state::{Command, State, TenantId};
+use tandem_state::{State, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::change::{Upload, execute};
+use crate::change::Upload;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::resources::import_all;
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::integrations::crm::ContactImport;
@@ -100,17 +101,11 @@ pub(super) async fn import(
 ) -> Result<JsonResponse<ContactImport>, Problem> {
     // On a stale view, a new contact could get the ID of one that was just created.
     session.view = api.consistent_view().await?;
-    let ((tenant, _), view) = (session.tenant(&name)?, session.view.clone());
+    let (tenant, _) = session.tenant(&name)?;
     if bytes.starts_with(b"PK") && bytes.len() > COMPRESSED_BYTES_MAX {
         return Err(Problem::too_large("a workbook can have at most 256 KiB; save it as CSV"));
     }
-    let (changed, report) = blocking(move || plan(&view, tenant, &bytes)).await??;
-    if options.dry_run {
-        return Ok(session.respond(report));
-    }
-    let changes = changed.into_iter().map(|contact| ConfigChange::put(name.as_str(), contact)).collect();
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, report))
+    import_all(&api, session, key, (name.as_str(), options.dry_run), move |view: &State| plan(view, tenant, &bytes)).await
 }
 
 /// The contacts that a file creates or changes.
