@@ -59,6 +59,10 @@ impl Purpose {
         }
     }
 
+    pub(crate) fn is_of(self, link: &Token) -> bool {
+        link.id.starts_with(self.id_prefix())
+    }
+
     fn ttl_ms(self) -> u64 {
         match self {
             Purpose::Invitation => 7 * 24 * 3_600_000,
@@ -107,6 +111,16 @@ pub(crate) fn account_paragraph(view: &State, owner: TenantId) -> String {
     })
 }
 
+/// A paragraph for a link that ends a provisional login with the same address. Empty if there is none.
+pub(crate) fn displacement_paragraph(view: &State, email: &str) -> String {
+    view.provisional_login(email).map_or_else(String::new, |(tenant, _)| {
+        format!(
+            "The account \"{tenant}\" has a login with this address. If you use the link in this e-mail, that login \
+             stops working. To keep it, use another address here.\n\n"
+        )
+    })
+}
+
 /// A new link, which works once its token is committed.
 pub(crate) struct PasswordLink {
     pub(crate) token: Token,
@@ -131,8 +145,9 @@ impl PasswordLink {
         let url = format!("{}/#reset={secret}", node.api_url);
         let brand = TokenIdentity::of(view, owner, &token).brand(view);
         let sender = brand.map_or(PRODUCT, |Brand { name, .. }| name).to_owned();
-        let (subject, text) =
-            purpose.subject_and_text(&sender, &account_paragraph(view, owner), &user.email, &url);
+        let mut account = account_paragraph(view, owner);
+        account.extend(user.unconfirmed.then(|| displacement_paragraph(view, &user.email)));
+        let (subject, text) = purpose.subject_and_text(&sender, &account, &user.email, &url);
         Ok(PasswordLink { token, url, mail: LinkMail { id, sender, to: user.email.clone(), subject, text } })
     }
 

@@ -352,3 +352,70 @@ async fn a_patch_and_a_restore_meet_the_guards_of_a_put() {
     }
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_administrator_that_an_unpaid_tenant_adds_blocks_no_other_tenant() {
+    let (node, admin) = with_newco().await;
+    let path = "/v1/tenants/newco/users/ann@acme.example";
+    let added = node.send_with_password("PUT", path, (&admin, PASSWORD), json!({"role": "tenant_admin"})).await;
+    assert_eq!(added.body["unconfirmed"], true, "{}", added.text);
+    node.apply(json!({"tenants": [{"name": "employer", "domain": "employer.example"}]})).await;
+    let own = "/v1/tenants/employer/users/ann@acme.example";
+    assert_eq!(node.send("PUT", own, &node.operator, json!({"password": PASSWORD})).await.status, 200);
+    assert_eq!(node.log_in("ann@acme.example", PASSWORD).await.field("tenant"), "employer");
+    node.stop().await;
+}
+
+/// An established tenant has added the owner of a bakery as a user. Returns its token.
+async fn with_squatter() -> (Node, String) {
+    let node = with_page().await;
+    let tenant = |name: &str| json!({"name": name, "domain": format!("{name}.example")});
+    node.apply(json!({"tenants": [tenant("squatter"), tenant("newco")]})).await;
+    let (token, path) = (node.tenant_token("squatter").await, format!("/v1/tenants/squatter/users/{OWNER}"));
+    let added = node.send("PUT", &path, &token, json!({"password": PASSWORD, "provisional": false})).await;
+    assert_eq!(added.body["provisional"], true, "{}", added.text);
+    assert_eq!(node.log_in(OWNER, PASSWORD).await.field("tenant"), "squatter");
+    (node, token)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sign_up_takes_an_address_from_a_tenant_that_has_only_entered_it() {
+    let (node, squatter) = with_squatter().await;
+    let path = format!("/v1/tenants/squatter/users/{OWNER}");
+    let shown = node.request("POST", &format!("{path}/invitation"), &squatter, None, &[]).await.field("link");
+    assert_eq!(accept(&node, &shown).await.status, 204, "the tenant uses the link itself");
+    let session = node.log_in(OWNER, PASSWORD).await.field("token");
+
+    sign_up(&node, "Bakery", OWNER).await;
+    assert!(newest_mail(&node).await.contains("\"squatter\" has a login"));
+    assert_eq!(node.log_in(OWNER, PASSWORD).await.field("tenant"), "bakery");
+    assert_eq!(node.request("GET", "/v1/session", &session, None, &[]).await.status, 401);
+    assert_eq!(node.get(&path).await.body["unconfirmed"], true);
+    assert_eq!(node.send("PUT", &path, &squatter, json!({"password": PASSWORD})).await.status, 409);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_mailbox_moves_a_provisional_login_to_another_tenant() {
+    let (node, _) = with_squatter().await;
+    let newco = node.tenant_token("newco").await;
+    for _ in 0..2 {
+        let added = node.send("PUT", OWNER_AT_NEWCO, &newco, json!({"password": PASSWORD})).await;
+        assert_eq!(added.body["unconfirmed"], true, "{}", added.text);
+    }
+    assert_eq!(invite_owner(&node, &newco).await.field("link"), "");
+    assert_eq!(node.log_in(OWNER, PASSWORD).await.field("tenant"), "squatter");
+    assert_eq!(accept(&node, &newest_mail(&node).await).await.status, 204);
+    assert_eq!(node.log_in(OWNER, PASSWORD).await.field("tenant"), "newco");
+    assert_eq!(node.get(OWNER_AT_NEWCO).await.body.get("provisional"), None);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_password_reset_confirms_a_provisional_login() {
+    let (node, _) = with_squatter().await;
+    node.send("POST", "/v1/session/password-reset", "", json!({"email": OWNER})).await;
+    assert_eq!(accept(&node, &newest_mail(&node).await).await.status, 204);
+    assert!(request_sign_up(&node, "Bakery", OWNER).await.contains("already has an account"));
+    node.stop().await;
+}

@@ -18,7 +18,7 @@ use axum::response::{AppendHeaders, IntoResponse, Response};
 use axum::{Extension, Json};
 use serde::Deserialize;
 use tandem_state::State;
-use tandem_state::config::{Kind, SignupPage, Token};
+use tandem_state::config::{SignupPage, Token};
 use utoipa::{IntoParams, ToSchema};
 
 use self::account::{FIRST_EXTENSION, NewAccount};
@@ -57,8 +57,9 @@ fn page_at<'a>(view: &'a State, headers: &HeaderMap) -> Result<&'a SignupPage, P
     view.signup_page_at(host.unwrap_or_default()).ok_or_else(off)
 }
 
+/// Whether a user holds the address against a sign-up.
 fn has_user(view: &State, email: &str) -> bool {
-    view.index().claims.contains_key(&(Kind::User, email.to_owned()))
+    view.user_in_reach(tandem_state::TenantId::PROVIDER, email).is_some_and(|(_, user)| !user.provisional)
 }
 
 fn admit(api: &Api, quotas: &[Quota]) -> Result<(), Problem> {

@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 
 use crate::api::Api;
 use crate::change::{WriteRequest, execute};
-use crate::guards::{allowance, users};
+use crate::guards::allowance;
 use crate::idempotency::Repeatable;
 use crate::login::ThrottleKey;
 use crate::password_link::{PasswordLink, Purpose, has_mail_relay};
@@ -31,7 +31,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[derive(Serialize, ToSchema)]
 pub(crate) struct UserInvitationView {
     /// Link. The address at which the user chooses a password. It works once, within a week. Empty for an unconfirmed
-    /// user of a tenant on probation, who gets it only by e-mail. The example is shortened.
+    /// user, unless an operator asks. The example is shortened.
     /// Example: `"https://n1.example.com:8080/#reset=tandem_5f0c1d2e3a4b"`.
     link: String,
     /// Mailed. A mail relay has accepted the e-mail with the link.
@@ -100,8 +100,8 @@ async fn invite(
         ));
     }
     let mail_error = send(api, &session, owner, &link).await.err();
-    // Opening the link confirms the address.
-    let is_shown = !user.unconfirmed || users::may_vouch(&session, owner);
+    // Opening the link confirms the address, and takes it from another tenant's provisional user.
+    let is_shown = !user.unconfirmed || session.is_operator();
     let link = if is_shown { link.url } else { String::new() };
     let view = UserInvitationView { link, mailed: mail_error.is_none(), mail_error };
     Ok(JsonResponse::created(done.position, view))

@@ -20,7 +20,7 @@ use crate::password_link::{self, PasswordLink, Purpose, has_mail_relay};
 use crate::problem::Problem;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
-use crate::routes::resources::if_unchanged;
+use crate::routes::resources::if_all_unchanged;
 use crate::token::{self, owner_name};
 
 /// Maximum number of a user's unexpired reset links. It limits the e-mails per hour across all nodes.
@@ -131,13 +131,17 @@ pub(crate) async fn confirm(
     let view = api.consistent_view().await?;
     let (owner, link) = password_link::find(&view, &body.token).ok_or_else(link_used)?;
     let user = view.find::<User>(owner, &link.user).ok_or_else(link_used)?;
-    let mut user = User { password: PlainPassword(Some(body.password)), unconfirmed: false, ..user.clone() };
+    // A tenant also gets the link of an invitation, unless the user is unconfirmed.
+    let provisional = user.provisional && !Purpose::Reset.is_of(link);
+    let displaced = view.provisional_login(&user.email).filter(|_| user.unconfirmed).map(|(_, change)| change);
+    let password = PlainPassword(Some(body.password));
+    let mut user = User { password, unconfirmed: false, provisional, ..user.clone() };
     // Without the former version the hash gets a new salt, so the sessions end even if the password is the same.
     user.complete(None, "", &HostEnv)?;
     let (name, principal) = (owner_name(&view, owner), Principal::Token(user.email.clone()));
     let login = [("x-tandem-user", percent_encoded(&user.email))];
-    let changes = vec![ConfigChange::remove::<Token>(name, &link.id), ConfigChange::put(name, user)];
-    let command = if_unchanged::<User>(&view, name, &link.user, changes);
+    let own = [ConfigChange::remove::<Token>(name, &link.id), ConfigChange::put(name, user)];
+    let command = if_all_unchanged(&view, displaced.into_iter().chain(own).collect());
     match api.cluster.propose(principal, None, command).await?.outcome {
         Ok(_) => Ok((StatusCode::NO_CONTENT, login)),
         // A concurrent request has used the link first.

@@ -13,7 +13,7 @@ use super::offer::brand;
 use super::{has_user, off};
 use crate::api::Api;
 use crate::mailer::LinkMail;
-use crate::password_link::{PRODUCT, account_paragraph};
+use crate::password_link::{PRODUCT, account_paragraph, displacement_paragraph};
 use crate::problem::Problem;
 use crate::routes::commerce::payments::console_url;
 use crate::token::{self, hex};
@@ -79,19 +79,21 @@ pub(super) fn mail(
     let id = format!("signup-{}", token::random_id().map_err(|_| Problem::internal())?);
     let sender = brand(view, page).map_or(PRODUCT, |brand| &brand.name).to_owned();
     let (console, to) = (console_url(api, Some(page)), request.email.clone());
-    let (subject, text) = if let Some((owner, _)) = view.user_in_reach(TenantId::PROVIDER, &to) {
+    let holder = view.user_in_reach(TenantId::PROVIDER, &to).filter(|_| has_user(view, &to));
+    let (subject, text) = if let Some((owner, _)) = holder {
         account_exists(&sender, &account_paragraph(view, owner), &console)
     } else {
         let claims = Claims { page: page.name.clone(), until: view.time.plus_ms(DAY_MS), request };
-        confirmation(&sender, &format!("{console}/signup#confirm={}", sign(&api.cluster, &claims)))
+        confirmation(&sender, &displacement_paragraph(view, &to), &format!("{console}/signup#confirm={}", sign(&api.cluster, &claims)))
     };
     Ok(LinkMail { id, sender, to, subject, text })
 }
 
-fn confirmation(service: &str, url: &str) -> (String, String) {
+fn confirmation(service: &str, warning: &str, url: &str) -> (String, String) {
     let text = format!(
-        "Welcome to {service}.\n\nOpen this link to confirm your e-mail address and choose your password:\n\n{url}\n\n\
-         The link works once, within 24 hours. If you did not sign up, ignore this e-mail. No account is created.\n"
+        "Welcome to {service}.\n\n{warning}Open this link to confirm your e-mail address and choose your \
+         password:\n\n{url}\n\nThe link works once, within 24 hours. If you did not sign up, ignore this e-mail. No \
+         account is created.\n"
     );
     (format!("Confirm your e-mail address for {service}"), text)
 }
