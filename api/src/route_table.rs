@@ -125,7 +125,17 @@ impl RouteTable {
     /// The operations that a role may use, such as `GET /v1/calls`. The console shows its pages accordingly. Those
     /// that need no token are listed only for operators.
     pub(crate) fn allowed_operations(&self, role: UserRole) -> Vec<String> {
+        self.operations(role, |_| true)
+    }
+
+    /// Those of the role's operations that a freeze refuses.
+    pub(crate) fn frozen_operations(&self, role: UserRole) -> Vec<String> {
+        self.operations(role, |route| !route.access.admits_frozen_tenant(&route.handler.method()))
+    }
+
+    fn operations(&self, role: UserRole, is_wanted: fn(&Route) -> bool) -> Vec<String> {
         let allowed = self.0.iter().filter(|route| route.access.role().unwrap_or(UserRole::Operator) <= role);
+        let allowed = allowed.filter(|route| is_wanted(route));
         let mut handlers: Vec<&Handler> = allowed.map(|route| &route.handler).collect();
         handlers.sort_by(|one, other| one.path.cmp(&other.path));
         handlers.into_iter().map(|handler| format!("{} {}", handler.method(), handler.path)).collect()

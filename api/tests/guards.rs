@@ -419,3 +419,15 @@ async fn a_password_reset_confirms_a_provisional_login() {
     assert!(request_sign_up(&node, "Bakery", OWNER).await.contains("already has an account"));
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_names_the_operations_that_a_freeze_refuses() {
+    let (node, ann) = with_ann().await;
+    let frozen = async || node.request("GET", "/v1/session", &ann, None, &[]).await.body["frozen"].to_string();
+    assert_eq!(frozen().await, "null");
+    assert_eq!(node.send("POST", "/v1/tenants/acme/standing/freeze", &node.operator, json!({})).await.status, 200);
+    let refused = frozen().await;
+    assert!(refused.contains("PUT /v1/tenants/{tenant}/extensions/{key}"), "{refused}");
+    assert!(!refused.contains("GET ") && !refused.contains("POST /v1/tenants/{tenant}/payments\""), "{refused}");
+    node.stop().await;
+}

@@ -58,11 +58,14 @@ export function useSession(): Session {
   return session;
 }
 
-/** Returns a function that tells whether the user's role allows an operation. */
+/** Returns a function that tells whether the user's role allows an operation, and no freeze refuses it. */
 export function useMay(): (operation: Operation) => boolean {
-  const { may } = useSession();
-  return (operation) => may.includes(operation);
+  const { may, frozen = [] } = useSession();
+  return (operation) => may.includes(operation) && !frozen.includes(operation);
 }
+
+/** Whether the user's own tenant is frozen. False before the login. */
+export const useIsFrozen = () => Boolean(useContext(SessionContext)?.frozen?.length);
 
 /** Whether the user works across tenants. */
 export const isProvider = ({ role }: Session) => role === "operator" || role === "reseller";

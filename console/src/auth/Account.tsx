@@ -15,7 +15,7 @@ function PasswordSection() {
   });
   return (
     <Section title="Password" description="Changing your password logs you out of all browsers.">
-      <Form form={form} submitLabel="Change password">
+      <Form form={form} submitLabel="Change password" worksWhenFrozen>
         <SecretField
           name="present"
           label="Current password"

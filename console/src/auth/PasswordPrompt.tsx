@@ -18,7 +18,7 @@ function PasswordDialog({ request, onClose }: { request: PasswordRequest; onClos
     onClose();
   };
   return (
-    <FormDialog form={form} title="Confirm your password" submitLabel="Confirm" onClose={cancel}>
+    <FormDialog form={form} title="Confirm your password" submitLabel="Confirm" onClose={cancel} worksWhenFrozen>
       <Text size="sm">This change grants access to the account.</Text>
       <SecretField name="password" label="Your password" autoComplete="current-password" required data-autofocus />
     </FormDialog>

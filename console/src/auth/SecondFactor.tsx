@@ -25,7 +25,13 @@ function SetUpDialog({ factor, onClose }: { factor: Schemas["SecondFactorView"];
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title="Set up two-factor authentication" submitLabel="Turn on" onClose={onClose}>
+    <FormDialog
+      form={form}
+      title="Set up two-factor authentication"
+      submitLabel="Turn on"
+      onClose={onClose}
+      worksWhenFrozen
+    >
       <Text size="sm">Scan this QR code with an authenticator app, or enter the setup key there.</Text>
       <Center>
         <QrCode text={factor.uri} label="QR code for your authenticator app" />
@@ -51,7 +57,12 @@ function TurnOffDialog({ onClose }: { onClose: () => void }) {
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title="Turn off two-factor authentication" submitLabel="Turn off" onClose={onClose}>
+    <FormDialog
+      {...{ form, onClose }}
+      title="Turn off two-factor authentication"
+      submitLabel="Turn off"
+      worksWhenFrozen
+    >
       <TextField name="present" label="Authentication code" required {...CODE_INPUT} />
       <PasswordField />
     </FormDialog>

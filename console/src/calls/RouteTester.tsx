@@ -72,7 +72,7 @@ export default function RouteTester() {
   return (
     <Page title="Route tester" width="narrow" description="See how a call would be routed and rated at this moment.">
       <Section>
-        <Form form={form} submitLabel={false}>
+        <Form form={form} submitLabel={false} worksWhenFrozen>
           <FieldRow>
             <PickerField name="from" kind="extension" label="Calling extension" required />
             <TextField name="to" label="Dialled number" placeholder="As the caller dials it" required />

@@ -256,3 +256,16 @@ test("an operator freezes and unfreezes a customer", async ({ page, makeTenant, 
     await expect(page.getByRole("dialog")).toHaveCount(0);
   }
 });
+
+test("a frozen tenant gets no Save, but can change a password", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/emergency` });
+  const save = page.getByRole("button", { name: "Save", exact: true });
+  await expect(save).toBeVisible();
+  await api.post(`/v1/tenants/${tenant}/standing/freeze`, {});
+  await page.reload();
+  await expect(page.getByText("Changes are not possible")).toBeVisible();
+  await expect(save).toHaveCount(0);
+  await page.goto(new URL("/account", page.url()).href);
+  await expect(page.getByRole("button", { name: "Change password" })).toBeEnabled();
+});

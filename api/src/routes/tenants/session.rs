@@ -373,12 +373,14 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
     let mut nodes: Vec<_> =
         view.nodes.records().values().filter(|node| node.role == tandem_state::Role::Full).collect();
     nodes.sort_by_key(|node| (node.id != here, node.id));
+    let is_frozen = identity.role != tandem_state::config::UserRole::Operator && view.commerce.customer(identity.owner).is_frozen();
     Ok(SessionView {
         token: secret.clone(),
         expires_at: token.until.map(rfc3339).unwrap_or_default(),
         brand: identity.brand(view).cloned(),
         role: identity.role,
         may: RouteTable::get().allowed_operations(identity.role),
+        frozen: if is_frozen { RouteTable::get().frozen_operations(identity.role) } else { Vec::new() },
         email: Some(identity.email).filter(|email| !email.is_empty()),
         tenant: home.and_then(|home| view.tenant(home)).map(|tenant| tenant.name.clone()),
         name: identity.name,

@@ -18,6 +18,10 @@ pub struct SessionView {
     /// Allowed operations. The method and OpenAPI path of each operation that the role may use.
     /// Example: `["GET /v1/calls"]`.
     pub may: Vec<String>,
+    /// Frozen operations. Those in `may` that are refused because the tenant is frozen. Omitted if it is not.
+    /// Example: `["POST /v1/tenants/{tenant}/orders"]`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub frozen: Vec<String>,
     /// E-mail address. The user's login name. Omitted if an extension's login link opened the session.
     /// Example: `"ann@example.com"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

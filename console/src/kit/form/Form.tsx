@@ -1,6 +1,7 @@
 import { Alert, Button, Group, Modal, SimpleGrid, Stack, Text } from "@mantine/core";
 import { type FormEvent, type ReactNode, createContext, useContext, useEffect, useRef } from "react";
 import { EditConflict, errorText } from "../../api/error";
+import { useIsFrozen } from "../../api/session";
 import { ErrorAlert } from "../states";
 import { getPath } from "./paths";
 import type { FieldInfo, FormState } from "./useForm";
@@ -53,10 +54,15 @@ interface FormProps {
   onCancel?: () => void;
   /** Disables all fields, for a role that may only read. */
   readOnly?: boolean;
+  /** Keeps the form usable for a frozen tenant, because it only reads, pays or concerns the login. */
+  worksWhenFrozen?: boolean;
   children: ReactNode;
 }
 
-export function Form({ form, submitLabel = "Save", danger, onCancel, readOnly, children }: FormProps) {
+export function Form(props: FormProps) {
+  const { form, submitLabel = "Save", danger, onCancel, worksWhenFrozen, children } = props;
+  const isFrozen = useIsFrozen() && !worksWhenFrozen;
+  const readOnly = isFrozen || props.readOnly;
   const onSubmit = (event: FormEvent) => {
     event.preventDefault();
     // React bubbles the event from a dialog's form to the form that rendered the dialog.
@@ -83,6 +89,7 @@ export function Form({ form, submitLabel = "Save", danger, onCancel, readOnly, c
             </Alert>
           )}
           {children}
+          {isFrozen && <Text size="sm">Changes are not possible while this account is frozen.</Text>}
           {Boolean(form.error) && <FormError error={form.error} reload={form.reload} />}
           {submitLabel !== false && !readOnly && (
             <Group className="form-actions" justify="flex-end" gap="xs" data-dirty={form.isDirty || undefined}>

@@ -81,7 +81,7 @@ function PayForm(props: Props & { title: string; settings: Settings }) {
   ];
   const submitLabel = card === NEW_CARD ? "Continue to payment" : `Pay${sum}`;
   return (
-    <FormDialog {...{ form, title, submitLabel, onClose }}>
+    <FormDialog {...{ form, title, submitLabel, onClose }} worksWhenFrozen>
       <MoneyField
         name="amount"
         label="Amount"

@@ -93,7 +93,7 @@ function AutomaticPayments({ settings }: { settings: Settings }) {
   const description = cards[0] ? `They use your ${cardLabel(cards[0])}.` : "They start when you have saved a card.";
   const amount = (name: string) => ({ name: `auto_top_up.${name}`, currency, required: true });
   return (
-    <Form form={form}>
+    <Form form={form} worksWhenFrozen>
       <Section title="Automatic payments" description={description}>
         <SwitchField
           name="auto_pay"
