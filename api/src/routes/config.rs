@@ -128,7 +128,8 @@ pub(crate) async fn apply(
     let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune).map_err(|problem| paths::locate(problem, &file))).await;
     let ApplyPlan { lines, mut warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
     let mut of_crms = Vec::new();
-    for batch in parts.iter().flat_map(|part| part.chunks(CHECKED_AT_ONCE)) {
+    let batches: Vec<&[PackedChange]> = parts.iter().flat_map(|part| part.chunks(CHECKED_AT_ONCE)).collect();
+    for batch in batches {
         let changes = unpack(batch);
         warnings.extend(crate::guards::warnings(&session, changes.iter()));
         references::check_changes(&api, &session.view, &changes).await?;
