@@ -84,7 +84,7 @@ pub(crate) async fn configure_if(
         Some(expected) => Command::ConfigureIf(Box::new(ConditionalChanges {
             expected,
             changes: changes.clone(),
-            others: Vec::new(),
+            all_puts: None,
         })),
         None => Command::Configure { changes: changes.clone() },
     };

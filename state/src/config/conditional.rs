@@ -4,6 +4,7 @@ use sha2::{Digest, Sha256};
 use tandem_encoding::{Record, encode};
 
 use crate::apply::ApplyStep;
+use crate::command::Command;
 use crate::config::*;
 use crate::outcome::{Outcome, Refusal};
 use crate::tables::State;
@@ -16,9 +17,26 @@ pub struct ConditionalChanges {
     /// Applied in order, all or none.
     #[n(2)]
     pub changes: Vec<ConfigChange>,
-    /// Further resources that must be unchanged.
+    /// If given, one SHA-256 over the expected versions of all resources that the changes put. A version for each
+    /// would make a large import exceed the size of a command.
     #[n(3)]
-    pub others: Vec<StoredVersion>,
+    pub all_puts: Option<[u8; 32]>,
+}
+
+impl ConditionalChanges {
+    /// The command that makes the changes only if each resource that they put is still as `state` has it.
+    pub fn on_all_puts(state: &State, changes: Vec<ConfigChange>) -> Command {
+        let Some(expected) = changes.iter().find_map(|change| StoredVersion::replaced_by(state, change)) else {
+            return Command::Configure { changes };
+        };
+        let all_puts = Some(digest_of_puts(state, &changes));
+        Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts }))
+    }
+}
+
+fn digest_of_puts(state: &State, changes: &[ConfigChange]) -> [u8; 32] {
+    let versions = changes.iter().filter_map(|change| StoredVersion::replaced_by(state, change));
+    versions.fold(Sha256::new(), |hash, version| hash.chain_update(encode(&version))).finalize().into()
 }
 
 /// One version of a resource, or its absence.
@@ -40,6 +58,13 @@ pub struct StoredVersion {
 macro_rules! by_kind {
     ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         impl StoredVersion {
+            fn replaced_by(state: &State, change: &ConfigChange) -> Option<StoredVersion> {
+                let ConfigChange::Put { tenant, resource } = change else { return None };
+                Some(match resource {
+                    $(AnyResource::$type(one) => StoredVersion::of::<$type>(state, tenant, one.key()),)*
+                })
+            }
+
             fn is_current(&self, state: &State) -> bool {
                 *self == match self.kind {
                     $(Kind::$type => StoredVersion::of::<$type>(state, &self.tenant, &self.key),)*
@@ -65,7 +90,8 @@ pub(crate) fn configure_if(
     step: &mut ApplyStep<'_>,
     wanted: &ConditionalChanges,
 ) -> Outcome {
-    if !std::iter::once(&wanted.expected).chain(&wanted.others).all(|one| one.is_current(state)) {
+    let has_changed = |digest: [u8; 32]| digest != digest_of_puts(state, &wanted.changes);
+    if !wanted.expected.is_current(state) || wanted.all_puts.is_some_and(has_changed) {
         return Err(Refusal::ResourceChanged);
     }
     state.configure(step, &wanted.changes)
@@ -74,7 +100,7 @@ pub(crate) fn configure_if(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Command, IdempotencyKey, Principal};
+    use crate::command::{IdempotencyKey, Principal};
     use crate::fixture::*;
     use crate::outcome::Reply;
     use crate::tables::NEWEST_APPLY_VERSION;
@@ -89,7 +115,7 @@ mod tests {
     fn rename(seen: &State, number: &str, name: &str) -> Command {
         let expected = StoredVersion::of::<Extension>(seen, "acme", number);
         let changes = vec![ConfigChange::put("acme", Extension { name: name.into(), ..extension(number) })];
-        Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: Vec::new() }))
+        Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
     }
 
     #[test]
@@ -128,12 +154,12 @@ mod tests {
     #[test]
     fn a_change_to_any_of_several_resources_refuses_all() {
         let mut state = upgraded();
-        let [expected, other] = ["777", "101"].map(|key| StoredVersion::of::<Extension>(&state, "acme", key));
-        let changes = vec![ConfigChange::put("acme", extension("777"))];
-        let both =
-            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: vec![other] }));
+        let changes = ["777", "101"].map(|number| ConfigChange::put("acme", extension(number))).to_vec();
+        let both = ConditionalChanges::on_all_puts(&state, changes.clone());
         let between = rename(&state, "101", "Theirs");
         run(&mut state, propose(2, 90, between));
         assert_eq!(run(&mut state, propose(1, 90, both)).outcomes, [Err(Refusal::ResourceChanged)]);
+        let again = ConditionalChanges::on_all_puts(&state, changes);
+        assert!(run(&mut state, propose(1, 91, again)).outcomes[0].is_ok());
     }
 }

@@ -45,7 +45,7 @@ fn create_location(name: &str) -> Command {
     let expected = StoredVersion::of::<Location>(&State::default(), "acme", name);
     let location = Location { name: name.into(), networks: Vec::new(), ..location() };
     let changes = vec![ConfigChange::put("acme", location)];
-    Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: Vec::new() }))
+    Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
 }
 
 fn commands() -> Vec<Command> {

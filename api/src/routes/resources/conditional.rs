@@ -137,7 +137,7 @@ pub(crate) fn if_unchanged<T: ResourceTable>(
 ) -> Command {
     match version_seen::<T>(view, tenant, key) {
         Some(expected) => {
-            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, others: Vec::new() }))
+            Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
         }
         None => Command::Configure { changes },
     }
