@@ -13,6 +13,7 @@ use self::order::{Controlled, ControlledCall};
 use self::parties::Side;
 use crate::api::Api;
 use crate::change::JsonRequest;
+use crate::idempotency::Exclusive;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
@@ -51,7 +52,7 @@ async fn act(
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/hold", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn hold(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn hold(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
     act(&api, path, request, (Side::Other, ControlAction::Hold(true))).await
 }
 
@@ -61,7 +62,7 @@ async fn hold(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBody
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/resume", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn resume(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn resume(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
     act(&api, path, request, (Side::Other, ControlAction::Hold(false))).await
 }
 
@@ -71,7 +72,7 @@ async fn resume(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBo
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/mute", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn mute(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn mute(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
     act(&api, path, request, (Side::Own, ControlAction::Mute(true))).await
 }
 
@@ -79,7 +80,7 @@ async fn mute(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBody
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/unmute", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn unmute(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn unmute(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
     act(&api, path, request, (Side::Own, ControlAction::Mute(false))).await
 }
 
@@ -90,7 +91,7 @@ async fn unmute(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBo
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/play", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PlayBody,
     responses((status = 200, body = CallView)))]
-async fn play(api: Shared, Path(path): CallPath, request: JsonRequest<PlayBody>) -> Controlled {
+async fn play(api: Shared, _: Exclusive, Path(path): CallPath, request: JsonRequest<PlayBody>) -> Controlled {
     let (call, PlayBody { prompt, repeats, party }) =
         (ControlledCall::find(&api, request.session, path).await?, request.body);
     if call.view().find::<Object>(call.tenant(), &prompt).is_none() && !Object::is_built_in_prompt(&prompt) {
@@ -109,7 +110,7 @@ async fn play(api: Shared, Path(path): CallPath, request: JsonRequest<PlayBody>)
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/stop", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn stop(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn stop(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
     act(&api, path, request, (Side::All, ControlAction::Play(None))).await
 }
 
@@ -119,7 +120,7 @@ async fn stop(api: Shared, Path(path): CallPath, request: OptionalJson<PartyBody
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/dtmf", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = DtmfBody,
     responses((status = 200, body = CallView)))]
-async fn dtmf(api: Shared, Path(path): CallPath, request: JsonRequest<DtmfBody>) -> Controlled {
+async fn dtmf(api: Shared, _: Exclusive, Path(path): CallPath, request: JsonRequest<DtmfBody>) -> Controlled {
     let call = ControlledCall::find(&api, request.session, path).await?;
     let action = ControlAction::Dtmf(request.body.checked_digits()?);
     call.order(&api, call.parties(Side::Other, request.body.party.as_deref(), &action)?, action).await
@@ -134,7 +135,7 @@ async fn dtmf(api: Shared, Path(path): CallPath, request: JsonRequest<DtmfBody>)
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/transfer", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = TransferBody,
     responses((status = 202, body = CallView)))]
-async fn transfer(api: Shared, Path(path): CallPath, request: JsonRequest<TransferBody>) -> Controlled {
+async fn transfer(api: Shared, _: Exclusive, Path(path): CallPath, request: JsonRequest<TransferBody>) -> Controlled {
     let call = ControlledCall::find(&api, request.session, path).await?;
     let domain = call.view().tenant(call.tenant()).map(|tenant| tenant.domain.clone()).unwrap_or_default();
     let action = ControlAction::Transfer { to: request.body.target(call.view(), call.tenant())?, domain };
@@ -149,7 +150,7 @@ async fn transfer(api: Shared, Path(path): CallPath, request: JsonRequest<Transf
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/handover", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = HandoverBody,
     responses((status = 202, body = CallView)))]
-async fn handover(api: Shared, Path(path): CallPath, request: OptionalJson<HandoverBody>) -> Controlled {
+async fn handover(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<HandoverBody>) -> Controlled {
     let OptionalJson(session, body) = request;
     let only = (session.identity.role < UserRole::TenantAdmin).then(|| session.identity.extension.clone());
     let call = ControlledCall::find(&api, session, path).await?;
