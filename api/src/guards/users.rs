@@ -8,17 +8,24 @@ use crate::problem::Problem;
 use crate::session::Session;
 
 /// Whether the session's word is enough that an address belongs to a user of this owner.
-pub(crate) fn may_vouch(session: &Session, owner: TenantId) -> bool {
+fn may_vouch(session: &Session, owner: TenantId) -> bool {
     session.sells_to(owner) || !recipients::needs_confirmation(&session.view, owner)
 }
 
-/// Decides whether a submitted user is unconfirmed. A session that may vouch confirms one by setting a password.
+/// Decides whether a submitted user is unconfirmed or provisional. A session that may vouch lets an unconfirmed one log
+/// in by setting a password, unless another tenant has the address provisionally.
 pub(crate) fn set_confirmation(session: &Session, owner: TenantId, user: &mut User) {
+    let view = &*session.view;
+    let former = view.find::<User>(owner, &user.email);
+    if let Some(former) = former.filter(|former| !former.unconfirmed) {
+        (user.unconfirmed, user.provisional) = (false, former.provisional);
+        return;
+    }
     let has_password = !(user.password.is_none() && user.password_hash.is_none());
-    user.unconfirmed = match session.view.find::<User>(owner, &user.email) {
-        Some(former) => former.unconfirmed && !(has_password && may_vouch(session, owner)),
-        None => !may_vouch(session, owner),
-    };
+    let is_contested = owner != TenantId::PROVIDER && view.provisional_login(&user.email).is_some();
+    user.unconfirmed = is_contested || !may_vouch(session, owner) || (former.is_some() && !has_password);
+    user.provisional =
+        !user.unconfirmed && !session.is_operator() && view.apply_version >= recipients::CONFIRMATION_SINCE;
 }
 
 /// Fails with 409 if a tenant would demote its last admin to `role`, or delete it. Staff may do so.
