@@ -9,7 +9,7 @@ pub(crate) mod reauthentication;
 pub(crate) mod users;
 
 use tandem_state::TenantId;
-use tandem_state::commerce::recipients;
+use tandem_state::commerce::{NumberState, recipients};
 use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind};
 use tandem_state::shares::SHARES_SINCE;
 
@@ -89,7 +89,19 @@ pub(crate) fn warnings<'a>(
     changes.filter_map(|change| warning(session, change)).collect()
 }
 
+/// An ageing DID still gets the calls of its former tenant.
+fn ageing_warning(session: &Session, change: &ConfigChange, number: &str) -> Option<String> {
+    let held = session.view.numbers.held().get(number).filter(|held| held.state == NumberState::Aging)?;
+    let until = crate::time::rfc3339(held.until?);
+    (owner_of(session, change) != Some(held.tenant)).then(|| {
+        format!("number {number} is ageing until {until}, so it may still get calls for its former tenant")
+    })
+}
+
 fn warning(session: &Session, change: &ConfigChange) -> Option<String> {
+    if let ConfigChange::Put { resource: AnyResource::Number(one), .. } = change {
+        return ageing_warning(session, change, &one.number);
+    }
     let owner = owner_of(session, change)?;
     let is_withheld = |to: &&String| !to.is_empty() && !recipients::is_allowed(&session.view, owner, to);
     let (to, effect) = match change {

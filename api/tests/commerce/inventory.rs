@@ -89,3 +89,18 @@ async fn a_search_has_the_stock_and_the_offers_of_the_suppliers_that_answer() {
     assert_eq!(for_staff.body["supplier_errors"], json!(["south: connection refused"]));
     shop.node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_operator_is_warned_of_assigning_an_ageing_number_to_another_tenant() {
+    let shop = Shop::open().await;
+    assert_eq!(shop.order(&shop.acme, "acme", json!([did(FIRST)])).await.status, 201);
+    assert_eq!(shop.call("DELETE", &shop.acme, &format!("acme/numbers/{FIRST}")).await.status, 204);
+    for (tenant, is_warned) in [("acme", false), ("kiosk", true)] {
+        let file = json!({"tenants": [{"name": tenant, "numbers": [did(FIRST)]}]});
+        let preview = shop.node.send("POST", "/v1/config?dry_run=true", &shop.operator, file).await;
+        assert_eq!((preview.status, preview.text.contains("is ageing until")), (200, is_warned), "{}", preview.text);
+    }
+    let assigned = shop.send("PUT", &shop.operator, &format!("kiosk/numbers/{FIRST}"), did(FIRST)).await;
+    assert!(assigned.header("x-tandem-warning").unwrap().contains("is ageing until"), "{}", assigned.text);
+    shop.node.stop().await;
+}
