@@ -360,7 +360,9 @@ async fn check_status(response: Response) -> anyhow::Result<Response> {
             let verb = if status == StatusCode::CONFLICT { "restored" } else { "imported" };
             return Err(refused(format!("nothing was {verb}, for these reasons:"), lines.join("\n  ")));
         }
-        Ok(Problem { title, detail, subject: Some(subject), .. }) => format!("{title}: {}: {detail}", subject.0),
+        Ok(Problem { title, detail, subject: Some(subject), .. }) => {
+            format!("{title}: {}: {detail}", subject.0)
+        }
         Ok(Problem { title, detail, field: Some(field), .. }) => format!("{title}: {field}: {detail}"),
         Ok(Problem { title, detail, field: None, .. }) => format!("{title}: {detail}"),
         Err(_) => format!("the node answered {status}"),

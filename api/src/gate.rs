@@ -40,7 +40,8 @@ pub(crate) async fn admit(
     let is_large = is_text && bytes.len() > LARGE_JSON;
     let handled =
         workers::on_behalf_of(client, memory, next.run(Request::from_parts(parts, Body::from(bytes))));
-    let handled = handled.map(move |response| if is_text { field::without_resource(response) } else { response });
+    let handled =
+        handled.map(move |response| if is_text { field::without_resource(response) } else { response });
     if !is_large {
         return Ok(handled.await);
     }

@@ -94,7 +94,8 @@ impl Attempt {
 
     /// Looks for an earlier request's outcome, and returns whether there is one.
     fn find_earlier(&self, api: &Api) -> bool {
-        self.outcome_now(api).is_some_and(|earlier| self.earlier.set(earlier).is_ok()) || self.earlier.get().is_some()
+        self.outcome_now(api).is_some_and(|earlier| self.earlier.set(earlier).is_ok())
+            || self.earlier.get().is_some()
     }
 
     /// The response that takes the place of the handler's. A command's handler can run again for another token of the
@@ -122,14 +123,18 @@ impl FromRequestParts<Api> for Exclusive {
         let (principal, key) = &attempt.row;
         let holder = token::hash(&token::random_id().map_err(|_| Problem::internal())?);
         let name = internal_key(&format!("lock {}", token::hex(&token::hash(key))));
-        let (row, lock) = ((principal.clone(), name.key.clone()), IdempotencyKey { body_hash: holder, ..name });
+        let (row, lock) =
+            ((principal.clone(), name.key.clone()), IdempotencyKey { body_hash: holder, ..name });
         while !attempt.find_earlier(api) {
             if api.cluster.view().nodes.idempotency().contains_key(&row) {
                 tokio::time::sleep(LOCK_POLL).await;
                 continue;
             }
             let lock = attempt.lock.get_or_init(|| lock.clone()).clone();
-            let taken = api.cluster.propose(principal.clone(), Some(lock), Command::LockKey { is_held: true }).await?;
+            let taken = api
+                .cluster
+                .propose(principal.clone(), Some(lock), Command::LockKey { is_held: true })
+                .await?;
             if taken.outcome != Err(Refusal::KeyReused) {
                 taken.outcome?;
                 // The previous holder has stored its response before it released the lock.
@@ -219,14 +224,17 @@ async fn handle(api: &Api, row: Row, cipher: MessageKey, request: Request, next:
     if let Some(lock) = attempt.lock.get().cloned() {
         let (cluster, principal) = (api.cluster.clone(), attempt.row.0.clone());
         // If this fails, the lock expires.
-        tokio::spawn(async move { cluster.propose(principal, Some(lock), Command::LockKey { is_held: false }).await });
+        tokio::spawn(async move {
+            cluster.propose(principal, Some(lock), Command::LockKey { is_held: false }).await
+        });
     }
     response
 }
 
 async fn respond(api: &Api, attempt: &Arc<Attempt>, mut request: Request, next: Next) -> Response {
     request.extensions_mut().insert(Arc::clone(attempt));
-    let is_dry_run = request.uri().query().is_some_and(|query| query.split('&').any(|one| one == "dry_run=true"));
+    let is_dry_run =
+        request.uri().query().is_some_and(|query| query.split('&').any(|one| one == "dry_run=true"));
     let is_delete = request.method() == Method::DELETE;
     let response = next.run(request).await;
     let Some(key) = attempt.key.get() else { return response };
@@ -252,7 +260,8 @@ async fn store(api: &Api, attempt: &Attempt, key: IdempotencyKey, response: Resp
     let Some(own) = own.or_else(|| attempt.outcome_now(api).is_none().then(stored::no_content)) else {
         return response;
     };
-    let committed = api.cluster.propose(attempt.row.0.clone(), Some(key), Command::StoreResponse(own.clone())).await;
+    let committed =
+        api.cluster.propose(attempt.row.0.clone(), Some(key), Command::StoreResponse(own.clone())).await;
     match committed.map(|committed| committed.outcome) {
         Ok(Ok(Reply::Response(first))) if first != own && stored::is_readable(&attempt.cipher, &first) => {
             stored::replay(api, &attempt.cipher, &first)

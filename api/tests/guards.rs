@@ -357,7 +357,8 @@ async fn a_patch_and_a_restore_meet_the_guards_of_a_put() {
 async fn an_administrator_that_an_unpaid_tenant_adds_blocks_no_other_tenant() {
     let (node, admin) = with_newco().await;
     let path = "/v1/tenants/newco/users/ann@acme.example";
-    let added = node.send_with_password("PUT", path, (&admin, PASSWORD), json!({"role": "tenant_admin"})).await;
+    let added =
+        node.send_with_password("PUT", path, (&admin, PASSWORD), json!({"role": "tenant_admin"})).await;
     assert_eq!(added.body["unconfirmed"], true, "{}", added.text);
     node.apply(json!({"tenants": [{"name": "employer", "domain": "employer.example"}]})).await;
     let own = "/v1/tenants/employer/users/ann@acme.example";
@@ -423,11 +424,18 @@ async fn a_password_reset_confirms_a_provisional_login() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_session_names_the_operations_that_a_freeze_refuses() {
     let (node, ann) = with_ann().await;
-    let frozen = async || node.request("GET", "/v1/session", &ann, None, &[]).await.body["frozen"].to_string();
+    let frozen =
+        async || node.request("GET", "/v1/session", &ann, None, &[]).await.body["frozen"].to_string();
     assert_eq!(frozen().await, "null");
-    assert_eq!(node.send("POST", "/v1/tenants/acme/standing/freeze", &node.operator, json!({})).await.status, 200);
+    assert_eq!(
+        node.send("POST", "/v1/tenants/acme/standing/freeze", &node.operator, json!({})).await.status,
+        200
+    );
     let refused = frozen().await;
     assert!(refused.contains("PUT /v1/tenants/{tenant}/extensions/{key}"), "{refused}");
-    assert!(!refused.contains("GET ") && !refused.contains("POST /v1/tenants/{tenant}/payments\""), "{refused}");
+    assert!(
+        !refused.contains("GET ") && !refused.contains("POST /v1/tenants/{tenant}/payments\""),
+        "{refused}"
+    );
     node.stop().await;
 }

@@ -479,9 +479,7 @@ async fn a_cdr_can_be_salvaged_once_its_tenant_exists() {
 async fn the_field_of_a_422_is_a_path_into_the_request() {
     let node = Node::with_tenants().await;
     let (ann, long) = ("/v1/tenants/acme/extensions/101", "x".repeat(500));
-    let file = |second: serde_json::Value| {
-        json!({"tenants": [{"name": "globex"}, {"name": "acme", "extensions": [{"number": "101"}, second]}]})
-    };
+    let file = |second: serde_json::Value| json!({"tenants": [{"name": "globex"}, {"name": "acme", "extensions": [{"number": "101"}, second]}]});
     let named = json!({"number": "1011", "password": "very-secret", "name": long});
     for (method, path, body, field) in [
         ("PUT", ann, json!({"name": long}), "name"),
@@ -491,7 +489,12 @@ async fn the_field_of_a_422_is_a_path_into_the_request() {
         ("POST", "/v1/session", json!({"email": 7}), "email"),
         ("POST", "/v1/session/password-reset", json!({}), "email"),
         ("POST", "/v1/config", file(json!({"number": 7})), "tenants[1].extensions[1].number"),
-        ("POST", "/v1/config", file(json!({"number": "1011", "password": "x"})), "tenants[1].extensions[1].password"),
+        (
+            "POST",
+            "/v1/config",
+            file(json!({"number": "1011", "password": "x"})),
+            "tenants[1].extensions[1].password",
+        ),
         ("POST", "/v1/config", file(named), "tenants[1].extensions[1].name"),
     ] {
         let reply = node.send(method, path, &node.operator, body).await;

@@ -76,7 +76,12 @@ async fn a_list_of_phones_is_previewed_mapped_and_checked() {
 }
 
 /// Imports `file` while one request after the other patches a row. Returns the rows afterwards.
-async fn import_beside_patches(node: &Node, (path, file): (&str, &str), rows: &[String], patch: Value) -> Vec<String> {
+async fn import_beside_patches(
+    node: &Node,
+    (path, file): (&str, &str),
+    rows: &[String],
+    patch: Value,
+) -> Vec<String> {
     let patches = async {
         for row in rows {
             let reply = node.send("PATCH", row, &node.operator, patch.clone()).await;
@@ -115,7 +120,8 @@ async fn an_import_of_contacts_undoes_no_concurrent_change() {
     };
     assert_eq!(post(&node, book, &file("+442079460")).await.body["added"], 300);
     let listed = node.get("/v1/tenants/acme/contacts?limit=40").await;
-    let rows: Vec<String> = listed.column("id").iter().map(|id| format!("/v1/tenants/acme/contacts/{id}")).collect();
+    let rows: Vec<String> =
+        listed.column("id").iter().map(|id| format!("/v1/tenants/acme/contacts/{id}")).collect();
     let patch = json!({"numbers": [{"number": "+441134960000"}]});
     for contact in import_beside_patches(&node, (book, &file("+447700900")), &rows, patch).await {
         assert!(contact.contains("+441134960000"), "{contact}");

@@ -136,7 +136,8 @@ async fn a_search_of_stored_resources_sees_only_what_their_json_shows() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_change_between_pages_neither_repeats_nor_skips_a_row() {
     let node = Node::with_tenants().await;
-    let extension = |number: u32| json!({"number": number.to_string(), "name": "Twin", "password": "very-secret"});
+    let extension =
+        |number: u32| json!({"number": number.to_string(), "name": "Twin", "password": "very-secret"});
     let add = async |numbers: &[u32]| {
         let extensions: Value = numbers.iter().copied().map(extension).collect();
         node.apply(json!({"tenants": [{"name": "acme", "extensions": extensions}]})).await;
@@ -145,7 +146,8 @@ async fn a_change_between_pages_neither_repeats_nor_skips_a_row() {
         add(&[201, 202, 203, 204, 205, 206]).await;
         let get = async |more: &str| node.get(&format!("{EXTENSIONS}?{query}&limit=2{more}")).await;
         let remove = async |number: u32| {
-            let reply = node.request("DELETE", &format!("{EXTENSIONS}/{number}"), &node.operator, None, &[]).await;
+            let reply =
+                node.request("DELETE", &format!("{EXTENSIONS}/{number}"), &node.operator, None, &[]).await;
             assert_eq!(reply.status, 204, "{}", reply.text);
         };
         let first = get("").await;
@@ -154,10 +156,18 @@ async fn a_change_between_pages_neither_repeats_nor_skips_a_row() {
         remove(202).await;
         remove(206).await;
         let second = get(&format!("&cursor={}", first.field("next_cursor"))).await;
-        assert_eq!((second.column("number"), &second.body["total"]), (vec!["203", "204"], &json!(4)), "{query}");
+        assert_eq!(
+            (second.column("number"), &second.body["total"]),
+            (vec!["203", "204"], &json!(4)),
+            "{query}"
+        );
         add(&[202]).await;
         let third = get(&format!("&cursor={}", second.field("next_cursor"))).await;
-        assert_eq!((third.column("number"), &third.body["next_cursor"]), (vec!["205"], &Value::Null), "{query}");
+        assert_eq!(
+            (third.column("number"), &third.body["next_cursor"]),
+            (vec!["205"], &Value::Null),
+            "{query}"
+        );
     }
     node.stop().await;
 }

@@ -128,10 +128,7 @@ async fn a_password_hash_with_excessive_memory_cost_is_rejected() {
         p=1$c2FsdHNhbHQ$aGFzaGhhc2g"});
     let requested =
         node.request("PUT", "/v1/tenants/acme/users/greedy@acme.example", &token, Some(&greedy), &[]).await;
-    assert_eq!(
-        (requested.status, &requested.body["field"]),
-        (422, &"password_hash".into())
-    );
+    assert_eq!((requested.status, &requested.body["field"]), (422, &"password_hash".into()));
     // A conflict does not reveal which tenant has the user.
     let globex = node.tenant_token("globex").await;
     let body = json!({"role": "user"});

@@ -32,7 +32,9 @@ pub(super) async fn capture(cipher: &MessageKey, response: Response) -> (Respons
     let mut plain = Vec::new();
     for name in [header::CONTENT_TYPE, header::CACHE_CONTROL, header::ETAG, WARNING] {
         for value in parts.headers.get_all(&name) {
-            plain.extend([name.as_str().as_bytes(), b":".as_slice(), value.as_bytes(), b"\n".as_slice()].concat());
+            plain.extend(
+                [name.as_str().as_bytes(), b":".as_slice(), value.as_bytes(), b"\n".as_slice()].concat(),
+            );
         }
     }
     let body = if plain.is_empty() {
@@ -60,7 +62,8 @@ pub(super) fn is_readable(cipher: &MessageKey, stored: &StoredResponse) -> bool 
 
 pub(super) fn replay(api: &Api, cipher: &MessageKey, stored: &StoredResponse) -> Response {
     let Some(plain) = decrypt(cipher, stored) else {
-        let detail = "this request has already succeeded, and only the token that sent it can get its response again";
+        let detail =
+            "this request has already succeeded, and only the token that sent it can get its response again";
         return Problem::conflict(detail).into_response();
     };
     let (head, body) = plain.split_once("\n\n").unwrap_or_default();

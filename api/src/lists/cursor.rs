@@ -49,7 +49,11 @@ mod tests {
 
     #[test]
     fn a_cursor_is_read_as_it_was_written() {
-        for cursor in [Cursor::Offset(7), Cursor::Row(String::new(), "a-b".into()), Cursor::Remaining("zoë-1".into(), 0)] {
+        for cursor in [
+            Cursor::Offset(7),
+            Cursor::Row(String::new(), "a-b".into()),
+            Cursor::Remaining("zoë-1".into(), 0),
+        ] {
             assert_eq!(Cursor::parse(&cursor.to_string()), Some(cursor));
         }
         for text in ["", "at", "k", "k-", "k-é", "kff-n1", "k61-nx", "6161"] {

@@ -165,7 +165,8 @@ mod tests {
     #[test]
     fn a_page_continues_after_the_last_key_among_equal_and_missing_ones() {
         let texts: Vec<&str> = (0..40).map(|row| ["c", "1.50", "", "10"][row * 7 % 4]).collect();
-        let ways: [fn(&Boundary) -> Ties; 2] = [|last| Ties::From(last.row + 1), |last| Ties::Last(last.ties)];
+        let ways: [fn(&Boundary) -> Ties; 2] =
+            [|last| Ties::From(last.row + 1), |last| Ties::Last(last.ties)];
         for kept in ways {
             let (mut seen, mut last) = (Vec::new(), None::<Boundary>);
             loop {

@@ -59,7 +59,8 @@ impl Search {
         if self.route.is_archive && self.selection.sort.is_none() {
             return self.scan(page);
         }
-        let bad = || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of the same search");
+        let bad =
+            || Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of the same search");
         let mut matches = self.all()?;
         let (total, mut first) = (matches.order.count(), 0);
         match page.cursor().map_or(Some(Cursor::Offset(0)), Cursor::parse).ok_or_else(bad)? {
@@ -74,7 +75,8 @@ impl Search {
         let limit = if self.route.is_paged { page.limit()? } else { usize::MAX };
         let (end, skipped) = (first.saturating_add(limit), total - matches.order.count());
         let items = matches.select(first, limit).collect();
-        let next = matches.order.boundary(end).map(|last| self.cursor_after(last, skipped + end)).transpose()?;
+        let next =
+            matches.order.boundary(end).map(|last| self.cursor_after(last, skipped + end)).transpose()?;
         Ok(Rendered { items, next_cursor: next.map(|cursor| cursor.to_string()), total: Some(total) })
     }
 

@@ -27,7 +27,8 @@ fn refusal(rejection: &JsonRejection) -> Problem {
     };
     // The cause starts with its path, unless it is at the top level.
     let text = cause.map(ToString::to_string).unwrap_or_default();
-    let (path, error) = text.split_once(": ").filter(|(path, _)| !path.contains(' ')).unwrap_or(("", text.as_str()));
+    let (path, error) =
+        text.split_once(": ").filter(|(path, _)| !path.contains(' ')).unwrap_or(("", text.as_str()));
     let error = truncate(error, QUOTED_MAX);
     if !is_mismatch {
         return Problem::bad_request(format!("the request body is not valid JSON: {error}"));

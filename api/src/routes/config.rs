@@ -125,7 +125,10 @@ pub(crate) async fn apply(
     JsonRequest { session, key, body: file }: JsonRequest<ApplyFile>,
 ) -> Result<JsonResponse<AppliedView>, Problem> {
     let view = Arc::clone(&session.view);
-    let planned = tokio::task::spawn_blocking(move || plan_changes(&file, &view, options.prune).map_err(|problem| paths::locate(problem, &file))).await;
+    let planned = tokio::task::spawn_blocking(move || {
+        plan_changes(&file, &view, options.prune).map_err(|problem| paths::locate(problem, &file))
+    })
+    .await;
     let ApplyPlan { lines, mut warnings, busy, parts } = planned.map_err(|_| Problem::internal())??;
     let mut of_crms = Vec::new();
     let batches: Vec<&[PackedChange]> = parts.iter().flat_map(|part| part.chunks(CHECKED_AT_ONCE)).collect();

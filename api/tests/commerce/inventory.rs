@@ -98,7 +98,12 @@ async fn an_operator_is_warned_of_assigning_an_ageing_number_to_another_tenant()
     for (tenant, is_warned) in [("acme", false), ("kiosk", true)] {
         let file = json!({"tenants": [{"name": tenant, "numbers": [did(FIRST)]}]});
         let preview = shop.node.send("POST", "/v1/config?dry_run=true", &shop.operator, file).await;
-        assert_eq!((preview.status, preview.text.contains("is ageing until")), (200, is_warned), "{}", preview.text);
+        assert_eq!(
+            (preview.status, preview.text.contains("is ageing until")),
+            (200, is_warned),
+            "{}",
+            preview.text
+        );
     }
     let assigned = shop.send("PUT", &shop.operator, &format!("kiosk/numbers/{FIRST}"), did(FIRST)).await;
     assert!(assigned.header("x-tandem-warning").unwrap().contains("is ageing until"), "{}", assigned.text);

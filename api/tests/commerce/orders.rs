@@ -49,7 +49,12 @@ async fn a_refused_order_names_its_cause_and_changes_nothing() {
         ("quantity", json!({"product": "ivr", "quantity": 2})),
     ] {
         let reply = shop.order(&shop.acme, "acme", json!([did("+442079460109"), item])).await;
-        assert_eq!((reply.status, &reply.body["field"]), (422, &json!(format!("items[1].{field}"))), "{item}: {}", reply.text);
+        assert_eq!(
+            (reply.status, &reply.body["field"]),
+            (422, &json!(format!("items[1].{field}"))),
+            "{item}: {}",
+            reply.text
+        );
     }
     shop.order(&shop.acme, "acme", json!([])).await.assert_problem(422, "items");
     shop.order(&shop.acme, "acme", json!([did(LEEDS)])).await.assert_problem(409, "not available");

@@ -26,7 +26,8 @@ pub struct ConditionalChanges {
 impl ConditionalChanges {
     /// The command that makes the changes only if each resource that they put is still as `state` has it.
     pub fn on_all_puts(state: &State, changes: Vec<ConfigChange>) -> Command {
-        let Some(expected) = changes.iter().find_map(|change| StoredVersion::replaced_by(state, change)) else {
+        let Some(expected) = changes.iter().find_map(|change| StoredVersion::replaced_by(state, change))
+        else {
             return Command::Configure { changes };
         };
         let all_puts = Some(digest_of_puts(state, &changes));

@@ -52,7 +52,12 @@ async fn act(
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/hold", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn hold(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn hold(
+    api: Shared,
+    _: Exclusive,
+    Path(path): CallPath,
+    request: OptionalJson<PartyBody>,
+) -> Controlled {
     act(&api, path, request, (Side::Other, ControlAction::Hold(true))).await
 }
 
@@ -62,7 +67,12 @@ async fn hold(api: Shared, _: Exclusive, Path(path): CallPath, request: Optional
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/resume", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn resume(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn resume(
+    api: Shared,
+    _: Exclusive,
+    Path(path): CallPath,
+    request: OptionalJson<PartyBody>,
+) -> Controlled {
     act(&api, path, request, (Side::Other, ControlAction::Hold(false))).await
 }
 
@@ -72,7 +82,12 @@ async fn resume(api: Shared, _: Exclusive, Path(path): CallPath, request: Option
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/mute", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn mute(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn mute(
+    api: Shared,
+    _: Exclusive,
+    Path(path): CallPath,
+    request: OptionalJson<PartyBody>,
+) -> Controlled {
     act(&api, path, request, (Side::Own, ControlAction::Mute(true))).await
 }
 
@@ -80,7 +95,12 @@ async fn mute(api: Shared, _: Exclusive, Path(path): CallPath, request: Optional
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/unmute", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn unmute(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn unmute(
+    api: Shared,
+    _: Exclusive,
+    Path(path): CallPath,
+    request: OptionalJson<PartyBody>,
+) -> Controlled {
     act(&api, path, request, (Side::Own, ControlAction::Mute(false))).await
 }
 
@@ -110,7 +130,12 @@ async fn play(api: Shared, _: Exclusive, Path(path): CallPath, request: JsonRequ
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/stop", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = PartyBody,
     responses((status = 200, body = CallView)))]
-async fn stop(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<PartyBody>) -> Controlled {
+async fn stop(
+    api: Shared,
+    _: Exclusive,
+    Path(path): CallPath,
+    request: OptionalJson<PartyBody>,
+) -> Controlled {
     act(&api, path, request, (Side::All, ControlAction::Play(None))).await
 }
 
@@ -135,7 +160,12 @@ async fn dtmf(api: Shared, _: Exclusive, Path(path): CallPath, request: JsonRequ
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/transfer", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = TransferBody,
     responses((status = 202, body = CallView)))]
-async fn transfer(api: Shared, _: Exclusive, Path(path): CallPath, request: JsonRequest<TransferBody>) -> Controlled {
+async fn transfer(
+    api: Shared,
+    _: Exclusive,
+    Path(path): CallPath,
+    request: JsonRequest<TransferBody>,
+) -> Controlled {
     let call = ControlledCall::find(&api, request.session, path).await?;
     let domain = call.view().tenant(call.tenant()).map(|tenant| tenant.domain.clone()).unwrap_or_default();
     let action = ControlAction::Transfer { to: request.body.target(call.view(), call.tenant())?, domain };
@@ -150,7 +180,12 @@ async fn transfer(api: Shared, _: Exclusive, Path(path): CallPath, request: Json
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/handover", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = HandoverBody,
     responses((status = 202, body = CallView)))]
-async fn handover(api: Shared, _: Exclusive, Path(path): CallPath, request: OptionalJson<HandoverBody>) -> Controlled {
+async fn handover(
+    api: Shared,
+    _: Exclusive,
+    Path(path): CallPath,
+    request: OptionalJson<HandoverBody>,
+) -> Controlled {
     let OptionalJson(session, body) = request;
     let only = (session.identity.role < UserRole::TenantAdmin).then(|| session.identity.extension.clone());
     let call = ControlledCall::find(&api, session, path).await?;

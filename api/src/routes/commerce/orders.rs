@@ -110,7 +110,12 @@ fn check_destinations(state: &State, tenant: TenantId, items: &[OrderItemBody]) 
     for (at, item) in items.iter().enumerate() {
         item.to.iter().try_for_each(|to| check_destination(state, tenant, &format!("items[{at}].to"), to))?;
         if !item.extension.is_empty() {
-            check_destination(state, tenant, &format!("items[{at}].extension"), &NumberTarget::Extension(item.extension.clone()))?;
+            check_destination(
+                state,
+                tenant,
+                &format!("items[{at}].extension"),
+                &NumberTarget::Extension(item.extension.clone()),
+            )?;
         }
     }
     Ok(())

@@ -32,14 +32,22 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn offer(&mut self, name: &str, path: impl Fn() -> String) {
-        let rest = self.named.strip_prefix(name).filter(|rest| rest.is_empty() || rest.starts_with(['.', ' ']));
-        if let Some(rest) = rest.filter(|_| self.best.as_ref().is_none_or(|(length, _)| *length <= name.len())) {
+        let rest =
+            self.named.strip_prefix(name).filter(|rest| rest.is_empty() || rest.starts_with(['.', ' ']));
+        if let Some(rest) =
+            rest.filter(|_| self.best.as_ref().is_none_or(|(length, _)| *length <= name.len()))
+        {
             self.best = Some((name.len(), path() + &rest.replacen(' ', ".", 1)));
         }
     }
 
     /// `tenant` is the name and the path of the list's tenant.
-    fn list<T: Resource>(&mut self, list: &str, entries: Option<&[Submitted<T>]>, tenant: Option<(&str, &str)>) {
+    fn list<T: Resource>(
+        &mut self,
+        list: &str,
+        entries: Option<&[Submitted<T>]>,
+        tenant: Option<(&str, &str)>,
+    ) {
         let (keyed, owner, path) = match tenant {
             Some((name, path)) => (format!("tenants.{name}."), format!("{name}/"), format!("{path}.")),
             None => Default::default(),

@@ -93,7 +93,8 @@ pub(crate) async fn doctor(api: Shared, session: Session) -> Result<JsonResponse
 #[utoipa::path(post, path = "/v1/cluster/invite", tag = "cluster", request_body = JoinTokenBody,
     responses((status = 201, body = JoinTokenView)))]
 pub(crate) async fn create_join_token(
-    api: Shared, _: Exclusive,
+    api: Shared,
+    _: Exclusive,
     change: JsonRequest<JoinTokenBody>,
 ) -> Result<JsonResponse<JoinTokenView>, Problem> {
     let role = match change.body.role.as_str() {
@@ -139,7 +140,8 @@ pub(crate) async fn create_join_token(
 #[utoipa::path(post, path = "/v1/cluster/key", tag = "cluster",
     responses((status = 201, body = ClusterKeyView)))]
 pub(crate) async fn rotate_key(
-    api: Shared, _: Exclusive,
+    api: Shared,
+    _: Exclusive,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<JsonResponse<ClusterKeyView>, Problem> {
     let id = api.cluster.rotate_key(session.principal()).await.map_err(rotation_problem)?;
@@ -162,7 +164,8 @@ fn rotation_problem(error: RotateError) -> Problem {
 /// old CA stays trusted. Send the request to a full node.
 #[utoipa::path(post, path = "/v1/cluster/ca", tag = "cluster", responses((status = 201, body = ClusterCaView)))]
 pub(crate) async fn rotate_ca(
-    api: Shared, _: Exclusive,
+    api: Shared,
+    _: Exclusive,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<JsonResponse<ClusterCaView>, Problem> {
     write_audit_record(&api, &session, None, "replace the cluster's CA".to_owned()).await?;

@@ -34,7 +34,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is a voter")))]
 pub(crate) async fn promote(
-    api: Shared, _: Exclusive,
+    api: Shared,
+    _: Exclusive,
     Path(node): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<NoContent, Problem> {
@@ -48,7 +49,8 @@ pub(crate) async fn promote(
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is the leader")))]
 pub(crate) async fn transfer_leadership(
-    api: Shared, _: Exclusive,
+    api: Shared,
+    _: Exclusive,
     Path(node): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<NoContent, Problem> {
@@ -121,7 +123,8 @@ async fn set_draining(
     params(("node" = String, Path, description = "The node's name or ID")),
     responses((status = 204, description = "The node is removed")))]
 pub(crate) async fn remove(
-    api: Shared, _: Exclusive,
+    api: Shared,
+    _: Exclusive,
     Path(node): Path<String>,
     WriteRequest { session, .. }: WriteRequest,
 ) -> Result<NoContent, Problem> {

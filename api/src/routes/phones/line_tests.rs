@@ -72,7 +72,8 @@ async fn list(list: Listing) -> Listed {
 #[utoipa::path(post, path = "/v1/line-tests", tag = "line_tests", request_body = LineTestBody,
     responses((status = 201, body = LineTestView)))]
 async fn create(
-    api: Shared, _: Repeatable,
+    api: Shared,
+    _: Repeatable,
     JsonRequest { session, key, body }: JsonRequest<LineTestBody>,
 ) -> Result<JsonResponse<LineTestView>, Problem> {
     let secret = random_hex::<16>()?;

@@ -102,7 +102,8 @@ pub(crate) async fn import<T: ResourceTable + Send + 'static, R: Send + 'static>
 ) -> Result<JsonResponse<R>, Problem> {
     let plan = Arc::new(plan);
     let attempt = |session: Session| {
-        let (plan, view, name, key) = (Arc::clone(&plan), Arc::clone(&session.view), tenant.to_owned(), key.clone());
+        let (plan, view, name, key) =
+            (Arc::clone(&plan), Arc::clone(&session.view), tenant.to_owned(), key.clone());
         let prepare = move || {
             let (all, report) = plan(&view)?;
             let changes = all.into_iter().map(|one| ConfigChange::put(name.as_str(), one)).collect();

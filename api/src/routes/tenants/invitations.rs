@@ -50,7 +50,8 @@ type Invited = Result<JsonResponse<UserInvitationView>, Problem>;
     params(("tenant" = String, Path), ("key" = String, Path)),
     responses((status = 201, body = UserInvitationView)))]
 pub(crate) async fn of_tenant(
-    api: Shared, _: Repeatable,
+    api: Shared,
+    _: Repeatable,
     Path((tenant, email)): Path<(String, String)>,
     request: WriteRequest,
 ) -> Invited {
@@ -64,7 +65,12 @@ pub(crate) async fn of_tenant(
 /// The link is also returned, so you can pass it on if the e-mail fails. You cannot invite yourself.
 #[utoipa::path(post, path = "/v1/users/{key}/invitation", tag = "users", params(("key" = String, Path)),
     responses((status = 201, body = UserInvitationView)))]
-pub(crate) async fn of_provider(api: Shared, _: Repeatable, Path(email): Path<String>, request: WriteRequest) -> Invited {
+pub(crate) async fn of_provider(
+    api: Shared,
+    _: Repeatable,
+    Path(email): Path<String>,
+    request: WriteRequest,
+) -> Invited {
     invite(&api, request, TenantId::PROVIDER, &email).await
 }
 

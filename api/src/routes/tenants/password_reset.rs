@@ -133,7 +133,8 @@ pub(crate) async fn confirm(
     let user = view.find::<User>(owner, &link.user).ok_or_else(link_used)?;
     // A tenant also gets the link of an invitation, unless the user is unconfirmed.
     let provisional = user.provisional && !Purpose::Reset.is_of(link);
-    let displaced = view.provisional_login(&user.email).filter(|_| user.unconfirmed).map(|(_, change)| change);
+    let displaced =
+        view.provisional_login(&user.email).filter(|_| user.unconfirmed).map(|(_, change)| change);
     let password = PlainPassword(Some(body.password));
     let mut user = User { password, unconfirmed: false, provisional, ..user.clone() };
     // Without the former version the hash gets a new salt, so the sessions end even if the password is the same.

@@ -373,7 +373,8 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
     let mut nodes: Vec<_> =
         view.nodes.records().values().filter(|node| node.role == tandem_state::Role::Full).collect();
     nodes.sort_by_key(|node| (node.id != here, node.id));
-    let is_frozen = identity.role != tandem_state::config::UserRole::Operator && view.commerce.customer(identity.owner).is_frozen();
+    let is_frozen = identity.role != tandem_state::config::UserRole::Operator
+        && view.commerce.customer(identity.owner).is_frozen();
     Ok(SessionView {
         token: secret.clone(),
         expires_at: token.until.map(rfc3339).unwrap_or_default(),

@@ -59,7 +59,8 @@ pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/tokens", tag = "tokens", params(("tenant" = String, Path)),
     request_body = TokenBody, responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
-    api: Shared, _: Repeatable,
+    api: Shared,
+    _: Repeatable,
     Path(tenant): Path<String>,
     JsonRequest { session, key, body }: JsonRequest<TokenBody>,
 ) -> Result<JsonResponse<NewTokenView>, Problem> {

@@ -183,7 +183,8 @@ pub(crate) async fn list(list: Listing) -> Listed {
 #[utoipa::path(post, path = "/v1/tokens", tag = "tokens", request_body = TokenBody,
     responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
-    api: Shared, _: Repeatable,
+    api: Shared,
+    _: Repeatable,
     JsonRequest { session, key, body }: JsonRequest<TokenBody>,
 ) -> Result<JsonResponse<NewTokenView>, Problem> {
     let owner = body.owner(&session.view)?;

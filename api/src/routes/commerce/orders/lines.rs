@@ -46,7 +46,8 @@ pub(super) fn locate(problem: Problem, items: &[OrderItemBody]) -> Problem {
     let Some(name) = problem.field.as_deref().filter(is_unlocated) else { return problem };
     let text = format!("{name} {}", problem.detail);
     let is_meant = |item: &OrderItemBody| {
-        let mut given = [&item.number, &item.product, &item.plan].into_iter().filter(|one| !one.is_empty()).peekable();
+        let mut given =
+            [&item.number, &item.product, &item.plan].into_iter().filter(|one| !one.is_empty()).peekable();
         items.len() == 1 || given.peek().is_none() || given.any(|one| text.contains(one.as_str()))
     };
     let mut meant = items.iter().enumerate().filter(|(_, item)| is_meant(item));

@@ -84,7 +84,11 @@ pub(super) fn mail(
         account_exists(&sender, &account_paragraph(view, owner), &console)
     } else {
         let claims = Claims { page: page.name.clone(), until: view.time.plus_ms(DAY_MS), request };
-        confirmation(&sender, &displacement_paragraph(view, &to), &format!("{console}/signup#confirm={}", sign(&api.cluster, &claims)))
+        confirmation(
+            &sender,
+            &displacement_paragraph(view, &to),
+            &format!("{console}/signup#confirm={}", sign(&api.cluster, &claims)),
+        )
     };
     Ok(LinkMail { id, sender, to, subject, text })
 }

@@ -105,7 +105,10 @@ pub(super) async fn import(
     if bytes.starts_with(b"PK") && bytes.len() > COMPRESSED_BYTES_MAX {
         return Err(Problem::too_large("a workbook can have at most 256 KiB; save it as CSV"));
     }
-    import_all(&api, session, key, (name.as_str(), options.dry_run), move |view: &State| plan(view, tenant, &bytes)).await
+    import_all(&api, session, key, (name.as_str(), options.dry_run), move |view: &State| {
+        plan(view, tenant, &bytes)
+    })
+    .await
 }
 
 /// The contacts that a file creates or changes.
