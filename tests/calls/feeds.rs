@@ -2,6 +2,7 @@
 //! down.
 #![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
+use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 use crate::support::web::{self, ReceivedRequest};
@@ -11,6 +12,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
 use std::sync::mpsc::channel;
+use tandem_state::alerts::AlertKind;
 
 #[test]
 fn every_cdr_is_posted_with_a_signature_despite_server_and_node_outages() {
@@ -84,11 +86,13 @@ fn ids_of(cdrs: &[Value]) -> BTreeSet<String> {
 }
 
 #[test]
-fn a_rejected_cdr_is_named_in_the_log_and_the_feed_goes_on() {
-    let demo = Demo::start();
+fn a_rejected_cdr_is_listed_until_a_retry_delivers_it() {
+    let (demo, is_repaired) = (Demo::start(), Arc::new(AtomicBool::new(false)));
+    let repaired = Arc::clone(&is_repaired);
     let (accept, accepted) = channel();
     let (at, _all_requests) = web::serve(move |request| {
-        let is_accepted = !request.body.contains("\"555\"") && accept.send(request.body.clone()).is_ok();
+        let is_welcome = repaired.load(Ordering::SeqCst) || !request.body.contains("\"555\"");
+        let is_accepted = is_welcome && accept.send(request.body.clone()).is_ok();
         (if is_accepted { 200 } else { 422 }, "{}".to_owned())
     });
     let url = format!("http://{at}/cdrs");
@@ -103,8 +107,24 @@ fn a_rejected_cdr_is_named_in_the_log_and_the_feed_goes_on() {
     }
     assert!(accepted.recv_timeout(6 * SOON).expect("the later CDR").contains("\"556\""));
     let rejected = demo.items(1, "/v1/cdrs").into_iter().find(|cdr| cdr["to"] == "555").expect("a CDR");
-    let line = format!("CDR {} (", rejected["id"].as_str().expect("an id"));
-    eventually(SOON, "the log line", || demo.logs().contains(&line).then_some(()));
+    assert_eq!(await_raised(&demo, 1, AlertKind::DeliveriesSkipped)["subject"], "billing");
+    let skipped = demo.items(1, "/v1/skipped-deliveries").pop().expect("a skipped CDR");
+    assert_eq!((&skipped["kind"], &skipped["item"]), (&json!("cdr_feed"), &rejected["id"]));
+    let retry = || {
+        let body = json!({"ids": [skipped["id"]]}).to_string();
+        assert_eq!(demo.request(1, "POST", "/v1/skipped-deliveries/retry", &body).expect("the node answers").0, 204);
+        demo.await_applied();
+    };
+
+    // A retry that fails leaves the item in the list.
+    retry();
+    eventually(SOON, "the end of the retry", || {
+        demo.items(1, "/v1/skipped-deliveries").pop().filter(|item| item["retrying"] == false)
+    });
+    is_repaired.store(true, Ordering::SeqCst);
+    retry();
+    await_cleared(&demo, 1, AlertKind::DeliveriesSkipped);
+    assert!(accepted.try_iter().any(|body| body.contains("\"555\"")));
 }
 
 #[test]

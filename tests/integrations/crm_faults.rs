@@ -215,10 +215,15 @@ fn a_crm_that_sends_garbage_refuses_a_call_or_hangs_delays_no_call() {
 fn a_call_that_gets_403_is_skipped_once_the_crm_takes_a_later_one() {
     let demo = Demo::start();
     let mut office = Office::open(&demo);
-    let espo = FakeCrm::start(demo.host(), |request, before| {
+    let refusal = Arc::new(AtomicU16::new(403));
+    let status = Arc::clone(&refusal);
+    let espo = FakeCrm::start(demo.host(), move |request, before| {
         // The CRM does not remember a call that it has refused.
         let taken: Vec<_> = before.iter().filter(|one| !one.body.contains(DANA)).cloned().collect();
-        if request.body.contains(DANA) { (403, Value::Null) } else { espocrm_response(request, &taken) }
+        match status.load(Ordering::SeqCst) {
+            status @ 400.. if request.body.contains(DANA) => (status, Value::Null),
+            _ => espocrm_response(request, &taken),
+        }
     });
     connect(&demo, &json!([espocrm(&espo)]));
     office.missed_call(DANA);
@@ -226,5 +231,14 @@ fn a_call_that_gets_403_is_skipped_once_the_crm_takes_a_later_one() {
     eventually(12 * SOON, "the later call", || {
         espo.requests("POST ").into_iter().find(|post| post.body.contains("+4930"))
     });
-    eventually(SOON, "the log line", || demo.logs().contains("for the CRM espo").then_some(()));
+    let list = "/v1/tenants/acme/skipped-deliveries";
+    let skipped = eventually(SOON, "the skipped call", || demo.items(1, list).pop());
+    assert_eq!((&skipped["kind"], &skipped["receiver"]), (&json!("crm"), &json!("espo")));
+
+    let tries = || espo.requests("POST ").into_iter().filter(|post| post.body.contains(DANA)).count();
+    let (before, body) = (tries(), json!({"ids": [skipped["id"]]}).to_string());
+    refusal.store(200, Ordering::SeqCst);
+    assert_eq!(demo.request(1, "POST", &format!("{list}/retry"), &body).expect("the node answers").0, 204);
+    eventually(SOON, "an empty list", || demo.items(1, list).is_empty().then_some(()));
+    assert_eq!(tries(), before + 1);
 }

@@ -1,6 +1,7 @@
 //! Webhooks when the leader dies, or their receiver refuses an event.
 
-use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use serde_json::{Value, json};
 
@@ -61,9 +62,12 @@ fn a_new_leader_delivers_the_rest_of_a_backlog_in_order() {
 #[test]
 fn an_event_that_the_receiver_refuses_is_skipped_once_it_takes_a_later_one() {
     let (demo, first) = (Demo::start(), OnceLock::new());
-    let (at, _requests) = web::serve(move |request| {
+    let is_repaired = Arc::new(AtomicBool::new(false));
+    let repaired = Arc::clone(&is_repaired);
+    let (at, requests) = web::serve(move |request| {
         let id = request.header("webhook-id").unwrap_or_default();
-        (if first.get_or_init(|| id.to_owned()).as_str() == id { 422 } else { 200 }, "{}".to_owned())
+        let is_first = first.get_or_init(|| id.to_owned()).as_str() == id;
+        (if is_first && !repaired.load(Ordering::SeqCst) { 422 } else { 200 }, "{}".to_owned())
     });
     let webhook = json!({"name": "crm", "url": format!("http://{at}/in"), "secret": SECRET});
     demo.apply(&json!({"inner_networks": [{"network": "127.0.0.1/32"}],
@@ -76,4 +80,14 @@ fn an_event_that_the_receiver_refuses_is_skipped_once_it_takes_a_later_one() {
         (states.len() == 3).then_some(states)
     });
     assert_eq!(states, ["delivered", "delivered", "skipped"]);
+
+    let list = "/v1/tenants/hooked/skipped-deliveries";
+    let skipped = demo.items(1, list).pop().expect("the skipped event");
+    let refused = requests.try_iter().next().expect("the first request");
+    let body = json!({"ids": [skipped["id"]]}).to_string();
+    is_repaired.store(true, Ordering::SeqCst);
+    assert_eq!(demo.request(1, "POST", &format!("{list}/retry"), &body).unwrap().0, 204);
+    eventually(PATIENCE, "an empty list", || demo.items(1, list).is_empty().then_some(()));
+    let last = requests.try_iter().last().expect("the retry");
+    assert_eq!((last.header("webhook-id"), &last.body), (refused.header("webhook-id"), &refused.body));
 }

@@ -10,6 +10,9 @@ OWNERS = [("tenants_tenant_", (TENANT,)), ("", ())]
 def webhooks(api: Api) -> None:
     for prefix, owner in OWNERS:
         webhook(api, f"{prefix}webhooks_key", (*owner, "example"))
+        for action in ("retry", "dismiss"):
+            body = api.example("SkippedDeliveriesBody")
+            api.call(f"post_{prefix}skipped_deliveries_{action}", *owner, body=body, refused=404)
 
 
 def webhook(api: Api, name: str, path: tuple[str, ...]) -> None:

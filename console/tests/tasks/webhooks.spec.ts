@@ -57,6 +57,31 @@ test("adds a webhook, tests it, skips a failing event and rotates the secret", a
   await expect(secret).not.toHaveValue(old);
 });
 
+test("retries one skipped event and dismisses another", async ({ page, api, makeTenant, logIn }) => {
+  const refused = new Set<string>();
+  let isRepaired = false;
+  const receiver = createServer((request, response) => {
+    const id = String(request.headers["webhook-id"]);
+    if (refused.size < 2) refused.add(id);
+    response.writeHead(refused.has(id) && !isRepaired ? 422 : 200).end();
+  });
+  const url = `http://127.0.0.1:${await listen(receiver)}/in`;
+  const tenant = await makeTenant();
+  await api.put(LOOPBACK, {});
+  await api.put(`/v1/tenants/${tenant}/webhooks/crm`, { url, events: ["tenant.*"] });
+  for (const room of ["one", "two", "three"]) await api.put(`/v1/tenants/${tenant}/rooms/${room}`, {});
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/skipped-deliveries` });
+  const rows = page.getByRole("row", { name: /Webhook crm.*422/ });
+  await expect(rows).toHaveCount(2, { timeout: 30_000 });
+
+  isRepaired = true;
+  await rows.first().getByRole("button", { name: "Retry" }).click();
+  await expect(page.getByRole("row", { name: /Webhook crm/ })).toHaveCount(1, { timeout: 15_000 });
+  await rows.getByRole("button", { name: "Dismiss" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Dismiss" }).click();
+  await expect(page.getByText("Nothing was skipped")).toBeVisible();
+});
+
 /** Starts `oidc-provider`, and returns its issuer and a function that stops it. */
 async function startIdentityProvider(redirectUri: string) {
   const folder = mkdtempSync(join(tmpdir(), "tandem-oidc-"));

@@ -1,0 +1,114 @@
+// The events, calls and CDRs that a receiver has refused, and that Tandem has skipped to deliver the later ones.
+
+import { Button, Code, Group, Text } from "@mantine/core";
+import { CircleCheck } from "lucide-react";
+import { type Schemas, errorText, fetchAll, request } from "../api";
+import { type Column, ConfirmButton, Page, StatusBadge, UrlTable, formatDateTime, useAction } from "../kit";
+import { useOwnedList } from "./owner";
+
+type Item = Schemas["SkippedDeliveryView"];
+
+/** The most IDs in one request. */
+const IDS_MAX = 1000;
+const KINDS: Record<Item["kind"], string> = { webhook: "Webhook", crm: "CRM", cdr_feed: "CDR feed" };
+
+const nameOf = ({ kind, event }: Item) => event ?? (kind === "crm" ? "Call" : "CDR");
+
+async function actOnAll(url: string, action: "retry" | "dismiss") {
+  const ids = (await fetchAll<Item>(url)).map(({ id }) => id);
+  for (let first = 0; first < ids.length; first += IDS_MAX) {
+    await request("POST", `${url}/${action}`, { ids: ids.slice(first, first + IDS_MAX) });
+  }
+}
+
+function ItemActions({ url, item }: { url: string; item: Item }) {
+  const body = { ids: [item.id] };
+  const retry = useAction(() => request("POST", `${url}/retry`, body));
+  return (
+    <Group gap="xs" justify="flex-end" wrap="nowrap">
+      <Button size="xs" variant="default" loading={item.retrying || retry.isPending} onClick={() => retry.run()}>
+        Retry
+      </Button>
+      <ConfirmButton
+        size="xs"
+        title="Dismiss this item?"
+        message={`It leaves the list, and ${item.receiver} does not get it.`}
+        onConfirm={() => request("POST", `${url}/dismiss`, body)}
+      >
+        Dismiss
+      </ConfirmButton>
+    </Group>
+  );
+}
+
+function ListActions({ url }: { url: string }) {
+  return (
+    <>
+      <ConfirmButton
+        danger={false}
+        title="Retry all skipped items?"
+        message="Each item is sent once more, also those that the search hides. An item that fails stays in the list."
+        success="The retries are queued"
+        onConfirm={() => actOnAll(url, "retry")}
+      >
+        Retry all
+      </ConfirmButton>
+      <ConfirmButton
+        title="Dismiss all skipped items?"
+        message="The whole list is emptied, also of the items that the search hides. Their receivers do not get them."
+        onConfirm={() => actOnAll(url, "dismiss")}
+      >
+        Dismiss all
+      </ConfirmButton>
+    </>
+  );
+}
+
+const itemOf = (item: Item) => (
+  <>
+    {nameOf(item)} <Code style={{ overflowWrap: "anywhere", whiteSpace: "normal" }}>{item.item}</Code>
+  </>
+);
+
+const lastError = ({ retrying, error }: Item) =>
+  retrying ? (
+    <StatusBadge tone="info">Retrying</StatusBadge>
+  ) : (
+    <Text size="xs" style={{ overflowWrap: "anywhere", whiteSpace: "normal" }}>
+      {error && errorText(error)}
+    </Text>
+  );
+
+const OWNER: Column<Item> = { header: "Customer", sort: "tenant", cell: (item) => item.tenant ?? "Provider" };
+
+export default function SkippedDeliveries() {
+  const { tenant, url } = useOwnedList("skipped-deliveries");
+  return (
+    <Page
+      title="Skipped deliveries"
+      description="A receiver has refused these items, and Tandem has gone on with the later ones."
+      actions={<ListActions url={url} />}
+    >
+      <UrlTable<Item>
+        url={url}
+        label="Skipped deliveries"
+        search="Receiver, item or error"
+        every={5000}
+        rowKey={({ id }) => String(id)}
+        columns={[
+          { header: "Receiver", sort: "receiver", cell: (item) => `${KINDS[item.kind]} ${item.receiver}` },
+          !tenant && OWNER,
+          { header: "Item", cell: itemOf },
+          { header: "Skipped", sort: "at", secondary: true, cell: (item) => formatDateTime(item.at) },
+          { header: "Last error", cell: lastError },
+          { header: "", cell: (item) => <ItemActions url={url} item={item} /> },
+        ]}
+        empty={{
+          icon: CircleCheck,
+          title: "Nothing was skipped",
+          description: "An event, call or CDR appears here if its receiver keeps refusing it.",
+        }}
+      />
+    </Page>
+  );
+}
