@@ -20,7 +20,7 @@ use tandem_state::TenantId;
 use tandem_state::config::IdentityProvider;
 
 use crate::percent::percent_encode;
-use crate::{Egress, Response};
+use crate::{Egress, RemoteError, Response};
 use discovery::Endpoints;
 pub use person::Person;
 pub use ticket::Ticket;
@@ -36,11 +36,17 @@ pub enum LoginError {
     /// The callback is invalid or late, or the identity provider turned the person down.
     Refused(String),
     /// The identity provider is down, or it or its resource is misconfigured.
-    Provider(String),
+    Provider(RemoteError),
 }
 
 impl From<String> for LoginError {
     fn from(error: String) -> LoginError {
+        LoginError::Provider(error.into())
+    }
+}
+
+impl From<RemoteError> for LoginError {
+    fn from(error: RemoteError) -> LoginError {
         LoginError::Provider(error)
     }
 }
@@ -54,7 +60,7 @@ pub struct Client<'a> {
 
 impl Client<'_> {
     /// The URL at which the browser starts the login.
-    pub async fn authorization_url(&self, ticket: &Ticket) -> Result<String, String> {
+    pub async fn authorization_url(&self, ticket: &Ticket) -> Result<String, RemoteError> {
         let found = self.endpoints().await.inspect_err(|error| self.report(Some(error)));
         let mut url = found?.authorization;
         let challenge = digest::digest(&digest::SHA256, self.derived("verifier", ticket).as_bytes());
@@ -85,10 +91,10 @@ impl Client<'_> {
     }
 
     /// Checks the discovery document and the signing keys. Only a login shows whether the client secret is right.
-    pub async fn check(&self) -> Result<(), String> {
+    pub async fn check(&self) -> Result<(), RemoteError> {
         let result = async {
             let keys = self.get(self.discover().await?.keys.as_str(), "the signing keys").await?;
-            id_token::check_keys(&keys)
+            id_token::check_keys(&keys).map_err(RemoteError::from)
         };
         let result = result.await;
         self.report(result.as_ref().err());
@@ -135,7 +141,7 @@ impl Client<'_> {
             form.extend([("client_id", id), ("client_secret", secret)]);
         }
         let response = crate::send(request.form(&form), TIMEOUT, RESPONSE_BYTES_MAX).await;
-        tokens_in(response.map_err(|error| format!("cannot redeem the code: {error}"))?)
+        tokens_in(response.map_err(|error| error.context("cannot redeem the code"))?)
     }
 
     /// A secret of one login. It also covers the issuer, so that a code never goes to a server that was set later.
@@ -144,23 +150,23 @@ impl Client<'_> {
         URL_SAFE_NO_PAD.encode(self.egress.cluster().derived_key(&purpose))
     }
 
-    fn request(&self, method: Method, url: &str) -> Result<RequestBuilder, String> {
+    fn request(&self, method: Method, url: &str) -> Result<RequestBuilder, RemoteError> {
         Ok(self.egress.request(self.owner, method, url)?.header("accept", "application/json"))
     }
 
-    async fn get(&self, url: &str, what: &str) -> Result<Value, String> {
+    async fn get(&self, url: &str, what: &str) -> Result<Value, RemoteError> {
         fetch(self.request(Method::GET, url)?, what).await
     }
 
-    fn report(&self, error: Option<&String>) {
+    fn report(&self, error: Option<&RemoteError>) {
         let counterpart = Counterpart::of::<IdentityProvider>(self.owner, &self.provider.name);
-        self.egress.report(counterpart, error.map(String::as_str));
+        self.egress.report(counterpart, error.map(|error| error.text.as_str()));
     }
 }
 
-async fn fetch(request: RequestBuilder, what: &str) -> Result<Value, String> {
+async fn fetch(request: RequestBuilder, what: &str) -> Result<Value, RemoteError> {
     let response = crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await.and_then(Response::success);
-    response.and_then(|response| response.json()).map_err(|error| format!("cannot read {what}: {error}"))
+    response.and_then(|response| response.json()).map_err(|error| error.context(&format!("cannot read {what}")))
 }
 
 /// Anybody can present a wrong code, so `invalid_grant` is not the identity provider's fault.
@@ -173,7 +179,7 @@ fn tokens_in(response: Response) -> Result<Value, LoginError> {
         "invalid_client" => "the server does not accept the client ID and secret".to_owned(),
         error => format!("the server responded with {}", quoted(error)),
     };
-    Err(LoginError::Provider(format!("cannot redeem the code: {error}")))
+    Err(LoginError::Provider(response.error(error).context("cannot redeem the code")))
 }
 
 /// A string member of a JSON object, or an empty string.

@@ -19,13 +19,13 @@ use tandem_state::sms::SmsAction;
 use tandem_state::{Outcome, Principal, TenantId};
 
 use self::sender::{Sender, Wire};
-use crate::Egress;
+use crate::{Egress, ErrorKind, RemoteError};
 
 /// Sends a gateway's queue, and receives by SMPP. Returns `Ok` when the gateway's settings or the leader have changed.
-pub async fn serve(egress: &Egress, gateway: &SmsGateway) -> Result<(), String> {
+pub async fn serve(egress: &Egress, gateway: &SmsGateway) -> Result<(), RemoteError> {
     let carrier = Carrier { egress: egress.clone(), gateway: gateway.clone() };
     if gateway.kind == SmsGatewayKind::Smpp {
-        return smpp::serve(&carrier).await.inspect_err(|error| carrier.report(Some(error)));
+        return smpp::serve(&carrier).await.inspect_err(|error| carrier.report(Some(&error.text)));
     }
     dispatch::run(Arc::new(Sender::new(carrier, Wire::Http))).await;
     Ok(())
@@ -65,11 +65,14 @@ enum Submitted {
     Accepted(String),
     /// The gateway asks for a pause.
     Throttled(Duration),
-    /// The gateway has not taken the submission, for a reason that can pass.
-    Unavailable(String),
-    Refused(String),
-    /// The gateway may have taken the submission.
-    Lost(String),
+    /// The error's kind says whether the message may be submitted again.
+    Failed(RemoteError),
+}
+
+impl Submitted {
+    fn failed(kind: ErrorKind, why: impl Into<String>) -> Submitted {
+        Submitted::Failed(RemoteError::new(kind, why))
+    }
 }
 
 /// A random token that is never 0.

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Egress;
+use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_integrations::graph::{Graph, Mailbox};
 use tandem_state::bounds::truncate;
 use tandem_state::config::{Calendar, ConfigChange, MicrosoftApp};
@@ -75,10 +75,10 @@ struct Fetched {
 }
 
 impl Fetched {
-    fn record(&mut self, result: &Result<Vec<BusyInterval>, String>) {
+    fn record(&mut self, result: &Result<Vec<BusyInterval>, RemoteError>) {
         match result {
             Ok(busy) => *self = Fetched { busy: busy.clone(), error: String::new() },
-            Err(error) => truncate(error, ERROR_MAX).clone_into(&mut self.error),
+            Err(error) => truncate(&error.text, ERROR_MAX).clone_into(&mut self.error),
         }
     }
 
@@ -124,7 +124,7 @@ impl Calendars {
     }
 
     /// Fetches and parses a calendar. The error is for the calendar's owner.
-    async fn read(&self, source: &Source, owner: Owner) -> Result<Vec<BusyInterval>, String> {
+    async fn read(&self, source: &Source, owner: Owner) -> Result<Vec<BusyInterval>, RemoteError> {
         let now = self.cluster.now();
         let window = (now, now.plus_ms(LOOKAHEAD_MS));
         if !source.mailbox.is_empty() {
@@ -132,10 +132,11 @@ impl Calendars {
         }
         let text = fetch(&self.http, source, now).await.map_err(explain)?;
         let parsed = tokio::task::spawn_blocking(move || icalendar::busy_times(&text, &owner, window));
-        parsed.await.map_err(|_| "the calendar file is malformed".to_owned())?
+        let busy = parsed.await.unwrap_or_else(|_| Err("the calendar file is malformed".to_owned()));
+        busy.map_err(|why| RemoteError::new(ErrorKind::Rejected, why))
     }
 
-    async fn read_mailbox(&self, source: &Source, window: BusyInterval) -> Result<Vec<BusyInterval>, String> {
+    async fn read_mailbox(&self, source: &Source, window: BusyInterval) -> Result<Vec<BusyInterval>, RemoteError> {
         let app = self.cluster.view().all_of::<MicrosoftApp>(source.tenant).next().cloned();
         let app =
             app.ok_or("the tenant has no Microsoft app; an administrator must connect Microsoft 365 first")?;
@@ -147,8 +148,8 @@ impl Calendars {
 }
 
 /// Says what a failed request means for the calendar's owner.
-fn explain(error: HttpClientError) -> String {
-    match error {
+fn explain(error: HttpClientError) -> RemoteError {
+    let text = match error {
         HttpClientError::Status(401 | 403) => format!("{error}; check the user name and password"),
         HttpClientError::Status(404 | 405 | 410 | 501) => format!("{error}; check the URL"),
         HttpClientError::Status(300..=399) => {
@@ -160,20 +161,25 @@ fn explain(error: HttpClientError) -> String {
         }
         HttpClientError::Connection(_) => format!("cannot reach the calendar server: {error}"),
         _ => error.to_string(),
+    };
+    match error {
+        HttpClientError::Status(status) => RemoteError::of_status(status, text),
+        HttpClientError::InvalidResponse | HttpClientError::CalendarTooLarge => RemoteError::new(ErrorKind::Rejected, text),
+        _ => text.into(),
     }
 }
 
 /// Fetches each calendar every five minutes.
 pub(crate) struct Fetch(pub(crate) Arc<Calendars>);
 
-impl Job for Fetch {
+impl Job<RemoteError> for Fetch {
     type Key = Source;
     const NAME: &'static str = "calendars";
     const HAS_OWN_ALERT: bool = true;
     const INTERVAL: Duration = Duration::from_secs(5);
     const PAUSE: Duration = Duration::from_secs(300);
     const RETRY: Duration = Duration::from_secs(30);
-    const RETRY_MAX: Duration = Self::PAUSE;
+    const RETRY_MAX: Duration = Duration::from_secs(300);
     const CONCURRENCY: usize = 50;
     const PER_TENANT: usize = 5;
 
@@ -191,7 +197,7 @@ impl Job for Fetch {
         Some(source.tenant)
     }
 
-    async fn run(&self, source: &Source, _: u32) -> Result<(), String> {
+    async fn run(&self, source: &Source, _: u32) -> Result<(), RemoteError> {
         let calendars = &self.0;
         let Some(owner) = source.owner(&calendars.cluster.view()) else { return Ok(()) };
         let result = calendars.read(source, owner).await;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tandem_integrations::{Egress, sms};
+use tandem_integrations::{Egress, RemoteError, sms};
 use tandem_state::TenantId;
 use tandem_state::config::SmsGateway;
 use tandem_state::sms::SmsAction;
@@ -22,7 +22,7 @@ pub(crate) enum Task {
     Expiry,
 }
 
-impl Job for Sms {
+impl Job<RemoteError> for Sms {
     type Key = Task;
     const NAME: &'static str = "sms";
     const INTERVAL: Duration = Duration::from_millis(500);
@@ -40,10 +40,10 @@ impl Job for Sms {
         gateways.chain(has_rows.then_some(Task::Expiry)).collect()
     }
 
-    async fn run(&self, task: &Task, _: u32) -> Result<(), String> {
+    async fn run(&self, task: &Task, _: u32) -> Result<(), RemoteError> {
         match task {
             Task::Gateway(name) => self.serve(name).await,
-            Task::Expiry => self.expire().await,
+            Task::Expiry => Ok(self.expire().await?),
         }
     }
 
@@ -60,7 +60,7 @@ impl Job for Sms {
 }
 
 impl Sms {
-    async fn serve(&self, name: &str) -> Result<(), String> {
+    async fn serve(&self, name: &str) -> Result<(), RemoteError> {
         let Some(gateway) = self.0.cluster().view().find::<SmsGateway>(TenantId::PROVIDER, name).cloned()
         else {
             return Ok(());

@@ -10,6 +10,7 @@ use tandem_state::TenantId;
 use tandem_state::identity::is_secure_url;
 
 use super::{Client, is_same_issuer, quoted, text};
+use crate::RemoteError;
 
 const CACHED_FOR: Duration = Duration::from_secs(300);
 const CACHED_MAX: usize = 1_000;
@@ -32,7 +33,7 @@ pub(super) struct Endpoints {
 }
 
 impl Client<'_> {
-    pub(super) async fn endpoints(&self) -> Result<Endpoints, String> {
+    pub(super) async fn endpoints(&self) -> Result<Endpoints, RemoteError> {
         let key = (self.owner, self.provider.issuer.clone());
         let cached = CACHE.lock().unwrap_or_else(PoisonError::into_inner).get(&key).cloned();
         match cached {
@@ -41,7 +42,7 @@ impl Client<'_> {
         }
     }
 
-    pub(super) async fn discover(&self) -> Result<Endpoints, String> {
+    pub(super) async fn discover(&self) -> Result<Endpoints, RemoteError> {
         let issuer = &self.provider.issuer;
         let url = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
         let endpoints = Endpoints::parse(&self.get(&url, "the discovery document").await?, issuer)?;

@@ -21,14 +21,14 @@ const TWILIO_RETRIES: &str = "#rc=5&rp=ct,rt,5xx";
 pub(super) async fn submit(carrier: &Carrier, id: MessageId, sms: &OutboundSms) -> Submitted {
     let request = match request(carrier, id, sms) {
         Ok(request) => request,
-        Err(error) => return Submitted::Unavailable(error.text),
+        Err(error) => return Submitted::Failed(error.with_kind(ErrorKind::Retry)),
     };
     match request.timeout(TIMEOUT).send().await.map_err(RemoteError::from) {
         Ok(head) => interpret(&Response::truncated(head, RESPONSE_BYTES_MAX).await),
         Err(error) if error.kind == ErrorKind::Retry => {
-            Submitted::Unavailable(format!("cannot connect to the gateway: {error}"))
+            Submitted::Failed(error.context("cannot connect to the gateway"))
         }
-        Err(error) => Submitted::Lost(format!("the gateway did not respond: {error}")),
+        Err(error) => Submitted::Failed(error.context("the gateway did not respond")),
     }
 }
 
@@ -66,16 +66,16 @@ fn interpret(response: &Response) -> Submitted {
     match response.status.as_u16() {
         200..=299 => match first(&["/data/id", "/sid"]) {
             Some(reference) => Submitted::Accepted(reference.to_owned()),
-            None => Submitted::Lost("the gateway's response has no message ID".to_owned()),
+            None => Submitted::failed(ErrorKind::OutcomeUnknown, "the gateway's response has no message ID"),
         },
         429 => {
             let second = Duration::from_secs(1);
             Submitted::Throttled(response.retry_after().unwrap_or(second).clamp(second, RETRY_AFTER_MAX))
         }
-        401 => Submitted::Unavailable("the gateway rejects the provider's credentials".to_owned()),
-        503 => Submitted::Unavailable(status),
-        500.. => Submitted::Lost(status),
-        _ => Submitted::Refused(
+        401 => Submitted::failed(ErrorKind::Retry, "the gateway rejects the provider's credentials"),
+        503 => Submitted::failed(ErrorKind::Retry, status),
+        500.. => Submitted::failed(ErrorKind::OutcomeUnknown, status),
+        _ => Submitted::failed(ErrorKind::Rejected, 
             first(&["/errors/0/detail", "/errors/0/title", "/message"]).map_or(status, Into::into),
         ),
     }
@@ -95,13 +95,13 @@ mod tests {
     #[test]
     fn only_a_response_that_denies_the_submission_allows_another() {
         assert_eq!(outcome(201, r#"{"sid": "SM1"}"#), Submitted::Accepted("SM1".into()));
-        assert_eq!(outcome(400, r#"{"message": "Unsubscribed"}"#), Submitted::Refused("Unsubscribed".into()));
+        assert_eq!(outcome(400, r#"{"message": "Unsubscribed"}"#), Submitted::failed(ErrorKind::Rejected, "Unsubscribed"));
         assert_eq!(outcome(429, ""), Submitted::Throttled(Duration::from_secs(1)));
         for status in [401, 503] {
-            assert!(matches!(outcome(status, ""), Submitted::Unavailable(_)), "{status}");
+            assert!(matches!(outcome(status, ""), Submitted::Failed(RemoteError { kind: ErrorKind::Retry, .. })), "{status}");
         }
         for status in [200, 500, 502, 504] {
-            assert!(matches!(outcome(status, "<html>"), Submitted::Lost(_)), "{status}");
+            assert!(matches!(outcome(status, "<html>"), Submitted::Failed(RemoteError { kind: ErrorKind::OutcomeUnknown, .. })), "{status}");
         }
     }
 }

@@ -11,6 +11,7 @@ use tokio::sync::watch;
 use super::pace::Pace;
 use super::smpp::{self, Link};
 use super::{Carrier, Submitted, http, random_token};
+use crate::{ErrorKind, RemoteError};
 
 /// The pause after a gateway or the cluster has failed.
 const FAILURE_PAUSE: Duration = Duration::from_secs(2);
@@ -93,15 +94,17 @@ impl Sender {
                 self.turns.pause(pause);
                 ("throttled", Progress::Deferred)
             }
-            Submitted::Unavailable(why) => {
-                self.fail(&why);
-                ("unavailable", Progress::Deferred)
-            }
-            Submitted::Refused(why) => ("refused", Progress::Refused(why)),
-            Submitted::Lost(why) => {
-                self.fail(&why);
-                ("unknown", Progress::Lost(why))
-            }
+            Submitted::Failed(RemoteError { kind, text, .. }) => match kind {
+                ErrorKind::Retry => {
+                    self.fail(&text);
+                    ("unavailable", Progress::Deferred)
+                }
+                ErrorKind::Rejected => ("refused", Progress::Refused(text)),
+                ErrorKind::OutcomeUnknown => {
+                    self.fail(&text);
+                    ("unknown", Progress::Lost(text))
+                }
+            },
         };
         metrics::counter!("tandem_sms_submissions_total", "result" => result).increment(1);
         progress

@@ -17,10 +17,11 @@ use tandem_state::sms::segments::Segments;
 use tokio::sync::mpsc;
 
 pub(super) use self::link::Link;
-use self::link::{LinkError, Reader};
+use self::link::Reader;
 use self::pdu::{Pdu, command, status};
 use super::sender::{Sender, Wire};
 use super::{Carrier, Submitted, dispatch, random_token};
+use crate::{ErrorKind, RemoteError};
 
 /// The `deliver_sm` PDUs that await their commit. The SMSC is told to repeat further ones.
 const DELIVERIES_MAX: usize = 256;
@@ -28,7 +29,7 @@ const THROTTLE_PAUSE: Duration = Duration::from_secs(1);
 const UNBIND_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Runs one session.
-pub(super) async fn serve(carrier: &Carrier) -> Result<(), String> {
+pub(super) async fn serve(carrier: &Carrier) -> Result<(), RemoteError> {
     let (link, reader) = match Link::bind(carrier).await {
         Ok((link, reader)) => (Arc::new(link), reader),
         Err(error) => {
@@ -44,7 +45,7 @@ pub(super) async fn serve(carrier: &Carrier) -> Result<(), String> {
     tokio::select! {
         error = &mut receiving => {
             sender.stop();
-            link.close(&error);
+            link.close(&error.text);
             sending.await;
             Err(error)
         }
@@ -59,13 +60,13 @@ pub(super) async fn serve(carrier: &Carrier) -> Result<(), String> {
 }
 
 /// Serves the link until it fails, and returns the reason.
-async fn receive(carrier: &Carrier, link: &Link, reader: Reader) -> String {
+async fn receive(carrier: &Carrier, link: &Link, reader: Reader) -> RemoteError {
     let (deliveries, waiting) = mpsc::channel(DELIVERIES_MAX);
     tokio::select! {
         error = link.read(reader, &deliveries) => error,
         error = link.keep_alive(Duration::from_secs(carrier.gateway.enquire_link_s.into())) => error,
         error = link.closed() => error,
-        () = commit_deliveries(carrier, link, waiting) => String::new(),
+        () = commit_deliveries(carrier, link, waiting) => "the session has ended".into(),
     }
 }
 
@@ -104,8 +105,7 @@ pub(super) async fn submit(
     let body = pdu::submit_sm((&sms.did, &sms.remote), segments, part, reference);
     let response = match link.request(command::SUBMIT_SM, body).await {
         Ok(response) => response,
-        Err(LinkError::NotSent(why)) => return Submitted::Unavailable(why),
-        Err(LinkError::Unanswered(why)) => return Submitted::Lost(why),
+        Err(error) => return Submitted::Failed(error),
     };
     match response.status {
         status::OK if response.command != command::GENERIC_NACK => Submitted::Accepted(
@@ -114,8 +114,8 @@ pub(super) async fn submit(
         status::THROTTLED | status::QUEUE_FULL => Submitted::Throttled(THROTTLE_PAUSE),
         status::NOT_BOUND => {
             link.close("the SMSC has ended the bind");
-            Submitted::Unavailable("the SMSC has ended the bind".to_owned())
+            Submitted::failed(ErrorKind::Retry, "the SMSC has ended the bind")
         }
-        other => Submitted::Refused(format!("the SMSC refused the message: {}", status::describe(other))),
+        other => Submitted::failed(ErrorKind::Rejected, format!("the SMSC refused the message: {}", status::describe(other))),
     }
 }

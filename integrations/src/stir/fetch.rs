@@ -10,7 +10,7 @@ use tandem_state::config::StirShaken;
 use tandem_transport::http::Policy;
 
 use super::cache::Fetch;
-use crate::{Egress, RemoteError, send};
+use crate::{Egress, ErrorKind, RemoteError, send};
 
 /// Longer than a call waits, so that a slow repository serves the next call.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -34,7 +34,7 @@ impl Document {
 
 /// The source of documents, which tests replace.
 pub(super) trait Source: Send + Sync {
-    fn download(&self, document: Document, url: String) -> Fetch<Result<Vec<u8>, String>>;
+    fn download(&self, document: Document, url: String) -> Fetch<Result<Vec<u8>, RemoteError>>;
 
     /// Sets or clears the profile's last error.
     fn report(&self, profile: &str, error: Option<&str>);
@@ -43,7 +43,7 @@ pub(super) trait Source: Send + Sync {
 }
 
 impl Source for Egress {
-    fn download(&self, document: Document, url: String) -> Fetch<Result<Vec<u8>, String>> {
+    fn download(&self, document: Document, url: String) -> Fetch<Result<Vec<u8>, RemoteError>> {
         let egress = self.clone();
         Box::pin(async move { Some(download(egress, document, url).await) })
     }
@@ -58,15 +58,16 @@ impl Source for Egress {
     }
 }
 
-async fn download(egress: Egress, document: Document, url: String) -> Result<Vec<u8>, String> {
+async fn download(egress: Egress, document: Document, url: String) -> Result<Vec<u8>, RemoteError> {
     if document == Document::Certificate {
-        check_x5u(&url, |address| egress.cluster().view().allows_inner_address(address))?;
+        check_x5u(&url, |address| egress.cluster().view().allows_inner_address(address))
+            .map_err(|why| RemoteError::new(ErrorKind::Rejected, why))?;
     }
     // The first request builds the client, which reads the system's CA certificates.
     let request =
         tokio::task::spawn_blocking(move || egress.http().request(Policy::Untrusted, Method::GET, &url))
             .await;
-    let request = request.map_err(|error| error.to_string())?.map_err(RemoteError::from)?;
+    let request = request.map_err(|error| error.to_string())??;
     Ok(send(request, TIMEOUT, document.facts().2).await?.success()?.body)
 }
 
@@ -100,7 +101,8 @@ pub(super) fn fetch<T: Send + 'static>(
 ) -> Fetch<T> {
     let (profile, url) = (profile.to_owned(), url.to_owned());
     Box::pin(async move {
-        let value = source.download(document, url.clone()).await?.and_then(|body| read(&body));
+        let body = source.download(document, url.clone()).await?;
+        let value = body.and_then(|body| read(&body).map_err(|why| RemoteError::new(ErrorKind::Rejected, why)));
         let ((name, kind, _), result) = (document.facts(), if value.is_ok() { "ok" } else { "error" });
         metrics::counter!("tandem_stir_fetches_total", "kind" => kind, "result" => result).increment(1);
         let error =

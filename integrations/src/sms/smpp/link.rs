@@ -13,6 +13,7 @@ use tokio::time::timeout;
 
 use super::pdu::{self, Pdu, command, status};
 use crate::sms::Carrier;
+use crate::{ErrorKind, RemoteError};
 
 const BIND_TIMEOUT: Duration = Duration::from_secs(10);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -31,16 +32,10 @@ pub(in crate::sms) struct Link {
     failure: watch::Sender<Option<String>>,
 }
 
-pub(super) enum LinkError {
-    NotSent(String),
-    /// The SMSC may have received the request.
-    Unanswered(String),
-}
-
-async fn connect(Carrier { egress, gateway }: &Carrier) -> Result<(Reader, Writer), String> {
+async fn connect(Carrier { egress, gateway }: &Carrier) -> Result<(Reader, Writer), RemoteError> {
     let (host, port, uses_tls) = gateway.smsc().ok_or("the URL is invalid")?;
     let connected = egress.connect(TenantId::PROVIDER, host, port).await;
-    let tcp = connected.map_err(|error| format!("cannot connect to the SMSC: {error}"))?;
+    let tcp = connected.map_err(|error| error.context("cannot connect to the SMSC"))?;
     Ok(if uses_tls { split(tls_client::secure(tcp, host, &gateway.ca).await?) } else { split(tcp) })
 }
 
@@ -52,7 +47,7 @@ fn split(stream: impl AsyncRead + AsyncWrite + Send + 'static) -> (Reader, Write
 
 impl Link {
     /// Connects and binds as a transceiver.
-    pub(super) async fn bind(carrier: &Carrier) -> Result<(Link, Reader), String> {
+    pub(super) async fn bind(carrier: &Carrier) -> Result<(Link, Reader), RemoteError> {
         let bound = async {
             let (mut reader, writer) = connect(carrier).await?;
             let (pending, requests, failure) =
@@ -65,13 +60,14 @@ impl Link {
                 if pdu.command == command::BIND_TRANSCEIVER | command::RESPONSE && pdu.status == status::OK {
                     return Ok((link, reader));
                 } else if pdu.command & command::RESPONSE != 0 {
-                    return Err(format!("the SMSC refused the bind: {}", status::describe(pdu.status)));
+                    let why = format!("the SMSC refused the bind: {}", status::describe(pdu.status));
+                    return Err(RemoteError::from(why));
                 }
             }
         };
         timeout(BIND_TIMEOUT, bound)
             .await
-            .unwrap_or_else(|_| Err("the SMSC did not answer the bind".to_owned()))
+            .unwrap_or_else(|_| Err("the SMSC did not answer the bind".into()))
     }
 
     fn numbered(&self, command: u32, body: Vec<u8>) -> Pdu {
@@ -89,14 +85,14 @@ impl Link {
     }
 
     /// Waits until the link is closed, and returns the reason.
-    pub(super) async fn closed(&self) -> String {
+    pub(super) async fn closed(&self) -> RemoteError {
         let mut failure = self.failure.subscribe();
         let found = failure.wait_for(Option::is_some).await;
-        found.ok().and_then(|why| why.clone()).unwrap_or_default()
+        found.ok().and_then(|why| why.clone()).unwrap_or_default().into()
     }
 
     /// A failed write may have left half a PDU, so it closes the link.
-    async fn write(&self, pdu: &Pdu) -> Result<(), String> {
+    async fn write(&self, pdu: &Pdu) -> Result<(), RemoteError> {
         let written = async {
             let mut writer = self.writer.lock().await;
             writer.write_all(&pdu.encode()).await?;
@@ -109,15 +105,16 @@ impl Link {
         Err(self.closed().await)
     }
 
-    pub(super) async fn request(&self, command: u32, body: Vec<u8>) -> Result<Pdu, LinkError> {
+    /// Only a request on a closed link is known not to have arrived.
+    pub(super) async fn request(&self, command: u32, body: Vec<u8>) -> Result<Pdu, RemoteError> {
         let failure = self.failure.borrow().clone();
-        failure.map_or(Ok(()), |why| Err(LinkError::NotSent(why)))?;
+        failure.map_or(Ok(()), |why| Err(RemoteError::new(ErrorKind::Retry, why)))?;
         let (request, (responder, response)) = (self.numbered(command, body), oneshot::channel());
         self.pending().insert(request.sequence, responder);
         let exchange = async {
             self.write(&request).await?;
             let response = timeout(RESPONSE_TIMEOUT, response).await.ok().and_then(Result::ok);
-            response.ok_or_else(|| "the SMSC did not respond within 30 seconds".to_owned())
+            response.ok_or_else(|| RemoteError::from("the SMSC did not respond within 30 seconds"))
         };
         let result = tokio::select! {
             biased;
@@ -125,7 +122,7 @@ impl Link {
             why = self.closed() => Err(why),
         };
         self.pending().remove(&request.sequence);
-        result.map_err(LinkError::Unanswered)
+        result.map_err(|error| error.with_kind(ErrorKind::OutcomeUnknown))
     }
 
     pub(super) async fn respond(&self, request: &Pdu, status: u32) {
@@ -137,11 +134,11 @@ impl Link {
     }
 
     /// Reads until the link fails, and returns the reason.
-    pub(super) async fn read(&self, mut reader: Reader, deliveries: &mpsc::Sender<Pdu>) -> String {
+    pub(super) async fn read(&self, mut reader: Reader, deliveries: &mpsc::Sender<Pdu>) -> RemoteError {
         loop {
             let pdu = match Pdu::read(&mut reader).await {
                 Ok(pdu) => pdu,
-                Err(why) => return why,
+                Err(why) => return why.into(),
             };
             match pdu.command {
                 command::RESPONSE.. => {
@@ -156,7 +153,7 @@ impl Link {
                 command::ENQUIRE_LINK => self.respond(&pdu, status::OK).await,
                 command::UNBIND => {
                     self.respond(&pdu, status::OK).await;
-                    return "the SMSC has ended the bind".to_owned();
+                    return "the SMSC has ended the bind".into();
                 }
                 command::ALERT_NOTIFICATION => {}
                 _ => self.respond(&pdu, status::INVALID_COMMAND).await,
@@ -165,10 +162,10 @@ impl Link {
     }
 
     /// Sends `enquire_link` until one gets no response, and returns the reason.
-    pub(super) async fn keep_alive(&self, interval: Duration) -> String {
+    pub(super) async fn keep_alive(&self, interval: Duration) -> RemoteError {
         loop {
             tokio::time::sleep(interval).await;
-            if let Err(LinkError::NotSent(why) | LinkError::Unanswered(why)) =
+            if let Err(why) =
                 self.request(command::ENQUIRE_LINK, Vec::new()).await
             {
                 return why;
