@@ -337,6 +337,8 @@ fn body_for(path: &str) -> Value {
         | "/v1/tenants/{tenant}/invoices/{number}/credit-notes" => {
             json!({"reason": "none"})
         }
+        "/v1/tenants/{tenant}/skipped-deliveries/retry"
+        | "/v1/tenants/{tenant}/skipped-deliveries/dismiss" => json!({"ids": [1]}),
         "/v1/config" => json!({"tenants": []}),
         "/v1/cluster/salvage" => json!({"cdrs": []}),
         "/v1/cluster/backup" => json!({"passphrase": "open sesame, please"}),

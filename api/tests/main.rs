@@ -30,6 +30,7 @@ mod reports;
 mod resellers;
 mod search;
 mod signup;
+mod skipped;
 mod speech;
 mod tenant_tokens;
 mod trash;

@@ -12,7 +12,8 @@ const ACME: &str = "/v1/tenants/acme/skipped-deliveries";
 /// Acme has the items 1 and 3, and Globex has item 2.
 async fn with_skipped() -> Node {
     let node = Node::with_tenants().await;
-    let webhooks = json!([{"name": "crm", "url": "https://crm.example/in", "secret": "0123456789abcdef01234567"}]);
+    let webhooks =
+        json!([{"name": "crm", "url": "https://crm.example/in", "secret": "0123456789abcdef01234567"}]);
     node.apply(json!({"tenants": [{"name": "acme", "webhooks": webhooks}, {"name": "globex", "webhooks": webhooks}]})).await;
     for (tenant, position) in ["acme", "globex", "acme"].into_iter().zip(1..) {
         let skipped = Skipped {
@@ -22,7 +23,8 @@ async fn with_skipped() -> Node {
             at: ClusterTime(0),
             error: "422".into(),
         };
-        let (by, command) = (Principal::Node(node.cluster.node_id()), SkippedAction::Add(Box::new(skipped)).into());
+        let (by, command) =
+            (Principal::Node(node.cluster.node_id()), SkippedAction::Add(Box::new(skipped)).into());
         node.cluster.propose(by, None, command).await.unwrap().outcome.unwrap();
     }
     node
@@ -56,7 +58,9 @@ async fn an_operator_dismisses_any_items_once() {
     let (node, body) = (with_skipped().await, json!({"ids": [1, 2, 3]}));
     for (key, status) in [("first", 204), ("first", 204), ("second", 404)] {
         let headers = [("idempotency-key", key)];
-        let reply = node.request("POST", "/v1/skipped-deliveries/dismiss", &node.operator, Some(&body), &headers).await;
+        let reply = node
+            .request("POST", "/v1/skipped-deliveries/dismiss", &node.operator, Some(&body), &headers)
+            .await;
         assert_eq!(reply.status, status, "{key}: {}", reply.text);
     }
     assert_eq!(node.get("/v1/skipped-deliveries").await.body["items"], json!([]));

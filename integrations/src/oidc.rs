@@ -166,7 +166,9 @@ impl Client<'_> {
 
 async fn fetch(request: RequestBuilder, what: &str) -> Result<Value, RemoteError> {
     let response = crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await.and_then(Response::success);
-    response.and_then(|response| response.json()).map_err(|error| error.context(&format!("cannot read {what}")))
+    response
+        .and_then(|response| response.json())
+        .map_err(|error| error.context(&format!("cannot read {what}")))
 }
 
 /// Anybody can present a wrong code, so `invalid_grant` is not the identity provider's fault.

@@ -8,8 +8,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_integrations::graph::{Graph, Mailbox};
+use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::bounds::truncate;
 use tandem_state::config::{Calendar, ConfigChange, MicrosoftApp};
 use tandem_state::{ClusterTime, Command, State, TenantId};
@@ -136,7 +136,11 @@ impl Calendars {
         busy.map_err(|why| RemoteError::new(ErrorKind::Rejected, why))
     }
 
-    async fn read_mailbox(&self, source: &Source, window: BusyInterval) -> Result<Vec<BusyInterval>, RemoteError> {
+    async fn read_mailbox(
+        &self,
+        source: &Source,
+        window: BusyInterval,
+    ) -> Result<Vec<BusyInterval>, RemoteError> {
         let app = self.cluster.view().all_of::<MicrosoftApp>(source.tenant).next().cloned();
         let app =
             app.ok_or("the tenant has no Microsoft app; an administrator must connect Microsoft 365 first")?;
@@ -164,7 +168,9 @@ fn explain(error: HttpClientError) -> RemoteError {
     };
     match error {
         HttpClientError::Status(status) => RemoteError::of_status(status, text),
-        HttpClientError::InvalidResponse | HttpClientError::CalendarTooLarge => RemoteError::new(ErrorKind::Rejected, text),
+        HttpClientError::InvalidResponse | HttpClientError::CalendarTooLarge => {
+            RemoteError::new(ErrorKind::Rejected, text)
+        }
         _ => text.into(),
     }
 }

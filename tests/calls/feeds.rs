@@ -112,7 +112,10 @@ fn a_rejected_cdr_is_listed_until_a_retry_delivers_it() {
     assert_eq!((&skipped["kind"], &skipped["item"]), (&json!("cdr_feed"), &rejected["id"]));
     let retry = || {
         let body = json!({"ids": [skipped["id"]]}).to_string();
-        assert_eq!(demo.request(1, "POST", "/v1/skipped-deliveries/retry", &body).expect("the node answers").0, 204);
+        assert_eq!(
+            demo.request(1, "POST", "/v1/skipped-deliveries/retry", &body).expect("the node answers").0,
+            204
+        );
         demo.await_applied();
     };
 

@@ -75,7 +75,8 @@ fn interpret(response: &Response) -> Submitted {
         401 => Submitted::failed(ErrorKind::Retry, "the gateway rejects the provider's credentials"),
         503 => Submitted::failed(ErrorKind::Retry, status),
         500.. => Submitted::failed(ErrorKind::OutcomeUnknown, status),
-        _ => Submitted::failed(ErrorKind::Rejected, 
+        _ => Submitted::failed(
+            ErrorKind::Rejected,
             first(&["/errors/0/detail", "/errors/0/title", "/message"]).map_or(status, Into::into),
         ),
     }
@@ -95,13 +96,25 @@ mod tests {
     #[test]
     fn only_a_response_that_denies_the_submission_allows_another() {
         assert_eq!(outcome(201, r#"{"sid": "SM1"}"#), Submitted::Accepted("SM1".into()));
-        assert_eq!(outcome(400, r#"{"message": "Unsubscribed"}"#), Submitted::failed(ErrorKind::Rejected, "Unsubscribed"));
+        assert_eq!(
+            outcome(400, r#"{"message": "Unsubscribed"}"#),
+            Submitted::failed(ErrorKind::Rejected, "Unsubscribed")
+        );
         assert_eq!(outcome(429, ""), Submitted::Throttled(Duration::from_secs(1)));
         for status in [401, 503] {
-            assert!(matches!(outcome(status, ""), Submitted::Failed(RemoteError { kind: ErrorKind::Retry, .. })), "{status}");
+            assert!(
+                matches!(outcome(status, ""), Submitted::Failed(RemoteError { kind: ErrorKind::Retry, .. })),
+                "{status}"
+            );
         }
         for status in [200, 500, 502, 504] {
-            assert!(matches!(outcome(status, "<html>"), Submitted::Failed(RemoteError { kind: ErrorKind::OutcomeUnknown, .. })), "{status}");
+            assert!(
+                matches!(
+                    outcome(status, "<html>"),
+                    Submitted::Failed(RemoteError { kind: ErrorKind::OutcomeUnknown, .. })
+                ),
+                "{status}"
+            );
         }
     }
 }

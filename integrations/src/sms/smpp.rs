@@ -116,6 +116,9 @@ pub(super) async fn submit(
             link.close("the SMSC has ended the bind");
             Submitted::failed(ErrorKind::Retry, "the SMSC has ended the bind")
         }
-        other => Submitted::failed(ErrorKind::Rejected, format!("the SMSC refused the message: {}", status::describe(other))),
+        other => Submitted::failed(
+            ErrorKind::Rejected,
+            format!("the SMSC refused the message: {}", status::describe(other)),
+        ),
     }
 }

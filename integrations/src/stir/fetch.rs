@@ -102,7 +102,8 @@ pub(super) fn fetch<T: Send + 'static>(
     let (profile, url) = (profile.to_owned(), url.to_owned());
     Box::pin(async move {
         let body = source.download(document, url.clone()).await?;
-        let value = body.and_then(|body| read(&body).map_err(|why| RemoteError::new(ErrorKind::Rejected, why)));
+        let value =
+            body.and_then(|body| read(&body).map_err(|why| RemoteError::new(ErrorKind::Rejected, why)));
         let ((name, kind, _), result) = (document.facts(), if value.is_ok() { "ok" } else { "error" });
         metrics::counter!("tandem_stir_fetches_total", "kind" => kind, "result" => result).increment(1);
         let error =

@@ -67,9 +67,14 @@ async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     .await
 }
 
-fn read(session: &Session, page: &PageQuery, ids: impl Iterator<Item = u64>) -> Result<List<SkippedDeliveryView>, Problem> {
+fn read(
+    session: &Session,
+    page: &PageQuery,
+    ids: impl Iterator<Item = u64>,
+) -> Result<List<SkippedDeliveryView>, Problem> {
     let (found, next_cursor) = page.paginate(ids, |id| *id)?;
-    let view = |id: u64| Some(SkippedDeliveryView::of(&session.view, id, session.view.outbox.skipped().get(&id)?));
+    let view =
+        |id: u64| Some(SkippedDeliveryView::of(&session.view, id, session.view.outbox.skipped().get(&id)?));
     Ok(List { items: found.into_iter().filter_map(view).collect(), next_cursor })
 }
 
@@ -97,7 +102,11 @@ async fn dismiss_any(api: Shared, request: JsonRequest<SkippedDeliveriesBody>) -
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/skipped-deliveries/retry", tag = "webhooks",
     params(("tenant" = String, Path)), request_body = SkippedDeliveriesBody,
     responses((status = 204, description = "The retries are queued")))]
-async fn retry(api: Shared, Path(tenant): Path<String>, request: JsonRequest<SkippedDeliveriesBody>) -> Result<NoContent, Problem> {
+async fn retry(
+    api: Shared,
+    Path(tenant): Path<String>,
+    request: JsonRequest<SkippedDeliveriesBody>,
+) -> Result<NoContent, Problem> {
     act(&api, request, Some(tenant.as_str()), SkippedAction::Retry).await
 }
 
@@ -107,7 +116,11 @@ async fn retry(api: Shared, Path(tenant): Path<String>, request: JsonRequest<Ski
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/skipped-deliveries/dismiss", tag = "webhooks",
     params(("tenant" = String, Path)), request_body = SkippedDeliveriesBody,
     responses((status = 204, description = "The items are dismissed")))]
-async fn dismiss(api: Shared, Path(tenant): Path<String>, request: JsonRequest<SkippedDeliveriesBody>) -> Result<NoContent, Problem> {
+async fn dismiss(
+    api: Shared,
+    Path(tenant): Path<String>,
+    request: JsonRequest<SkippedDeliveriesBody>,
+) -> Result<NoContent, Problem> {
     act(&api, request, Some(tenant.as_str()), SkippedAction::Dismiss).await
 }
 

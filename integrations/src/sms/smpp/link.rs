@@ -65,9 +65,7 @@ impl Link {
                 }
             }
         };
-        timeout(BIND_TIMEOUT, bound)
-            .await
-            .unwrap_or_else(|_| Err("the SMSC did not answer the bind".into()))
+        timeout(BIND_TIMEOUT, bound).await.unwrap_or_else(|_| Err("the SMSC did not answer the bind".into()))
     }
 
     fn numbered(&self, command: u32, body: Vec<u8>) -> Pdu {
@@ -165,9 +163,7 @@ impl Link {
     pub(super) async fn keep_alive(&self, interval: Duration) -> RemoteError {
         loop {
             tokio::time::sleep(interval).await;
-            if let Err(why) =
-                self.request(command::ENQUIRE_LINK, Vec::new()).await
-            {
+            if let Err(why) = self.request(command::ENQUIRE_LINK, Vec::new()).await {
                 return why;
             }
         }

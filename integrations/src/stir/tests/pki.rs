@@ -128,7 +128,13 @@ impl Repository {
 
 impl Source for Repository {
     fn download(&self, _: Document, url: String) -> Fetch<Result<Vec<u8>, crate::RemoteError>> {
-        let body = self.documents.lock().unwrap().get(&url).cloned().ok_or_else(|| crate::RemoteError::of_status(404, "404"));
+        let body = self
+            .documents
+            .lock()
+            .unwrap()
+            .get(&url)
+            .cloned()
+            .ok_or_else(|| crate::RemoteError::of_status(404, "404"));
         self.requests.lock().unwrap().push(url);
         Box::pin(async move {
             tokio::time::sleep(LATENCY).await;

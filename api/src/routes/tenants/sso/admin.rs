@@ -91,7 +91,7 @@ async fn check(
     // The identity provider may just have been saved at another node.
     session.view = api.consistent_view().await?;
     let (owner, provider) = path.find::<IdentityProvider>(&session)?;
-    let error = Client { egress: &api.egress, owner, provider }.check().await.err();
+    let error = Client { egress: &api.egress, owner, provider }.check().await.err().map(|error| error.text);
     Ok(session.respond(IdentityProviderTestView { error }))
 }
 
