@@ -1,0 +1,67 @@
+//! Lists in the manual, the console and the sources that must agree with another list.
+
+use std::path::Path;
+
+use tandem_state::config::LISTS;
+
+/// The resource types that Tandem keeps for itself, or that the console reaches through other routes.
+const WITHOUT_PAGE: [&str; 5] = ["mails", "watches", "texts", "rate_tables", "system_prompts"];
+
+/// The text of a file, or of all files below a folder.
+fn text_of(path: &Path) -> String {
+    match std::fs::read_dir(path) {
+        Ok(entries) => entries.map(|entry| text_of(&entry.expect("a readable folder").path())).collect(),
+        Err(_) => String::from_utf8_lossy(&std::fs::read(path).expect("a readable file")).into_owned(),
+    }
+}
+
+fn root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+}
+
+/// The text from `start` up to `end`.
+fn between<'a>(text: &'a str, start: &str, end: &str) -> Option<&'a str> {
+    text.split_once(start)?.1.split(end).next()
+}
+
+#[test]
+fn the_monitoring_page_lists_each_runbook() {
+    let page = text_of(&root().join("docs/operations/monitoring.md"));
+    let table = between(&page, "\n## Runbooks\n", "\n## ").expect("the section");
+    let files = std::fs::read_dir(root().join("deploy/runbooks")).expect("the folder");
+    let names = files.filter_map(|file| file.ok()?.file_name().into_string().ok());
+    let missing: Vec<String> = names.filter(|name| !table.contains(&format!("/runbooks/{name})"))).collect();
+    assert!(missing.is_empty(), "list {missing:?} under Runbooks in docs/operations/monitoring.md");
+}
+
+#[test]
+fn the_console_uses_the_routes_of_each_resource_type() {
+    let console = text_of(&root().join("console/src"));
+    let lists = LISTS.iter().map(|(list, ..)| *list).filter(|list| !WITHOUT_PAGE.contains(list));
+    let missing: Vec<&str> = lists.filter(|list| !console.contains(&format!("/{}", list.replace('_', "-")))).collect();
+    assert!(missing.is_empty(), "the console has no page for {missing:?}");
+}
+
+macro_rules! tenant_types {
+    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
+        const TENANT_TYPES: &[&str] = &[$(stringify!($type)),*];
+    };
+}
+
+tandem_state::for_each_tenant_resource!(tenant_types);
+
+/// A restore from the trash puts a tenant's resources back in the order of their types' rows.
+#[test]
+fn no_resource_type_of_a_tenant_refers_to_a_later_one() {
+    let (sources, mut references) = (text_of(&root().join("state/src")), 0);
+    for (row, name) in TENANT_TYPES.iter().enumerate() {
+        let items = between(&sources, &format!("\nimpl Resource for {name} {{"), "\n}\n").expect(name);
+        let refers_to = between(items, "fn refers_to(", "\n    }").unwrap_or_default();
+        let kinds = refers_to.split("Kind::").skip(1).filter_map(|rest| rest.split(|c: char| !c.is_alphabetic()).next());
+        for kind in kinds {
+            assert!(!TENANT_TYPES[row + 1..].contains(&kind), "put the row of {kind} before that of {name}");
+            references += 1;
+        }
+    }
+    assert!(references > 0, "the test has found no `refers_to`");
+}
