@@ -7,8 +7,12 @@
 mod alert_coverage;
 #[path = "workspace/console_steps.rs"]
 mod console_steps;
+#[path = "workspace/lists.rs"]
+mod lists;
 #[path = "workspace/sizes.rs"]
 mod sizes;
+#[path = "workspace/stored_fields.rs"]
+mod stored_fields;
 
 use serde_json::Value;
 use std::collections::BTreeSet;

@@ -38,7 +38,8 @@ fn the_monitoring_page_lists_each_runbook() {
 fn the_console_uses_the_routes_of_each_resource_type() {
     let console = text_of(&root().join("console/src"));
     let lists = LISTS.iter().map(|(list, ..)| *list).filter(|list| !WITHOUT_PAGE.contains(list));
-    let missing: Vec<&str> = lists.filter(|list| !console.contains(&format!("/{}", list.replace('_', "-")))).collect();
+    let missing: Vec<&str> =
+        lists.filter(|list| !console.contains(&format!("/{}", list.replace('_', "-")))).collect();
     assert!(missing.is_empty(), "the console has no page for {missing:?}");
 }
 
@@ -57,7 +58,10 @@ fn no_resource_type_of_a_tenant_refers_to_a_later_one() {
     for (row, name) in TENANT_TYPES.iter().enumerate() {
         let items = between(&sources, &format!("\nimpl Resource for {name} {{"), "\n}\n").expect(name);
         let refers_to = between(items, "fn refers_to(", "\n    }").unwrap_or_default();
-        let kinds = refers_to.split("Kind::").skip(1).filter_map(|rest| rest.split(|c: char| !c.is_alphabetic()).next());
+        let kinds = refers_to
+            .split("Kind::")
+            .skip(1)
+            .filter_map(|rest| rest.split(|c: char| !c.is_alphabetic()).next());
         for kind in kinds {
             assert!(!TENANT_TYPES[row + 1..].contains(&kind), "put the row of {kind} before that of {name}");
             references += 1;

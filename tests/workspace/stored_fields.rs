@@ -20,7 +20,10 @@ const FILES: [(&str, &[&str]); 4] = [
             "VoicemailMessage.sound",
         ],
     ),
-    ("`State::files` lists it, and it is never in the trash", &["Invoice.document", "Invoice.pdf", "SystemPrompt.hash"]),
+    (
+        "`State::files` lists it, and it is never in the trash",
+        &["Invoice.document", "Invoice.pdf", "SystemPrompt.hash"],
+    ),
     (
         "a command passes it to a row that is listed",
         &["Command.Invoice.document", "InvoiceFiles.document", "InvoiceFiles.pdf"],
@@ -57,7 +60,10 @@ const TIMES: [(&str, &[&str]); 2] = [
 /// Each field of the open version whose example is a phone number, by what happens if that number does not exist.
 const NUMBERS: [(&str, &[&str]); 3] = [
     ("`refers_to` returns it, so it exists", &[]),
-    ("there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`", &["Location.callback", "Tenant.main_number"]),
+    (
+        "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
+        &["Location.callback", "Tenant.main_number"],
+    ),
     ("no call looks it up", &["Trunk.emergency_caller_id"]),
 ];
 
@@ -106,7 +112,11 @@ impl StoredType {
             let path = format!("{}.{}", self.name, first_word(code.next()?));
             return Some(Member { number: (number, None), since, path, field_type: String::new(), comment });
         }
-        let field = if rest.is_empty() { code.find(|line| line.ends_with(',') && !line.contains('='))? } else { rest };
+        let field = if rest.is_empty() {
+            code.find(|line| line.ends_with(',') && !line.contains('='))?
+        } else {
+            rest
+        };
         let (name, field_type) = match field.split_once(": ") {
             Some((name, field_type)) => (name.rsplit(' ').next()?.to_owned(), field_type.to_owned()),
             None => (number.to_string(), field.to_owned()),
@@ -134,7 +144,8 @@ impl StoredType {
 }
 
 fn types_in(source: &str) -> Vec<StoredType> {
-    let lines: Vec<&str> = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().lines().collect();
+    let lines: Vec<&str> =
+        source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default().lines().collect();
     let (mut types, mut comment) = (Vec::<StoredType>::new(), String::new());
     for (at, line) in lines.iter().enumerate() {
         if line.trim_start().starts_with("//") {
@@ -158,7 +169,9 @@ fn types_in(source: &str) -> Vec<StoredType> {
 fn types_below(path: &Path) -> Vec<StoredType> {
     match std::fs::read_dir(path) {
         _ if path.file_stem().is_some_and(|stem| stem == "tests") => Vec::new(),
-        Ok(entries) => entries.flat_map(|entry| types_below(&entry.expect("a readable folder").path())).collect(),
+        Ok(entries) => {
+            entries.flat_map(|entry| types_below(&entry.expect("a readable folder").path())).collect()
+        }
         Err(_) if path.extension().is_some_and(|extension| extension == "rs") => {
             types_in(&std::fs::read_to_string(path).expect("a readable file"))
         }
@@ -256,8 +269,12 @@ fn a_member_without_since_changes_the_closed_form() {
              #[n(1{since})]\n        until: ClusterTime,\n    }},\n}}\n"
         )
     };
-    let (forgotten, marked) = (types_in(&source("")), types_in(&source(&format!(", since = {NEWEST_APPLY_VERSION}"))));
-    assert_eq!([forgotten[0].closed_form(), marked[0].closed_form()], ["Task 1 1.1 2@2 2.1@2", "Task 1 1.1 2@2"]);
+    let (forgotten, marked) =
+        (types_in(&source("")), types_in(&source(&format!(", since = {NEWEST_APPLY_VERSION}"))));
+    assert_eq!(
+        [forgotten[0].closed_form(), marked[0].closed_form()],
+        ["Task 1 1.1 2@2 2.1@2", "Task 1 1.1 2@2"]
+    );
     let until = &marked[0].members[3];
     assert_eq!([until.path.as_str(), until.field_type.as_str()], ["Task.Wait.until", "ClusterTime,"]);
 }

@@ -41,7 +41,7 @@ function ShareDialog({ share, stored, onClose }: { share: Share; stored?: Stored
       </FieldRow>
       {share.name === TRASH && (
         <FieldRow>
-          <NumberField name="cluster" label="In the cluster" description="Each node needs the memory." placeholder="512" />
+          <NumberField name="cluster" label="In the cluster" description="Held in memory." placeholder="512" />
           <NumberField
             name="days"
             label="Days in the trash"

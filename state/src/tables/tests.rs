@@ -21,6 +21,7 @@ use crate::push::{PushAddress, PushBinding};
 use crate::sms::{FragmentKey, Fragments, OutboundSms, Stage};
 use crate::speech::{AudioKey, AudioKind};
 use crate::trash::TrashAction;
+use crate::trash::collect::KEPT_TABLES;
 use crate::*;
 
 const ID: TenantId = TenantId(987_654_321);
@@ -41,6 +42,15 @@ const OUTLIVING: [(&[u64], &str); 4] = [
     (&[21], "a DID ages before another tenant gets it"),
     (&[61], "an erasure must reach every node"),
     (&[63], "the ledger stays, and is reconciled with these sums"),
+];
+
+/// The tables whose rows go with a tenant, and that are not in `KEPT_TABLES`.
+const NOT_RESTORED: [(&[u64], &str); 5] = [
+    (&[3, 10, 46], "phones register again"),
+    (&[19, 36, 84, 91], "the restore of a resource makes or brings its row"),
+    (&[30, 32, 39, 43, 44, 72, 95, 96], "pending work would be late, and its errors are outdated"),
+    (&[42, 80, 85], "the rows count for an hour at most"),
+    (&[88, 89], "the trash itself"),
 ];
 
 fn numbers(list: &[(&[u64], &str)]) -> BTreeSet<u64> {
@@ -236,6 +246,19 @@ fn a_deleted_tenant_leaves_nothing_behind() {
     state.last_tenant = TenantId(0);
     let rest = format!("{state:?}");
     assert!(!names_the_tenant(&rest), "{rest}");
+}
+
+#[test]
+fn each_table_of_a_tenant_returns_from_the_trash_or_says_why_not() {
+    let state = filled();
+    for table in KEPT_TABLES {
+        let has_rows = state.subjects().any(|subject| !subject.encode_rows_of(table, ID).is_empty());
+        assert!(has_rows, "the `Owner` of table {table} does not lead to the tenant's rows");
+    }
+    let mut rest = tables_with(&state, |_| true);
+    let others = [numbers(&WITHOUT_TENANT), numbers(&OUTLIVING), BTreeSet::from(KEPT_TABLES)];
+    rest.retain(|table| others.iter().all(|listed| !listed.contains(table)));
+    assert_eq!(rest, numbers(&NOT_RESTORED), "add each new table to KEPT_TABLES or NOT_RESTORED");
 }
 
 #[test]
