@@ -1,39 +1,55 @@
-import { ActionIcon, Box, Button, Group, ScrollArea, Stack, Text } from "@mantine/core";
+import { ActionIcon, Box, Group, ScrollArea, Text } from "@mantine/core";
 import { Phone, PhoneIncoming, PhoneMissed, PhoneOutgoing } from "lucide-react";
-import { type ReactElement, useState } from "react";
-import { formatDuration } from "../kit";
+import type { ReactElement } from "react";
+import { type Schemas, useGet, useSession } from "../api";
+import { Loaded, formatDuration } from "../kit";
 import { isDialable, partyLabel } from "./state";
-import { type LoggedCall, callLog } from "./storage";
 import { send } from "./store";
 
-function formatStart(startedAt: number): string {
+type Interaction = Schemas["InteractionView"];
+
+const LENGTH = 50;
+/** A call that has just ended is listed once its CDRs are written. */
+const POLL_MS = 3_000;
+
+function formatStart(startedAt: string): string {
   const start = new Date(startedAt);
   const isToday = start.toDateString() === new Date().toDateString();
   return start.toLocaleString([], isToday ? { timeStyle: "short" } : { month: "short", day: "numeric" });
 }
 
-function outcomeOf({ isIncoming, seconds }: LoggedCall): string {
-  if (seconds === undefined) return isIncoming ? "Missed" : "Not connected";
-  return `${isIncoming ? "Incoming" : "Outgoing"}, ${formatDuration(seconds)}`;
+function outcomeOf(call: Interaction, extension: string): string {
+  const { outcome, answered_by: answeredBy } = call;
+  const talk = formatDuration(call.talk_s);
+  if (call.from === extension) {
+    return { answered: `Outgoing, ${talk}`, voicemail: "Left a message" }[outcome as string] ?? "Not connected";
+  }
+  if (outcome !== "answered") {
+    return `${outcome === "voicemail" ? "Voicemail" : "Missed"}${call.called_back ? ", called back" : ""}`;
+  }
+  const isOwn = !answeredBy || answeredBy === extension;
+  return isOwn ? `Incoming, ${talk}` : `Answered by ${call.answered_by_name || answeredBy}`;
 }
 
-function Entry({ call }: { call: LoggedCall }): ReactElement {
-  const isMissed = call.isIncoming && call.seconds === undefined;
-  const Icon = isMissed ? PhoneMissed : call.isIncoming ? PhoneIncoming : PhoneOutgoing;
-  const dial = (): void => send({ type: "dial", number: call.number });
+function Entry({ call, extension }: { call: Interaction; extension: string }): ReactElement {
+  const isIncoming = call.from !== extension;
+  const isMissed = isIncoming && call.outcome !== "answered";
+  const Icon = isMissed ? PhoneMissed : isIncoming ? PhoneIncoming : PhoneOutgoing;
+  const [number, name] = isIncoming ? [call.from, call.from_name] : [call.dialled, call.dialled_name];
+  const dial = (): void => send({ type: "dial", number });
   return (
     <Group component="li" gap="xs" wrap="nowrap" py={4}>
       <Icon size={16} color={`var(--mantine-color-${isMissed ? "error" : "dimmed"})`} />
       <Box flex={1} miw={0}>
         <Text size="sm" fw={500} truncate>
-          {partyLabel(call)}
+          {partyLabel({ name, number }) || "Anonymous"}
         </Text>
         <Text size="xs" c="dimmed">
-          {formatStart(call.startedAt)} · {outcomeOf(call)}
+          {formatStart(call.started_at)} · {outcomeOf(call, extension)}
         </Text>
       </Box>
-      {isDialable(call.number) && (
-        <ActionIcon variant="default" aria-label={`Call ${call.number}`} onClick={dial}>
+      {isDialable(number) && (
+        <ActionIcon variant="default" aria-label={`Call ${number}`} onClick={dial}>
           <Phone size={14} />
         </ActionIcon>
       )}
@@ -41,32 +57,28 @@ function Entry({ call }: { call: LoggedCall }): ReactElement {
   );
 }
 
-export function History({ uri }: { uri: string }): ReactElement {
-  const [calls, setCalls] = useState(() => callLog.load(uri));
-  const [isConfirming, setConfirming] = useState(false);
-  const clear = (): void => {
-    callLog.clear(uri);
-    setCalls([]);
-  };
-  if (calls.length === 0) {
-    return (
-      <Text size="sm" c="dimmed" ta="center" py="xl">
-        Calls that you make or receive in this browser appear here.
-      </Text>
-    );
-  }
+/** The recent calls of all phones of the extension. */
+export function History({ extension }: { extension: string }): ReactElement {
+  const tenant = useSession().tenant ?? "";
+  const query = { extension, limit: LENGTH };
+  const calls = useGet("/v1/tenants/{tenant}/interactions", { path: { tenant }, query, every: POLL_MS });
   return (
-    <Stack gap={4}>
-      <ScrollArea.Autosize mah={280} scrollbars="y">
-        <Box component="ul" m={0} p={0} style={{ contain: "inline-size" }} miw={250} aria-label="Recent calls">
-          {calls.map((call) => (
-            <Entry key={call.startedAt} call={call} />
-          ))}
-        </Box>
-      </ScrollArea.Autosize>
-      <Button variant="default" size="compact-sm" onClick={isConfirming ? clear : () => setConfirming(true)}>
-        {isConfirming ? "Yes, clear the history" : "Clear history"}
-      </Button>
-    </Stack>
+    <Loaded query={calls}>
+      {({ items }) =>
+        items.length === 0 ? (
+          <Text size="sm" c="dimmed" ta="center" py="xl">
+            Calls that you make or receive appear here.
+          </Text>
+        ) : (
+          <ScrollArea.Autosize mah={280} scrollbars="y">
+            <Box component="ul" m={0} p={0} style={{ contain: "inline-size" }} miw={250} aria-label="Recent calls">
+              {items.map((call) => (
+                <Entry key={call.id} call={call} extension={extension} />
+              ))}
+            </Box>
+          </ScrollArea.Autosize>
+        )
+      }
+    </Loaded>
   );
 }

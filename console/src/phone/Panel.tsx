@@ -29,7 +29,7 @@ function IdlePhone({ account }: { account: SipAccount }): ReactElement {
           <PhoneBookSearch onChoose={(number) => send({ type: "dial", number })} />
         </Suspense>
       )}
-      {view === "History" && <History uri={account.uri} />}
+      {view === "History" && <History extension={account.extension} />}
       {account.push_key && <PushSwitch account={account} />}
     </>
   );

@@ -5,8 +5,6 @@ export type CallPhase = "ringing" | "calling" | "connected";
 export interface CallState {
   phase: CallPhase;
   isIncoming: boolean;
-  /** In epoch milliseconds. */
-  startedAt: number;
   /** The number that was dialled, or that called. */
   target: string;
   /** The connected party, which changes after a transfer or a pickup. */

@@ -53,26 +53,6 @@ export const savedCalls = {
   import: calls.set,
 };
 
-export interface LoggedCall extends Pick<CallState, "isIncoming" | "startedAt" | "name" | "number"> {
-  /** The talk time. Absent if the call was not answered. */
-  seconds?: number;
-}
-
-const LOG_LENGTH = 50;
-
-/** The calls of this browser for one SIP account, newest first. */
-export const callLog = {
-  load: (uri: string): LoggedCall[] => parseList(entry(`log.${uri}`).get()),
-  add(uri: string, { isIncoming, startedAt, answeredAt, name, number, target }: CallState, endedAt: number): void {
-    const seconds = answeredAt && Math.max(0, Math.round((endedAt - answeredAt) / 1_000));
-    // An outgoing call is listed under the dialled number, whoever answered it.
-    const party = isIncoming || number === target ? { name, number } : { name: "", number: target };
-    const log = [{ isIncoming, startedAt, seconds, ...party }, ...callLog.load(uri)];
-    entry(`log.${uri}`).set(JSON.stringify(log.sort((a, b) => b.startedAt - a.startedAt).slice(0, LOG_LENGTH)));
-  },
-  clear: (uri: string): void => entry(`log.${uri}`).set(""),
-};
-
 /** Identifies this browser as the same phone after each reload (RFC 5626 section 4.1). */
 export function instanceId(): string {
   if (!instance.get()) instance.set(crypto.randomUUID());

@@ -30,9 +30,9 @@ test("a user calls by keypad, redials, and makes an attended transfer", async ({
 
   await ann.panel.getByText("History", { exact: true }).click();
   const history = ann.panel.getByRole("listitem");
-  await expect(history).toHaveText([/103.*Outgoing/, /102.*Outgoing/, /102.*Not connected/]);
-  await history.first().getByRole("button", { name: "Call 103" }).click();
-  await cy.shows("Incoming call");
+  await expect(history).toHaveText([/102.*Outgoing/, /102.*Not connected/]);
+  await history.first().getByRole("button", { name: "Call 102" }).click();
+  await ben.shows("Incoming call");
 });
 
 test("the phone keeps the chosen devices, and explains each failure", async ({ office }) => {

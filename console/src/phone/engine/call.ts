@@ -5,7 +5,7 @@ import type { EndEvent, IncomingEvent, OutgoingEvent, RTCSession } from "jssip/l
 import type { CallState } from "../state";
 import type { SavedCall } from "../storage";
 import { awaitFirstCandidate, onDialog, onParty } from "./dialog";
-import { INVALID_NUMBER, NO_NETWORK, describeEnd, describeMicrophoneError, reasonOf, statusOf } from "./errors";
+import { INVALID_NUMBER, NO_NETWORK, describeEnd, describeMicrophoneError, statusOf } from "./errors";
 import { CallMedia } from "./media";
 
 /** A call that is moving between nodes cannot be replaced yet, so the INVITE is repeated. */
@@ -26,8 +26,7 @@ export interface CallEvents {
 
 export function newCallState(phase: CallState["phase"], number: string, name = ""): CallState {
   const flags = { isAnswering: false, isHeld: false, isMuted: false, isMediaLost: false };
-  const start = { isIncoming: phase === "ringing", startedAt: Date.now() };
-  return { phase, target: number, number, name, digits: "", ...start, ...flags };
+  return { phase, isIncoming: phase === "ringing", target: number, number, name, digits: "", ...flags };
 }
 
 const isLost = ({ connectionState }: RTCPeerConnection): boolean =>
@@ -37,8 +36,6 @@ export class Call {
   session?: RTCSession;
   /** The far end is ringing and sends no early media. */
   needsRingback = false;
-  /** Another phone of the extension or group took the call, which therefore is no missed call. */
-  wasAnsweredElsewhere = false;
   readonly media = new CallMedia();
   private replaces?: string;
   /** The number of INVITEs sent to recover the call. Zero unless a recovery is in progress. */
@@ -176,7 +173,6 @@ export class Call {
   private onFailed(event: EndEvent): void {
     const { replaces, stalled } = this;
     if (stalled) return this.returnTo(stalled);
-    this.wasAnsweredElsewhere = /cause=(200|26)\b/.test(reasonOf(event));
     if (!this.isRecovering || !replaces) return this.end(describeEnd(event));
     // 481 means that the call ended while no page was open.
     if (statusOf(event) === 481 || this.recoveryAttempts === RECOVERY_ATTEMPTS) return this.end();

@@ -54,7 +54,7 @@ export const statusOf = ({ message }: EndEvent): number =>
   message instanceof Object && "status_code" in message ? message.status_code : 0;
 
 /** The `Reason` header (RFC 3326) of the BYE or CANCEL that ended a call. */
-export const reasonOf = ({ message }: EndEvent): string =>
+const reasonOf = ({ message }: EndEvent): string =>
   (message instanceof Object && message.getHeader("Reason")) || "";
 
 /** Why a call ended, or undefined if a party simply hung up. */

@@ -6,7 +6,7 @@ import type { IncomingRTCSessionEvent, OutgoingRTCSessionEvent } from "jssip/lib
 import { type Schemas, leaveNode } from "../../api";
 import { closeCallNotifications, pushParameters, renewSubscription } from "../push";
 import { type CallState, type Command, type PhoneState, normalizeNumber } from "../state";
-import { callLog, instanceId, lastDialled, lastPacketAt, savedCalls } from "../storage";
+import { instanceId, lastDialled, savedCalls } from "../storage";
 import { Call, type CallEvents, newCallState } from "./call";
 import { INVALID_NUMBER, LOGIN_REFUSED, NOT_CONNECTED, describeMicrophoneError } from "./errors";
 import { GapMeter } from "./gaps";
@@ -180,9 +180,6 @@ export class Phone {
 
   private onEnded(ended: Call, error?: string): void {
     void closeCallNotifications();
-    // A call that could not be recovered may have ended long ago.
-    const endedAt = ended.isRecovering ? Number(lastPacketAt.get()) : Date.now();
-    if (!ended.wasAnsweredElsewhere) callLog.add(this.account.uri, ended.state, endedAt);
     // When the consultation ends, the first call stays on hold until the user resumes it.
     if (ended === this.call) this.call = this.consultation;
     this.consultation = undefined;
