@@ -50,6 +50,7 @@ specs! {
     flows: "flows" in start,
     frame: "frame" in start,
     hep: "hep" in start,
+    history: "history" in start_with_sample_data,
     line_test: "line-test" in start,
     media_faults: "media-faults" in start,
     mobile: "mobile" in start,

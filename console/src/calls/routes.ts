@@ -1,9 +1,9 @@
-import { History, Mic, PhoneCall, Route, Wifi } from "lucide-react";
+import { History, List, Mic, PhoneCall, PhoneMissed, Route, Wifi } from "lucide-react";
 import type { PageRoute } from "../shell/route";
 
 const records = {
   load: () => import("./records/CallRecords"),
-  nav: { group: "calls", label: "Call records", icon: History, order: 10 },
+  nav: { group: "calls", label: "Call records", icon: List, order: 10 },
 } as const;
 const live = {
   load: () => import("./LiveCalls"),
@@ -20,6 +20,23 @@ export const routes: PageRoute[] = [
   { path: "/calls/:id", needs: "GET /v1/cdrs", ...call },
   { path: "/live-calls", needs: "GET /v1/calls", ...live },
   { path: "/registrations", needs: "GET /v1/registrations", ...registrations },
+  {
+    path: "/t/:tenant/history",
+    needs: "GET /v1/tenants/{tenant}/interactions",
+    load: () => import("./history/CallHistory"),
+    nav: { group: "calls", label: "Call history", icon: History, order: 5 },
+  },
+  {
+    path: "/t/:tenant/history/:id",
+    needs: "GET /v1/tenants/{tenant}/interactions/{id}",
+    load: () => import("./history/InteractionPage"),
+  },
+  {
+    path: "/t/:tenant/missed-calls",
+    needs: "GET /v1/tenants/{tenant}/reports/missed-calls",
+    load: () => import("./history/MissedCalls"),
+    nav: { group: "calls", label: "Missed calls", icon: PhoneMissed, order: 46 },
+  },
   { path: "/t/:tenant/cdrs", needs: "GET /v1/tenants/{tenant}/cdrs", ...records },
   { path: "/t/:tenant/calls/:id", needs: "GET /v1/tenants/{tenant}/cdrs", ...call },
   { path: "/t/:tenant/live-calls", needs: "GET /v1/tenants/{tenant}/calls", ...live },

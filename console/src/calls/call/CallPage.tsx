@@ -3,8 +3,8 @@
 import { Code, SimpleGrid } from "@mantine/core";
 import { SearchX } from "lucide-react";
 import { ApiError, useAll, useGet, useMay, useSession } from "../../api";
-import { DescriptionList, EmptyState, Loaded, Loading, Page, Section, useParam } from "../../kit";
-import { formatBytes, formatDateTime, formatDuration, humanize } from "../../kit";
+import { DescriptionList, EmptyState, Loaded, Loading, Page, Section, TextLink, useParam } from "../../kit";
+import { formatBytes, formatDateTime, formatDuration, humanize, tenantPath } from "../../kit";
 import PhoneQuality from "../../quality-reports/PhoneQuality";
 import { type Cdr, CustomerLink, Outcome, formatDelay, partyText } from "../display";
 import { CallerIdentity } from "../../stir/CallerIdentity";
@@ -37,6 +37,11 @@ function Details({ cdr, start }: { cdr: Cdr; start: string }) {
           isOperator && { label: "Trunk", value: cdr.trunk },
           isOperator && { label: "Node", value: cdr.epoch > 1 ? `${cdr.node}, after a takeover` : cdr.node },
           !!cdr.media_bytes && { label: "Media", value: formatBytes(cdr.media_bytes) },
+          // The name of a deleted customer starts with "#".
+          !cdr.tenant.startsWith("#") && {
+            label: "Whole call",
+            value: <TextLink href={tenantPath(cdr.tenant, "history", cdr.interaction)}>Outcome and decisions</TextLink>,
+          },
           { label: "Call ID", value: <Code style={{ overflowWrap: "anywhere" }}>{cdr.call}</Code> },
         ]}
       />
@@ -99,7 +104,7 @@ export default function CallPage() {
       {parties && may("GET /v1/sip/trace") && <SipTrace call={id} carriers={carriers} isLive={Boolean(active)} />}
       {withAudio && <Quality cdr={withAudio} />}
       {withAudio && <PhoneQuality cdr={withAudio} />}
-      {parties && <CallRecordings tenant={parties.tenant} call={id} />}
+      {parties && <CallRecordings tenant={parties.tenant} filter={`call:${id}`} />}
       {attempts.map((cdr) => cdr.answer && (cdr.cost ?? cdr.carrier_cost) && <Charges key={cdr.id} cdr={cdr} />)}
     </Page>
   );

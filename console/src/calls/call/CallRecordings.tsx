@@ -4,8 +4,9 @@ import { useAll } from "../../api";
 import { Section, SimpleTable } from "../../kit";
 import { recordingColumns } from "../recordingColumns";
 
-export function CallRecordings({ tenant, call }: { tenant: string; call: string }) {
-  const query = { filter: `call:${call}` };
+/** `filter` is `call:ID` or `interaction:ID`. */
+export function CallRecordings({ tenant, filter }: { tenant: string; filter: string }) {
+  const query = { filter };
   const recordings = useAll("/v1/tenants/{tenant}/recordings", { path: { tenant }, query }).data;
   const columns = recordingColumns(tenant);
   if (!recordings?.length) return null;

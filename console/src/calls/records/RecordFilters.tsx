@@ -42,11 +42,8 @@ function NumberFilter() {
   );
 }
 
-export function RecordFilters() {
+export function PeriodFilter() {
   const [period, setPeriod] = useUrlState("period");
-  const [trunk, setTrunk] = useUrlState("trunk");
-  const may = useMay();
-  const trunkInput = { label: "", "aria-label": "Trunk", placeholder: "Trunk", w: 160 };
   return (
     <>
       <Select
@@ -60,6 +57,17 @@ export function RecordFilters() {
       />
       {period === "custom" && <DateInput name="first" label="First day" />}
       {period === "custom" && <DateInput name="last" label="Last day" />}
+    </>
+  );
+}
+
+export function RecordFilters() {
+  const [trunk, setTrunk] = useUrlState("trunk");
+  const may = useMay();
+  const trunkInput = { label: "", "aria-label": "Trunk", placeholder: "Trunk", w: 160 };
+  return (
+    <>
+      <PeriodFilter />
       <NumberFilter />
       {may("GET /v1/trunks") && (
         <Picker kind="trunk" {...trunkInput} value={trunk} onChange={(next) => setTrunk(next ?? null)} />

@@ -23,7 +23,7 @@ export default function ExtensionPage() {
           remove={() => api.delete(EXTENSION, { path })}
         />
       )}
-      <Button component={Link} href={`${tenantPath(tenant, "cdrs")}?number=${number}`} variant="default">
+      <Button component={Link} href={`${tenantPath(tenant, "history")}?extension=${number}`} variant="default">
         View calls
       </Button>
     </>

@@ -1,0 +1,113 @@
+// One row for each call of a tenant, or of the user's own extension.
+
+import { Button } from "@mantine/core";
+import { History, SearchX, X } from "lucide-react";
+import { useSession, useTenant } from "../../api";
+import { type Column, DataTable, Page, Picker, type TableFilter, setUrlParams, useUrlState } from "../../kit";
+import { formatDuration, formatMoney, formatPhone, humanize, tenantPath } from "../../kit";
+import { Party, StartTime } from "../display";
+import { PeriodFilter, useRecordQuery } from "../records/RecordFilters";
+import { type Interaction, Result } from "./display";
+
+const options = (...values: string[]) => values.map((value) => ({ value, label: humanize(value) }));
+
+const FILTERS: TableFilter[] = [
+  { field: "direction", label: "Direction", isParameter: true, options: options("inbound", "outbound", "internal") },
+  {
+    field: "outcome",
+    label: "Outcome",
+    isParameter: true,
+    options: [
+      ...options("answered", "missed", "voicemail", "failed"),
+      { value: "missed,voicemail", label: "Missed or voicemail" },
+    ],
+  },
+  {
+    field: "called_back",
+    label: "Callback",
+    isParameter: true,
+    options: [
+      { value: "false", label: "Not called back" },
+      { value: "true", label: "Called back" },
+    ],
+  },
+];
+
+const COLUMNS: Column<Interaction>[] = [
+  { header: "Time", cell: (call) => <StartTime at={call.started_at} /> },
+  { header: "From", cell: (call) => <Party number={call.from} name={call.from_name} /> },
+  { header: "Dialled", cell: (call) => call.dialled && <Party number={call.dialled} name={call.dialled_name} /> },
+  { header: "Direction", secondary: true, cell: (call) => humanize(call.direction) },
+  { header: "Outcome", cell: (call) => <Result call={call} /> },
+  {
+    header: "Talk time",
+    align: "right",
+    secondary: true,
+    cell: (call) => (call.talk_s ? formatDuration(call.talk_s) : undefined),
+  },
+  { header: "Cost", align: "right", secondary: true, cell: (call) => formatMoney(call.cost, call.currency) },
+];
+
+const CSV_FIELDS = [
+  ...["started_at", "direction", "from", "from_name", "dialled", "outcome", "answered_by", "answered_by_name"],
+  ...["talk_s", "cost", "currency", "called_back", "callback.by", "id"],
+];
+
+const NO_CALLS = { icon: History, title: "No calls found", description: "A call appears here when it has ended." };
+
+const NO_MATCHES = {
+  icon: SearchX,
+  title: "No calls match these filters",
+  action: (
+    <Button variant="default" onClick={() => setUrlParams({ period: null, extension: null, number: null })}>
+      Clear filters
+    </Button>
+  ),
+};
+
+export default function CallHistory() {
+  const tenant = useTenant();
+  const isUser = useSession().role === "user";
+  const { since, until, number } = useRecordQuery();
+  const [extension, setExtension] = useUrlState("extension");
+  const query = { since, until, number, extension: extension || undefined };
+  const input = { label: "", "aria-label": "Extension", placeholder: "Extension", w: 160 };
+  const toolbar = (
+    <>
+      <PeriodFilter />
+      {!isUser && (
+        <Picker kind="extension" {...input} value={extension} onChange={(next) => setExtension(next ?? null)} />
+      )}
+      {number && (
+        <Button
+          variant="light"
+          aria-label={`Remove the filter ${formatPhone(number)}`}
+          rightSection={<X size={14} />}
+          onClick={() => setUrlParams({ number: null })}
+        >
+          {formatPhone(number)}
+        </Button>
+      )}
+    </>
+  );
+  return (
+    <Page
+      title="Call history"
+      description={isUser ? "The calls of your extension, newest first." : "One row for each call, newest first."}
+    >
+      <DataTable
+        list="/v1/tenants/{tenant}/interactions"
+        label="Call history"
+        search="Part of a number or name"
+        query={query}
+        filters={FILTERS}
+        toolbar={toolbar}
+        columns={COLUMNS}
+        csv={CSV_FIELDS}
+        rowKey={(call) => call.id}
+        rowHref={(call) => tenantPath(tenant, "history", call.id)}
+        empty={Object.values(query).some(Boolean) ? NO_MATCHES : NO_CALLS}
+      />
+    </Page>
+  );
+}

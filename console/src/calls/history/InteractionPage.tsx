@@ -1,0 +1,102 @@
+// One call of the history: its outcome, the decisions that it met, and its legs.
+
+import { Code, SimpleGrid, Text, Timeline } from "@mantine/core";
+import { type Schemas, useGet, useTenant } from "../../api";
+import { type Column, DescriptionList, Loaded, Page, Section, SimpleTable, useParam } from "../../kit";
+import { formatDateTime, formatDuration, formatMoney, formatTime, humanize, tenantPath } from "../../kit";
+import { CallRecordings } from "../call/CallRecordings";
+import { type Cdr, Outcome, Party, partyText } from "../display";
+import { OutcomeBadge, callbackText } from "./display";
+import { describe } from "./timelineText";
+
+type Detail = Schemas["InteractionDetailView"];
+
+const LEG_COLUMNS: Column<Cdr>[] = [
+  { header: "Time", cell: (cdr) => formatTime(cdr.start) },
+  { header: "From", secondary: true, cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
+  { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
+  { header: "Result", cell: (cdr) => <Outcome cdr={cdr} /> },
+  { header: "Connected", align: "right", secondary: true, cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s) },
+  { header: "Cost", align: "right", secondary: true, cell: (cdr) => formatMoney(cdr.cost, cdr.currency) },
+];
+
+function Decisions({ call }: { call: Detail }) {
+  const names = new Map([[call.from, call.from_name]]);
+  for (const cdr of call.cdrs) if (cdr.to_name) names.set(cdr.to, cdr.to_name);
+  const party = (number?: string | null) => partyText(number ?? "", names.get(number ?? ""));
+  return (
+    <Section title="Timeline" description={call.timeline_truncated && "The middle of this long timeline is left out."}>
+      <Timeline bulletSize={12} lineWidth={2}>
+        {call.timeline.map((entry, index) => {
+          const { text, tone } = describe(entry, party);
+          const itemBullet = { background: `var(--tone-${tone})`, border: 0 };
+          return (
+            <Timeline.Item key={index} title={text} fz="sm" styles={{ itemBullet }}>
+              <Text size="xs" c="dimmed">
+                {formatTime(entry.at)}
+              </Text>
+            </Timeline.Item>
+          );
+        })}
+      </Timeline>
+    </Section>
+  );
+}
+
+function Details({ call }: { call: Detail }) {
+  const { answered_by: answeredBy, mailbox, callback } = call;
+  const calledBack = callback ? `${callbackText(call)}, ${formatDateTime(callback.at)}` : callbackText(call);
+  return (
+    <Section title="Details">
+      <DescriptionList
+        items={[
+          { label: "Started", value: formatDateTime(call.started_at) },
+          { label: "Direction", value: humanize(call.direction) },
+          !!answeredBy && { label: "Answered by", value: partyText(answeredBy, call.answered_by_name) },
+          !!mailbox && { label: "Mailbox", value: mailbox },
+          !!calledBack && { label: "Callback", value: calledBack },
+          { label: "Talk time", value: call.talk_s ? formatDuration(call.talk_s) : undefined },
+          { label: "Cost", value: formatMoney(call.cost, call.currency) },
+          { label: "Interaction ID", value: <Code style={{ overflowWrap: "anywhere" }}>{call.id}</Code> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+export default function InteractionPage() {
+  const tenant = useTenant();
+  const id = useParam("id");
+  const query = useGet("/v1/tenants/{tenant}/interactions/{id}", { path: { tenant, id } });
+  const call = query.data;
+  return (
+    <Page
+      title={call ? `Call from ${partyText(call.from)} to ${partyText(call.dialled)}` : "Call"}
+      breadcrumbs={[{ label: "Call history", href: tenantPath(tenant, "history") }]}
+      badge={call && <OutcomeBadge call={call} />}
+    >
+      <Loaded query={query}>
+        {(loaded) => (
+          <>
+            <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
+              <Decisions call={loaded} />
+              <Details call={loaded} />
+            </SimpleGrid>
+            {loaded.cdrs.length > 0 && (
+              <Section title="Legs" description="Open a leg to see why it ended, its audio quality and its rate.">
+                <SimpleTable
+                  label="Legs"
+                  rows={loaded.cdrs}
+                  columns={LEG_COLUMNS}
+                  rowKey={(cdr) => cdr.id}
+                  rowHref={(cdr) => tenantPath(tenant, "calls", cdr.call)}
+                />
+              </Section>
+            )}
+            <CallRecordings tenant={tenant} filter={`interaction:${id}`} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}

@@ -1,0 +1,43 @@
+// How the call history and a call's page show an outcome.
+
+import { Stack, Text } from "@mantine/core";
+import type { Schemas } from "../../api";
+import { StatusBadge, type Tone } from "../../kit";
+import { partyText } from "../display";
+
+export type Interaction = Schemas["InteractionView"];
+
+const TONES: Record<Interaction["outcome"], Tone> = {
+  answered: "good",
+  voicemail: "info",
+  missed: "warning",
+  failed: "bad",
+};
+
+export function OutcomeBadge({ call }: { call: Interaction }) {
+  // "Missed" would suggest that the tenant has to call back.
+  if (call.outcome === "missed" && call.direction === "outbound") return <StatusBadge>Not answered</StatusBadge>;
+  const labels = { answered: "Answered", voicemail: "Voicemail", missed: "Missed", failed: "Failed" };
+  return <StatusBadge tone={TONES[call.outcome]}>{labels[call.outcome]}</StatusBadge>;
+}
+
+export function callbackText({ called_back: isCalledBack, callback }: Interaction): string | undefined {
+  if (!callback) return isCalledBack === false ? "Not called back" : undefined;
+  return `Called back by ${partyText(callback.by, callback.by_name)}${callback.answered ? "" : ", no answer"}`;
+}
+
+/** The outcome, above the party that answered or the callback. */
+export function Result({ call }: { call: Interaction }) {
+  const party = call.direction !== "outbound" || call.answered_by !== call.dialled ? call.answered_by : undefined;
+  const detail = party ? `by ${partyText(party, call.answered_by_name)}` : callbackText(call);
+  return (
+    <Stack gap={2} align="flex-start">
+      <OutcomeBadge call={call} />{" "}
+      {detail && (
+        <Text size="xs" c="dimmed">
+          {detail}
+        </Text>
+      )}
+    </Stack>
+  );
+}

@@ -1,0 +1,54 @@
+import { SIP_PASSWORD, TANDEM_URL, choose, expect, test } from "../fixtures";
+import { pageFaults, settled } from "../support/inspect.ts";
+import { placeCall } from "../support/sipPeers.ts";
+
+test("a missed call to a ring group is one row, with its legs and its timeline", async ({
+  page,
+  api,
+  makeTenant,
+  logIn,
+}) => {
+  const tenant = await makeTenant();
+  const steps = {
+    hours: { schedule: { open: ["Mon-Fri 09:00-17:30"] }, then: { open: "desk", closed: "desk" } },
+    desk: { dial: { to: ["102", "103"] } },
+  };
+  await api.put(`/v1/tenants/${tenant}/extensions/103`, { name: "Cy", password: SIP_PASSWORD });
+  await api.put(`/v1/tenants/${tenant}/flows/front`, { start: "hours", steps });
+  await api.put(`/v1/tenants/${tenant}/numbers/610`, { to: { flow: "front" } });
+  const node = new URL(TANDEM_URL).hostname;
+  await placeCall({ node, domain: `${tenant}.example.com`, number: "101", password: SIP_PASSWORD }, "610");
+
+  await logIn("tenant_admin", { tenant });
+  await page.getByRole("link", { name: "Call history" }).click();
+  const row = page.getByRole("row", { name: "Ann" });
+  await expect(row).toHaveText([/610.*Missed/]);
+  await choose(page, "Outcome", "Answered");
+  await expect(row).toHaveCount(0);
+  await page.getByRole("button", { name: "Clear search" }).click();
+
+  await row.getByRole("link").first().click();
+  await expect(page.getByRole("heading", { name: "Call from 101 to 610" })).toBeVisible();
+  await expect(page.getByRole("table", { name: "Legs" }).getByRole("row", { name: /Ben|Cy/ })).toHaveCount(2);
+  const timeline = page.getByRole("region", { name: "Timeline" });
+  await expect(timeline).toContainText("Tried Cy (103): Phone not registered");
+  await expect(timeline).toContainText(/Schedule “hours”: (open|closed)/);
+  await settled(page);
+  expect(await pageFaults(page)).toEqual([]);
+});
+
+test("a supervisor goes from the missed calls of a number to those that need a callback", async ({ page, logIn }) => {
+  await logIn("supervisor", { tenant: "acme" });
+  await page.getByRole("link", { name: "Missed calls" }).click();
+  await expect(page.getByRole("table", { name: "By hour" })).toContainText(/\d\d:00/);
+  await settled(page);
+  expect(await pageFaults(page)).toEqual([]);
+
+  await page.getByRole("table", { name: "By number" }).getByRole("link").first().click();
+  const rows = page.getByRole("row", { name: "Inbound" });
+  await expect(rows.first()).toContainText(/(Missed|Voicemail).*called back/i);
+  await page.getByRole("button", { name: "Remove the filter" }).click();
+  await choose(page, "Callback", "Not called back");
+  await expect(rows.first()).toContainText("Not called back");
+  await expect(rows.filter({ hasNotText: "Not called back" })).toHaveCount(0);
+});
