@@ -3,12 +3,15 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use tandem_state::FileHash;
 
 use super::{blocking, witness};
 use crate::node::Node;
-use crate::storage::disk::drop_from_cache;
+
+/// The longest pause within a file. It blocks a thread, for which a stopping node waits.
+const PART_REST_MAX: Duration = Duration::from_millis(500);
 
 impl Node {
     /// The damaged files that this node needs. The upkeep deletes the others, like any file without a reference.
@@ -33,7 +36,8 @@ impl Node {
     }
 
     /// Verifies a file, and returns its length. The upkeep fetches an absent one, unless all nodes have lost it.
-    pub(crate) async fn scrub_file(self: &Arc<Self>, hash: FileHash) -> io::Result<u64> {
+    /// `rest` gives the pause after each part of the file, from the time that the part took.
+    pub(crate) async fn scrub_file(self: &Arc<Self>, hash: FileHash, rest: impl Fn(Duration) -> Duration + Send + 'static) -> io::Result<u64> {
         if !self.files.has(hash) {
             if self.is_lost(hash).await {
                 self.files.report_damage(hash, &"no node has it");
@@ -42,8 +46,14 @@ impl Node {
         }
         let node = Arc::clone(self);
         blocking(move || {
-            drop_from_cache(&node.files.path(hash));
-            Ok(node.files.verify(hash)?.unwrap_or(0))
+            let mut began = Instant::now();
+            let pause = || {
+                if !node.stopping() {
+                    std::thread::sleep(rest(began.elapsed()).min(PART_REST_MAX));
+                }
+                began = Instant::now();
+            };
+            Ok(node.files.verify(hash, pause)?.unwrap_or(0))
         })
         .await
     }
@@ -58,7 +68,7 @@ impl Node {
 
     pub(crate) async fn repair_file(self: &Arc<Self>, hash: FileHash) {
         let node = Arc::clone(self);
-        let is_intact = matches!(blocking(move || node.files.verify(hash)).await, Ok(Some(_)));
+        let is_intact = matches!(blocking(move || node.files.verify(hash, || {})).await, Ok(Some(_)));
         if !is_intact
             && !self.fetch_file(hash, self.replica_nodes()).await
             && self.files.damage.note_failed(hash)

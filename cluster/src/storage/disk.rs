@@ -63,9 +63,16 @@ pub(crate) fn rename_durably(disk: &dyn Disk, temporary: &Path, path: &Path) -> 
 /// Makes the next read of a file reach the disk. The page cache would hide damage until the next boot.
 pub(crate) fn drop_from_cache(path: &Path) {
     // The read that follows reports a file that cannot be opened.
-    if let Ok(file) = File::open(path) {
-        let _ = rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed);
+    let _ = open_past_cache(path);
+}
+
+/// Opens a file whose reads reach the disk, without read-ahead: a flush of the Raft log would wait behind that.
+pub(crate) fn open_past_cache(path: &Path) -> io::Result<File> {
+    let file = File::open(path)?;
+    for advice in [rustix::fs::Advice::DontNeed, rustix::fs::Advice::Random] {
+        let _ = rustix::fs::fadvise(&file, 0, None, advice);
     }
+    Ok(file)
 }
 
 /// The real file system.

@@ -110,10 +110,11 @@ impl Files {
         self.if_intact(hash, self.parts.read(&self.path(hash), hash, offset))
     }
 
-    /// Verifies a file, also one that is listed as damaged: an operator may have put it back. Returns its length, or
-    /// `None` if it is absent or damaged.
-    pub(crate) fn verify(&self, hash: FileHash) -> io::Result<Option<u64>> {
-        let verified = self.if_intact(hash, Checksums::verify(&self.path(hash), hash))?;
+    /// Verifies a file on the disk, also one that is listed as damaged: an operator may have put it back. Calls
+    /// `after_part` after each part. Returns the file's length, or `None` if it is absent or damaged.
+    pub(crate) fn verify(&self, hash: FileHash, mut after_part: impl FnMut()) -> io::Result<Option<u64>> {
+        let file = super::disk::open_past_cache(&self.path(hash));
+        let verified = self.if_intact(hash, file.and_then(|file| Checksums::verify(file, hash, &mut after_part)))?;
         if verified.is_some() {
             self.damage.note_repaired(hash);
         }
@@ -219,6 +220,15 @@ mod tests {
     use crate::storage::disk::system;
 
     #[test]
+    fn a_verification_can_pause_after_each_part() {
+        let directory = tempfile::tempdir().unwrap();
+        let files = Files::open(&system(), directory.path().to_owned()).unwrap();
+        let (hash, mut pauses) = (files.write(&vec![7; 2 * PART + 1]).unwrap(), 0);
+        assert_eq!(files.verify(hash, || pauses += 1).unwrap(), Some(2 * PART as u64 + 1));
+        assert_eq!(pauses, 3);
+    }
+
+    #[test]
     fn files_survive_a_restart_and_a_damaged_file_counts_as_absent() {
         let directory = tempfile::tempdir().unwrap();
         let open = || Files::open(&system(), directory.path().to_owned()).unwrap();
@@ -251,7 +261,7 @@ mod tests {
             assert_eq!(open().part(hash, 0).unwrap(), None);
             assert_eq!(files.damage.all(), [hash]);
             std::fs::write(files.path(hash), &whole).unwrap();
-            assert!(files.verify(hash).unwrap().is_some() && files.has(hash));
+            assert!(files.verify(hash, || {}).unwrap().is_some() && files.has(hash));
         }
     }
 }

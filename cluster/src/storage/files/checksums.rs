@@ -28,15 +28,16 @@ pub(super) struct Checksums {
 }
 
 impl Checksums {
-    /// Reads the whole file. Fails unless it has this hash.
-    pub(super) fn verify(path: &Path, hash: FileHash) -> io::Result<Checksums> {
-        let (file, mut sha, mut part) = (File::open(path)?, Sha256::new(), Vec::with_capacity(PART));
+    /// Reads the whole file, and calls `after_part` after each part. Fails unless the file has this hash.
+    pub(super) fn verify(file: File, hash: FileHash, mut after_part: impl FnMut()) -> io::Result<Checksums> {
+        let (mut sha, mut part) = (Sha256::new(), Vec::with_capacity(PART));
         let mut checksums = Checksums { length: 0, parts: Vec::new() };
         while (&file).take(PART as u64).read_to_end(&mut part)? > 0 {
             sha.update(&part);
             checksums.parts.push(crc32fast::hash(&part));
             checksums.length += part.len() as u64;
             part.clear();
+            after_part();
         }
         if FileHash(sha.finalize().into()) == hash { Ok(checksums) } else { Err(mismatch()) }
     }
@@ -75,7 +76,7 @@ impl PartReader {
         if let Some(known) = known {
             return Ok(known);
         }
-        let checksums = Arc::new(Checksums::verify(path, hash)?);
+        let checksums = Arc::new(Checksums::verify(File::open(path)?, hash, || {})?);
         let mut cached = self.cached();
         if cached.len() >= CACHED_MAX {
             cached.pop_front();
