@@ -295,11 +295,15 @@ fn signed(ms: u64) -> i64 {
 /// Keeps peer addresses in sync with the state, and publishes removed members.
 pub(crate) async fn sync_addresses(node: Arc<Node>) {
     let mut applied = node.shared.applied.subscribe();
-    let mut seen = None;
+    let mut seen: Option<imbl::OrdMap<NodeId, NodeRecord>> = None;
     loop {
         let nodes = node.shared.view.load().nodes.records().clone();
-        if seen.as_ref().is_none_or(|seen: &imbl::OrdMap<NodeId, NodeRecord>| !seen.ptr_eq(&nodes)) {
-            for record in nodes.values().filter(|record| record.id != node.id()) {
+        if seen.as_ref().is_none_or(|seen| !seen.ptr_eq(&nodes)) {
+            // An unchanged record may be older than the address that its node gave when it connected, and that node
+            // may be needed to commit the new one.
+            let known = |id: NodeId| Some(&seen.as_ref()?.get(&id)?.cluster_address);
+            let is_new = |record: &&NodeRecord| known(record.id) != Some(&record.cluster_address);
+            for record in nodes.values().filter(is_new).filter(|record| record.id != node.id()) {
                 node.peers.set_address(record.id, &record.cluster_address);
             }
             let gone = seen.iter().flat_map(imbl::OrdMap::keys).filter(|id| !nodes.contains_key(*id));
