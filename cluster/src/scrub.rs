@@ -139,10 +139,13 @@ impl Pass {
         let after = self.progress.file.map_or(Bound::Unbounded, Bound::Excluded);
         for hash in files.range((after, Bound::Unbounded)).copied() {
             let (began, progress) = (Instant::now(), self.progress.clone());
-            let bytes = self.node.scrub_file(hash, move |took| progress.rest(took, wall_s())).await.unwrap_or_else(|error| {
-                tracing::warn!(%hash, %error, "the scrub skips a file that it cannot read");
-                0
-            });
+            let bytes =
+                self.node.scrub_file(hash, move |took| progress.rest(took, wall_s())).await.unwrap_or_else(
+                    |error| {
+                        tracing::warn!(%hash, %error, "the scrub skips a file that it cannot read");
+                        0
+                    },
+                );
             self.progress.file = Some(hash);
             // A file that was read has had its rest.
             self.finish_step(bytes, if bytes == 0 { began } else { Instant::now() }).await;

@@ -37,7 +37,11 @@ impl Node {
 
     /// Verifies a file, and returns its length. The upkeep fetches an absent one, unless all nodes have lost it.
     /// `rest` gives the pause after each part of the file, from the time that the part took.
-    pub(crate) async fn scrub_file(self: &Arc<Self>, hash: FileHash, rest: impl Fn(Duration) -> Duration + Send + 'static) -> io::Result<u64> {
+    pub(crate) async fn scrub_file(
+        self: &Arc<Self>,
+        hash: FileHash,
+        rest: impl Fn(Duration) -> Duration + Send + 'static,
+    ) -> io::Result<u64> {
         if !self.files.has(hash) {
             if self.is_lost(hash).await {
                 self.files.report_damage(hash, &"no node has it");

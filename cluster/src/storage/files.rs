@@ -114,7 +114,8 @@ impl Files {
     /// `after_part` after each part. Returns the file's length, or `None` if it is absent or damaged.
     pub(crate) fn verify(&self, hash: FileHash, mut after_part: impl FnMut()) -> io::Result<Option<u64>> {
         let file = super::disk::open_past_cache(&self.path(hash));
-        let verified = self.if_intact(hash, file.and_then(|file| Checksums::verify(file, hash, &mut after_part)))?;
+        let verified =
+            self.if_intact(hash, file.and_then(|file| Checksums::verify(file, hash, &mut after_part)))?;
         if verified.is_some() {
             self.damage.note_repaired(hash);
         }

@@ -1,11 +1,12 @@
 //! A change of voters that is interrupted between its two steps.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use futures_util::FutureExt;
 use openraft::ChangeMembers;
-use tandem_state::{Command, Principal, Role};
+use tandem_state::Role;
 use tempfile::TempDir;
 
 use crate::config::NodeConfig;
@@ -20,10 +21,6 @@ async fn node(dir: &TempDir, name: &str, first: Option<&Cluster>) -> Cluster {
             join(&data, &token, "").await.unwrap();
         }
     }
-    start(data, name).await
-}
-
-async fn start(data: PathBuf, name: &str) -> Cluster {
     Cluster::start(NodeConfig::test(name, data)).await.unwrap()
 }
 
@@ -47,20 +44,27 @@ async fn the_leader_finishes_an_interrupted_joint_consensus() {
     let second = node(&dir, "n2", Some(&first)).await;
     let both = BTreeSet::from([first.node_id().0, second.node_id().0]);
     until("two voters", || voters(&first) == [both.clone()]).await;
-    first.transfer_leader(first.node_id()).await.unwrap();
-    // Once a later entry is committed, the promotion is complete.
-    let tick = first.propose(Principal::Node(first.node_id()), None, Command::Tick).await;
-    assert!(tick.unwrap().outcome.is_ok());
-    let leaving = BTreeSet::from([second.node_id().0]);
-    // While the second node is down, the first step cannot commit.
-    second.shutdown().await;
-    let raft = first.node().raft().clone();
-    let change =
-        tokio::spawn(async move { raft.change_membership(ChangeMembers::RemoveVoters(leaving), true).await });
-    until("two sets of voters", || voters(&first).len() == 2).await;
-    // The requester disappears before the second step.
-    change.abort();
-    let second = start(dir.path().join("n2"), "n2").await;
+    let position = |node: &Cluster| *node.node().metrics().membership_config.log_id();
+    let before = position(&first);
+    // The request is dropped once Raft has its first step. A node refuses it if it has just lost its leadership, or
+    // while the promotion is not committed.
+    let interrupt = || {
+        for (leader, other) in [(&first, &second), (&second, &first)] {
+            if leader.node().leader_hint() == Some(leader.node_id()) && position(leader) == before {
+                let leaving = ChangeMembers::RemoveVoters(BTreeSet::from([other.node_id().0]));
+                assert!(leader.node().raft().change_membership(leaving, true).now_or_never().is_none());
+            }
+        }
+    };
+    let asked = Cell::new(None::<Instant>);
+    until("the first step", || {
+        if asked.get().is_none_or(|at| at.elapsed() > Duration::from_secs(2)) {
+            asked.set(Some(Instant::now()));
+            interrupt();
+        }
+        position(&first) != before
+    })
+    .await;
     until("one set of voters", || voters(&first).len() == 1).await;
     first.shutdown().await;
     second.shutdown().await;
