@@ -107,6 +107,8 @@ pub struct Leg {
     pub(super) offers_own_codecs: bool,
     /// The state of our reliable provisional responses, if the peer requires 100rel.
     pub(super) reliable_provisionals: Option<super::signalling::prack::ReliableProvisionals>,
+    /// The peer has asked for 100rel with a 421, so our INVITE requires it.
+    pub(super) wants_100rel: bool,
     /// The last `RSeq` for which we sent a PRACK, by the To tag of each fork.
     pub(super) last_rseqs: Vec<(String, u32)>,
     pub(super) session_timer: Option<SessionTimer>,
@@ -213,7 +215,7 @@ impl Leg {
         (self.flow, self.sent_by) = (next.flow, next.sent_by);
         (self.dialog.route_set, self.dialog.remote_target) = (next.path, next.contact);
         (self.challenge, self.replaces, self.wants_srtp) = (None, next.replaces, next.srtp);
-        self.has_channel_limit = next.has_channel_limit;
+        (self.has_channel_limit, self.wants_100rel) = (next.has_channel_limit, false);
         self.offers_own_codecs = self.confirmation != AnswerConfirmation::NotRequired;
         if let Some(line) = next.trunk_line {
             self.set_trunk(line);

@@ -384,6 +384,7 @@ pub(super) fn leg(
         is_intercom: false,
         offers_own_codecs: false,
         reliable_provisionals: None,
+        wants_100rel: false,
         last_rseqs: Vec::new(),
         session_timer: None,
         min_se: None,

@@ -39,6 +39,7 @@ impl Call {
                     id,
                     &message,
                 ) => {}
+            421 if self.dialling.retry_with_100rel(&mut self.legs, &mut self.attempts, now, id, &message) => {}
             422 if self.dialling.retry_with_longer_session(
                 &mut self.legs,
                 &mut self.attempts,

@@ -118,12 +118,15 @@ impl Leg {
         // Some carriers reject an INVITE that does not support 100rel.
         let supported = match (&self.trunk_line, &session) {
             (Some(_), _) => "timer, 100rel",
+            (None, Some(_)) if self.wants_100rel => "timer, replaces, 100rel",
+            (None, None) if self.wants_100rel => "replaces, 100rel",
             (None, Some(_)) => "timer, replaces",
             (None, None) => "replaces",
         };
         let request = request
             .optional_header(Header::Replaces, self.replaces.as_deref())
             .optional_header(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
+            .optional_header(Header::Require, self.wants_100rel.then_some(RELIABLE))
             .optional_header(Header::SessionExpires, session.as_deref())
             // An INVITE after a 422 must repeat the peer's minimum (RFC 4028 section 7.4).
             .optional_header(Header::MinSe, self.min_se.map(|seconds| seconds.to_string()).as_deref())

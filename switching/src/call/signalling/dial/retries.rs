@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::sdp::own::Preference;
 use tandem_state::{LegId, Transport};
@@ -11,6 +12,7 @@ use crate::call::Leg;
 use crate::call::attempts::Attempts;
 use crate::call::leg::Stage;
 use crate::call::legs::Legs;
+use crate::call::signalling::prack::RELIABLE;
 use crate::machine::Now;
 
 impl Legs {
@@ -89,6 +91,22 @@ impl Dialling {
         let Some(index) = index else { return false };
         legs.callees.get_mut(index).is_some_and(|leg| leg.adopt_min_se(message))
             && self.send_invite(legs, attempts, now, index)
+    }
+
+    /// Resends the INVITE with 100rel after a 421 that asks for it (RFC 3261 section 21.4.16).
+    pub(in crate::call) fn retry_with_100rel(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+        message: &Message,
+    ) -> bool {
+        let is_new = |leg: &Leg| leg.id == id && leg.is_open_attempt() && !leg.wants_100rel;
+        let is_asked = message.has_token(Header::Require, RELIABLE);
+        let Some(index) = legs.callees.iter().position(is_new).filter(|_| is_asked) else { return false };
+        legs.callees.get_mut(index).into_iter().for_each(|leg| leg.wants_100rel = true);
+        self.send_invite(legs, attempts, now, index)
     }
 
     /// Resends a rejected INVITE without the caller's location. No status tells for certain that the location was not
