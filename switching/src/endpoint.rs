@@ -363,9 +363,11 @@ impl Endpoint {
             TransactionOutput::Cancel { invite, .. } => {
                 self.deliver_to_invite_dialog(&invite, Event::Cancelled)
             }
-            TransactionOutput::Timeout { key: Key::Client(key) }
-            | TransactionOutput::TransportError { key: Key::Client(key), .. } => {
-                self.on_request_timeout(&key)
+            TransactionOutput::Timeout { key: Key::Client(key) } => {
+                self.on_request_failed(&key, |method, cseq| Event::RequestTimeout { method, cseq })
+            }
+            TransactionOutput::TransportError { key: Key::Client(key), .. } => {
+                self.on_request_failed(&key, |method, cseq| Event::TransportError { method, cseq })
             }
             // The response cannot be sent. On a connection the client has given up; over UDP it will retransmit.
             TransactionOutput::TransportError { key: Key::Server(key), peer } => {
@@ -393,10 +395,9 @@ impl Endpoint {
     }
 
     /// Reports a client transaction that ended without a final response.
-    fn on_request_timeout(&mut self, key: &ClientKey) {
+    fn on_request_failed(&mut self, key: &ClientKey, event: fn(Method, u32) -> Event) {
         let Some(dialog) = DialogId::of_branch(key.branch()) else { return };
-        let (method, cseq): (Method, u32) = (key.method(), DialogId::cseq_of_branch(key.branch()));
-        self.emit(Output::Deliver { dialog, event: Event::RequestTimeout { method, cseq } });
+        self.emit(Output::Deliver { dialog, event: event(key.method(), DialogId::cseq_of_branch(key.branch())) });
     }
 }
 

@@ -42,6 +42,8 @@ pub enum Input {
     Response { leg: LegId, message: Message },
     /// One of our requests got no final response (section 8.1.3.1).
     RequestTimeout { leg: LegId, method: Method, cseq: u32 },
+    /// One of our requests met a transport error, which counts as 503 (the same section).
+    TransportError { leg: LegId, method: Method, cseq: u32 },
     /// The outcome of a proposal.
     Proposed {
         kind: Proposal,

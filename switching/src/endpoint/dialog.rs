@@ -127,6 +127,8 @@ pub enum Event {
     Response(Message),
     /// One of our requests got no final response (section 8.1.3.1).
     RequestTimeout { method: Method, cseq: u32 },
+    /// One of our requests could not be sent, or its connection closed before the final response.
+    TransportError { method: Method, cseq: u32 },
     /// The peer cancelled the initial INVITE (section 9.2). The endpoint has already responded to the CANCEL.
     Cancelled,
     /// The connection that carried the initial INVITE closed before the final response.

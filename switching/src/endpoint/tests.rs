@@ -258,3 +258,13 @@ fn a_second_copy_of_an_invite_gets_482_unless_the_first_was_rejected_or_had_anot
         assert_eq!(harness.handle(copy(number)), [expected], "{status} {number}");
     }
 }
+
+#[test]
+fn a_lost_flow_is_a_transport_error_for_its_requests() {
+    let (mut harness, branch) = (Harness::new(1), DialogId::from(LEG).branch(1, ""));
+    let text = String::from_utf8_lossy(request("INFO", 1, "b").bytes()).replace("z9hG4bKc1", &branch);
+    let message = Message::parse(text.into()).unwrap();
+    harness.handle(Input::Request { message, flow: flow(1), under: NodeEpoch(1) });
+    let outputs = harness.handle(Input::FlowLost { flow: flow(1) });
+    assert!(matches!(&outputs[..], [one] if one.contains("TransportError")), "{outputs:?}");
+}

@@ -101,8 +101,8 @@ impl Call {
         }
     }
 
-    /// Handles a request of ours that got no final response.
-    pub(in crate::call) fn on_request_timeout(&mut self, now: Now, id: LegId, method: &Method, cseq: u32) {
+    /// Handles a request of ours that got no final response. A relayed one counts as rejected with `status`.
+    pub(in crate::call) fn on_request_failed(&mut self, now: Now, id: LegId, method: &Method, cseq: u32, status: u16) {
         let Some(leg) = self.legs.leg_mut(id) else { return };
         // The timeout of an abandoned INVITE says nothing about the current one.
         let former = *method == Method::Invite && cseq != leg.first_cseq();
@@ -121,13 +121,13 @@ impl Call {
                 id,
                 Cause::Unreachable,
             ),
-            Method::Info => self.info_relay.on_timeout(&mut self.legs, id, cseq),
+            Method::Info => self.info_relay.complete(&mut self.legs, id, cseq, status),
             Method::Options => self.legs.on_ping_timeout(now, id, cseq),
             Method::Bye => self.legs.on_bye_completed(id),
             Method::Invite if self.legs.is_pending_refresh(id, cseq) => {
                 self.offers.on_refresh_timeout(&mut self.legs, now, id)
             }
-            Method::Invite | Method::Update => self.offers.on_timeout(&mut self.legs, id, cseq),
+            Method::Invite | Method::Update => self.offers.on_failure(&mut self.legs, id, cseq, status),
             _ => {}
         }
     }

@@ -16,6 +16,7 @@ impl OwnsDialogs for Call {
             Event::Ack(message) => Input::Ack { leg, message },
             Event::Response(message) => Input::Response { leg, message },
             Event::RequestTimeout { method, cseq } => Input::RequestTimeout { leg, method, cseq },
+            Event::TransportError { method, cseq } => Input::TransportError { leg, method, cseq },
             Event::Cancelled => Input::CancelledLeg(leg),
             Event::CallerGone => Input::CallerGone,
         }

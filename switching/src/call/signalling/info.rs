@@ -46,10 +46,6 @@ impl InfoRelay {
         }
     }
 
-    pub(in crate::call) fn on_timeout(&mut self, legs: &mut Legs, id: LegId, cseq: u32) {
-        self.complete(legs, id, cseq, 408);
-    }
-
     /// The CSeq numbers of the INFO requests that wait for this leg's response.
     pub(in crate::call) fn pending_cseqs(&self, id: LegId) -> Vec<u32> {
         self.pending.iter().filter(|relayed| relayed.to == id).map(|relayed| relayed.cseq).collect()

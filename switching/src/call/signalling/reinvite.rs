@@ -300,10 +300,10 @@ impl OfferAnswer {
         legs.on_dialog_lost(exchange.to, status);
     }
 
-    pub(in crate::call) fn on_timeout(&mut self, legs: &mut Legs, id: LegId, cseq: u32) {
+    pub(in crate::call) fn on_failure(&mut self, legs: &mut Legs, id: LegId, cseq: u32, status: u16) {
         let Some(exchange) = self.exchange.take() else { return };
         if exchange.to == id && exchange.cseq == cseq {
-            self.on_rejected(legs, exchange, 408);
+            self.on_rejected(legs, exchange, status);
         } else {
             self.exchange = Some(exchange);
         }

@@ -24,3 +24,23 @@ fn a_421_that_asks_for_100rel_is_retried_once() {
     let other = play(&mut Harness::new(), "0 start sdp\n5 log create ok\n50 102a > 421 Require:precondition");
     assert!(!other.contains("102a < INVITE"), "{other}");
 }
+
+/// The events of a call that 102a answers, with the kinds of the two phones' SDP.
+fn answered(offer: &str, answer: &str) -> String {
+    format!(
+        "0 start beside=103a sdp={offer}\n5 log create ok\n100 102a > 200 sdp={answer}\n110 log answer ok\n\
+         120 101 > ACK"
+    )
+}
+
+#[test]
+fn a_transport_error_fails_a_relayed_request_and_keeps_the_call() {
+    for (method, body) in [(Method::Invite, "sdp=sendonly"), (Method::Info, "body=Signal=1")] {
+        let mut harness = Harness::new();
+        play(&mut harness, &format!("{}\n1000 101 > {method} {body}", answered("sendrecv", "sendrecv")));
+        let leg = harness.phones[1].leg;
+        harness.input(Input::TransportError { leg, method, cseq: 65_538 });
+        let outputs = play(&mut harness, "1010 wait");
+        assert!(outputs.contains("101 < SIP/2.0 500") && !outputs.contains("BYE"), "{outputs}");
+    }
+}
