@@ -1,6 +1,6 @@
 //! DTMF between two bridged legs. Each leg gets a digit by the method that it supports: RFC 4733 events if it
 //! negotiated them, else SIP INFO, else in-band tones. Events that both legs negotiated alike are relayed as RTP and do
-//! not come here.
+//! not come here. Neither do in-band tones, unless only the other leg has events.
 
 use tandem_media::plan::{OutgoingDtmf, PayloadType};
 use tandem_sip::method::Method;
@@ -18,8 +18,10 @@ const LATEST_MAX: usize = tandem_state::calls::DTMF_DIGITS_MAX;
 pub(in crate::call) struct GeneratedDtmf {
     total: u32,
     latest: String,
-    /// The peer has refused a digit by INFO.
-    refuses_info: bool,
+    /// The peer has refused a digit by INFO, or has sent one as tones.
+    takes_tones: bool,
+    /// The peer has sent a digit by INFO, so its audio need not be searched for tones.
+    sends_info: bool,
     /// The CSeq and digit of each INFO that Tandem generated and the peer has not answered.
     pending_infos: Vec<(u32, char)>,
 }
@@ -31,7 +33,7 @@ impl Leg {
 
     /// Whether a digit goes to this leg in its media stream instead of by INFO.
     pub(in crate::call) fn takes_dtmf_in_media(&self) -> bool {
-        self.generated_dtmf.refuses_info || !self.event_payloads().is_empty()
+        self.generated_dtmf.takes_tones || !self.event_payloads().is_empty()
     }
 
     pub(in crate::call) fn outgoing_dtmf(&self) -> Option<OutgoingDtmf> {
@@ -46,6 +48,15 @@ impl Leg {
         Some(OutgoingDtmf { total, latest: latest.clone(), payload: event.unwrap_or(audio).clone() })
     }
 
+    /// Whether tones are this leg's only known DTMF method, while `peer` expects events.
+    pub(in crate::call) fn has_only_tones_for(&self, peer: &Leg) -> bool {
+        !self.generated_dtmf.sends_info && self.event_payloads().is_empty() && !peer.event_payloads().is_empty()
+    }
+
+    pub(in crate::call) fn note_dtmf_by_info(&mut self) {
+        self.generated_dtmf.sends_info = true;
+    }
+
     /// Whether this leg sends DTMF events that `peer` has no payload type for.
     pub(in crate::call) fn has_events_unknown_to(&self, peer: &Leg) -> bool {
         let (own, theirs) = (self.event_payloads(), peer.event_payloads());
@@ -54,12 +65,17 @@ impl Leg {
 }
 
 impl Legs {
-    /// Passes a digit that leg `id` sent as an RTP event to its peer, unless the relay has done so.
+    /// Passes a digit that leg `id` sent as an RTP event or as tones to its peer, unless the relay has done so.
     pub(in crate::call) fn convert_dtmf_event(&mut self, id: LegId, digit: char) {
         let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. }));
         let Some((leg, peer)) = self.find_leg(id).zip(peer.and_then(|peer| self.find_leg(peer))) else {
             return;
         };
+        if leg.has_only_tones_for(peer) {
+            let to = peer.id;
+            self.leg_mut(id).into_iter().for_each(|leg| leg.generated_dtmf.takes_tones = true);
+            return self.send_dtmf_in_media(to, digit);
+        }
         match (leg.has_events_unknown_to(peer), peer.id) {
             (false, _) => {}
             (true, to) if peer.takes_dtmf_in_media() => self.send_dtmf_in_media(to, digit),
@@ -110,7 +126,7 @@ impl Legs {
     pub(in crate::call) fn fall_back_to_tones(&mut self, id: LegId, digit: char, status: u16) -> bool {
         let is_unsupported = matches!(status, 400 | 403 | 405 | 415 | 469 | 488 | 501);
         if let Some(leg) = self.leg_mut(id).filter(|_| is_unsupported) {
-            leg.generated_dtmf.refuses_info = true;
+            leg.generated_dtmf.takes_tones = true;
             self.send_dtmf_in_media(id, digit);
         }
         is_unsupported

@@ -170,7 +170,7 @@ impl MediaPlanner<'_> {
         Some(plan)
     }
 
-    /// Makes the relay report the DTMF events that it cannot pass to the other leg, so that the call converts them.
+    /// Makes the relay report the DTMF that it cannot pass to the other leg, so that the call converts it.
     pub(super) fn report_unmapped_dtmf(&self, plan: &mut MediaPlan, callee: &Leg) {
         for end in &mut plan.ends {
             let (leg, peer) = if end.end == callee.media.end {
@@ -178,6 +178,7 @@ impl MediaPlanner<'_> {
             } else {
                 (&self.legs.caller, callee)
             };
+            end.extracts_tones = leg.has_only_tones_for(peer);
             if leg.has_events_unknown_to(peer) {
                 end.dtmf_payload_type = leg.dtmf_payload_type();
             }

@@ -100,6 +100,7 @@ impl Call {
             digit(&message).filter(|_| self.legs.find_leg(peer).is_some_and(Leg::takes_dtmf_in_media))
         {
             self.legs.respond_without_body(id, key, &message, 200, None);
+            self.legs.leg_mut(id).into_iter().for_each(Leg::note_dtmf_by_info);
             self.legs.send_dtmf_in_media(peer, digit);
             self.follow_up(now);
             return self.on_in_call_dtmf(now, id, digit);

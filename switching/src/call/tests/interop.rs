@@ -44,3 +44,36 @@ fn a_transport_error_fails_a_relayed_request_and_keeps_the_call() {
         assert!(outputs.contains("101 < SIP/2.0 500") && !outputs.contains("BYE"), "{outputs}");
     }
 }
+
+/// The media plan that one event causes.
+fn plan_after(harness: &mut Harness, event: &str) -> MediaPlan {
+    harness.act(&event.split(' ').collect::<Vec<_>>(), event);
+    let plan = |output: Output| match output {
+        Output::Effect(Effect::SetMedia(plan)) => Some(plan),
+        _ => None,
+    };
+    std::mem::take(&mut harness.outputs).into_iter().rev().find_map(plan).expect(event)
+}
+
+fn extracts_tones(plan: &MediaPlan) -> Vec<bool> {
+    plan.ends.iter().map(|end| end.extracts_tones).collect()
+}
+
+#[test]
+fn tones_are_converted_only_for_a_party_without_another_dtmf_method() {
+    let mut harness = Harness::new();
+    play(&mut harness, "0 start sdp=events\n5 log create ok\n50 102a > 488\n100 102a > 200 sdp=g722");
+    assert_eq!(extracts_tones(&plan_after(&mut harness, "log answer ok")), [false, true]);
+    play(&mut harness, "120 101 > ACK");
+    let to_caller = plan_after(&mut harness, "pressed 5 by 102a").ends.remove(0).outgoing_dtmf.unwrap();
+    assert_eq!((to_caller.latest.as_str(), to_caller.payload.number), ("5", 101));
+    let to_callee = plan_after(&mut harness, "pressed 6").ends.remove(1).outgoing_dtmf.unwrap();
+    assert_eq!((to_callee.latest.as_str(), to_callee.payload.number), ("6", 9), "it gets tones, too");
+    assert_eq!(extracts_tones(&plan_after(&mut harness, "102a > INFO body=Signal=7")), [false, false]);
+
+    for kind in ["events", "sendrecv"] {
+        let mut harness = Harness::new();
+        play(&mut harness, &format!("0 start sdp={kind}\n5 log create ok\n100 102a > 200 sdp={kind}"));
+        assert_eq!(extracts_tones(&plan_after(&mut harness, "log answer ok")), [false, false], "{kind}");
+    }
+}
