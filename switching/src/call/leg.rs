@@ -95,6 +95,8 @@ pub struct Leg {
     /// DTMF digits collected towards an in-call feature code.
     pub(super) dtmf: super::features::transfer::DtmfCollector,
     pub(super) generated_dtmf: super::media::dtmf::GeneratedDtmf,
+    /// The offer in the peer's initial INVITE. A later SDP may list only the codec in use.
+    pub(super) first_offer: Option<SdpText>,
     /// The SDP answer that an UPDATE in the early dialog has replaced.
     pub(super) superseded_answer: Option<SdpText>,
     /// The target has a channel limit, so the INVITE waits until a channel is reserved in the Raft log.

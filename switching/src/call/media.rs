@@ -4,6 +4,7 @@ pub(super) mod dtmf;
 pub(super) mod early;
 pub(super) mod extra_streams;
 pub(super) mod plan;
+mod relayed_codecs;
 mod sdp_text;
 pub(super) mod timeout;
 pub(super) mod webrtc;

@@ -273,6 +273,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     leg.read_user_agent(&setup.invite);
     leg.media.remote = messages::sdp_body(&setup.invite);
     leg.filter_trunk_codecs();
+    leg.first_offer = leg.media.remote.clone();
     leg.enable_srtp_if_offered(&setup.settings.secret);
     leg.init_webrtc(&setup.settings);
     leg.stage = Stage::Invited { key: setup.key.clone(), invite: setup.invite.clone() };
@@ -385,6 +386,7 @@ pub(super) fn leg(
         offers_own_codecs: false,
         reliable_provisionals: None,
         wants_100rel: false,
+        first_offer: None,
         last_rseqs: Vec::new(),
         session_timer: None,
         min_se: None,

@@ -58,10 +58,10 @@ impl Legs {
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
         let caller_sdp = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
         let Some(caller_sdp) = caller_sdp.clone() else { return false };
-        let preference = self.caller.preference_for_peer();
+        let (preference, may_transcode) = (self.caller.preference_for_peer(), !self.caller.has_only_relayed_codecs());
         let Some(leg) = self.leg_mut(id) else { return false };
         if !leg.shares_codec_with(&caller_sdp) {
-            let is_supported = leg.own_sdp(preference).is_some();
+            let is_supported = may_transcode && leg.own_sdp(preference).is_some();
             let preference = leg.preference_for_peer();
             return is_supported && (is_answered || self.caller.own_sdp(preference).is_some());
         }
@@ -254,6 +254,7 @@ fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
     let flow = request_flow(&flow, &invite, &dialog.remote_target);
     let mut leg = leg(id, LegDirection::In, party, flow, sent_by, dialog, leg_media(id, end, here));
     leg.media.remote = messages::sdp_body(&invite);
+    leg.first_offer = leg.media.remote.clone();
     leg.set_teams(teams);
     leg.is_private = caller_id::requests_privacy(&invite);
     leg.connected.read_allow(&invite);

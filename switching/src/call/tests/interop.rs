@@ -77,3 +77,30 @@ fn tones_are_converted_only_for_a_party_without_another_dtmf_method() {
         assert_eq!(extracts_tones(&plan_after(&mut harness, "log answer ok")), [false, false], "{kind}");
     }
 }
+
+const REFER: &str = "1000 102a > REFER Refer-To:<sip:103@acme.example>\n1010 102a > 200 of=NOTIFY\n\
+                     1020 found 103=103a\n1025 log shape ok";
+
+#[test]
+fn a_transfer_of_a_caller_that_has_only_g729_to_a_party_without_it_fails() {
+    let events = format!("{}\n{REFER}\n1030 103a > 488", answered("g729", "g729"));
+    let outputs = play(&mut Harness::new(), &events);
+    assert!(outputs.contains("SIP/2.0 488") && !outputs.contains("103a < INVITE"), "{outputs}");
+    assert!(outputs.contains("media 0=192.0.2.1:4000 <> 1=192.0.2.2:4000"), "{outputs}");
+
+    let events = format!("{}\n1000 103a takes the call sdp of=102a", answered("g729", "g729"));
+    let outputs = play(&mut Harness::new(), &events);
+    assert!(outputs.contains("103a < SIP/2.0 488") && !outputs.contains("BYE"), "{outputs}");
+}
+
+#[test]
+fn a_callee_on_g729_is_asked_for_another_codec_and_is_not_left_in_silence() {
+    let transfer = "1000 103a takes the call sdp of=101\n1010 log answer ok";
+    for (response, is_ended) in [("200 sdp", false), ("488", true)] {
+        let mut harness = Harness::new();
+        let asked = play(&mut harness, &format!("{}\n{transfer}", answered("g729", "g729")));
+        assert!(asked.contains("102a < INVITE"), "{asked}");
+        let outputs = play(&mut harness, &format!("1020 103a > ACK\n1030 102a > {response}"));
+        assert_eq!(outputs.contains("102a < BYE"), is_ended, "{outputs}");
+    }
+}

@@ -16,14 +16,14 @@ use crate::call::signalling::prack::RELIABLE;
 use crate::machine::Now;
 
 impl Legs {
-    /// Whether Tandem supports one of the caller's codecs.
+    /// Whether Tandem supports one of the caller's codecs. An answered caller may have more than it uses.
     pub(in crate::call) fn supports_caller_codec(&self) -> bool {
         match self.caller.stage {
             Stage::Invited { .. } => {
                 self.caller.media.remote.is_some()
                     && self.caller.clone().own_sdp(Preference::Theirs).is_some()
             }
-            _ => true,
+            _ => !self.caller.has_only_relayed_codecs(),
         }
     }
 }

@@ -1,0 +1,37 @@
+//! Parties with codecs that Tandem only relays, such as G.729. Such a party hears only a peer with the same codec, which
+//! a transfer can change.
+
+use tandem_sip::sdp::Sdp;
+use tandem_sip::sdp::own::Preference;
+use tandem_state::LegId;
+
+use super::SdpText;
+use crate::call::leg::Leg;
+use crate::call::legs::Legs;
+
+/// Whether an SDP has audio, but no codec that Tandem can transcode.
+fn is_relay_only(sdp: Option<&SdpText>) -> bool {
+    let audio = sdp.and_then(SdpText::parsed).and_then(Sdp::audio);
+    audio.is_some_and(|audio| Preference::Theirs.choose(&audio.codecs()).is_none())
+}
+
+impl Leg {
+    /// Whether the party is known to have no other codecs. Only its own first offer shows that: an answer, and a link's
+    /// offer, may leave codecs out.
+    pub(in crate::call) fn has_only_relayed_codecs(&self) -> bool {
+        !self.is_link() && is_relay_only(self.first_offer.as_ref()) && is_relay_only(self.media.remote.as_ref())
+    }
+
+    /// Whether the party must change its codec to exchange audio with the owner of the SDP `other`.
+    pub(in crate::call) fn needs_another_codec_for(&self, other: &str) -> bool {
+        is_relay_only(self.media.remote.as_ref()) && !self.shares_codec_with(other)
+    }
+}
+
+impl Legs {
+    /// Whether leg `id` is bridged to a peer with which it can exchange no audio.
+    pub(in crate::call) fn has_no_usable_codec(&self, id: LegId) -> bool {
+        let other = self.peer_of(id).and_then(|peer| self.find_leg(peer)?.media.remote.as_deref());
+        self.find_leg(id).zip(other).is_some_and(|(leg, other)| leg.needs_another_codec_for(other))
+    }
+}
