@@ -434,3 +434,16 @@ fn a_ringing_phone_is_called_again_when_its_flow_node_dies() {
     caller.hang_up(&mut out);
     callee.await_bye(&inc);
 }
+
+#[test]
+fn a_phone_that_dials_its_own_number_can_answer_and_hang_up() {
+    let mut phone = Phone::registered(&DEMO, &DEMO.account(), 1);
+    let number = phone.account.number.clone();
+    let mut out = phone.call(&number);
+    let mut inc = phone.incoming();
+    phone.answer(&mut inc, 200, "OK");
+    phone.expect(&mut out, 200);
+    phone.hang_up(&mut out);
+    // This waits for the answer's ACK first.
+    phone.await_bye(&inc);
+}
