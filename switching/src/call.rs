@@ -251,8 +251,12 @@ impl Call {
                 self.resume_deferred_offer(now);
             }
             Input::Response { leg, message } => self.on_response(now, leg, message),
-            Input::RequestTimeout { leg, method, cseq } => self.on_request_failed(now, leg, &method, cseq, 408),
-            Input::TransportError { leg, method, cseq } => self.on_request_failed(now, leg, &method, cseq, 503),
+            Input::RequestTimeout { leg, method, cseq } => {
+                self.on_request_failed(now, leg, &method, cseq, 408)
+            }
+            Input::TransportError { leg, method, cseq } => {
+                self.on_request_failed(now, leg, &method, cseq, 503)
+            }
             Input::Proposed { kind, outcome } => self.on_proposal_outcome(now, kind, outcome),
             Input::EndsOpened(ends) => self.on_ends_opened(now, ends),
             Input::TargetsResolved(sought) => self.on_targets_resolved(now, sought),

@@ -397,7 +397,10 @@ impl Endpoint {
     /// Reports a client transaction that ended without a final response.
     fn on_request_failed(&mut self, key: &ClientKey, event: fn(Method, u32) -> Event) {
         let Some(dialog) = DialogId::of_branch(key.branch()) else { return };
-        self.emit(Output::Deliver { dialog, event: event(key.method(), DialogId::cseq_of_branch(key.branch())) });
+        self.emit(Output::Deliver {
+            dialog,
+            event: event(key.method(), DialogId::cseq_of_branch(key.branch())),
+        });
     }
 }
 

@@ -58,7 +58,8 @@ impl Legs {
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
         let caller_sdp = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
         let Some(caller_sdp) = caller_sdp.clone() else { return false };
-        let (preference, may_transcode) = (self.caller.preference_for_peer(), !self.caller.has_only_relayed_codecs());
+        let (preference, may_transcode) =
+            (self.caller.preference_for_peer(), !self.caller.has_only_relayed_codecs());
         let Some(leg) = self.leg_mut(id) else { return false };
         if !leg.shares_codec_with(&caller_sdp) {
             let is_supported = may_transcode && leg.own_sdp(preference).is_some();

@@ -379,7 +379,9 @@ impl Call {
             self.legs.leg_mut(winner).is_some_and(|leg| leg.direction == LegDirection::Out);
         let is_fine = |other_sdp: &str| match needs_confirmation {
             true => self.legs.caller.is_compatible_with(other_sdp),
-            false => !self.legs.caller.is_put_on_hold() && !self.legs.caller.needs_another_codec_for(other_sdp),
+            false => {
+                !self.legs.caller.is_put_on_hold() && !self.legs.caller.needs_another_codec_for(other_sdp)
+            }
         };
         if let Some(other_sdp) = other_sdp.filter(|other_sdp| !is_fine(other_sdp)) {
             self.legs.assign_extra_streams(self.legs.caller.id, &other_sdp);

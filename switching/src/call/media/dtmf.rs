@@ -50,7 +50,9 @@ impl Leg {
 
     /// Whether tones are this leg's only known DTMF method, while `peer` expects events.
     pub(in crate::call) fn has_only_tones_for(&self, peer: &Leg) -> bool {
-        !self.generated_dtmf.sends_info && self.event_payloads().is_empty() && !peer.event_payloads().is_empty()
+        !self.generated_dtmf.sends_info
+            && self.event_payloads().is_empty()
+            && !peer.event_payloads().is_empty()
     }
 
     pub(in crate::call) fn note_dtmf_by_info(&mut self) {

@@ -19,7 +19,9 @@ impl Leg {
     /// Whether the party is known to have no other codecs. Only its own first offer shows that: an answer, and a link's
     /// offer, may leave codecs out.
     pub(in crate::call) fn has_only_relayed_codecs(&self) -> bool {
-        !self.is_link() && is_relay_only(self.first_offer.as_ref()) && is_relay_only(self.media.remote.as_ref())
+        !self.is_link()
+            && is_relay_only(self.first_offer.as_ref())
+            && is_relay_only(self.media.remote.as_ref())
     }
 
     /// Whether the party must change its codec to exchange audio with the owner of the SDP `other`.

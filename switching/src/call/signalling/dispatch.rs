@@ -39,7 +39,8 @@ impl Call {
                     id,
                     &message,
                 ) => {}
-            421 if self.dialling.retry_with_100rel(&mut self.legs, &mut self.attempts, now, id, &message) => {}
+            421 if self.dialling.retry_with_100rel(&mut self.legs, &mut self.attempts, now, id, &message) => {
+            }
             422 if self.dialling.retry_with_longer_session(
                 &mut self.legs,
                 &mut self.attempts,
@@ -102,7 +103,14 @@ impl Call {
     }
 
     /// Handles a request of ours that got no final response. A relayed one counts as rejected with `status`.
-    pub(in crate::call) fn on_request_failed(&mut self, now: Now, id: LegId, method: &Method, cseq: u32, status: u16) {
+    pub(in crate::call) fn on_request_failed(
+        &mut self,
+        now: Now,
+        id: LegId,
+        method: &Method,
+        cseq: u32,
+        status: u16,
+    ) {
         let Some(leg) = self.legs.leg_mut(id) else { return };
         // The timeout of an abandoned INVITE says nothing about the current one.
         let former = *method == Method::Invite && cseq != leg.first_cseq();
