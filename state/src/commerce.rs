@@ -33,7 +33,6 @@ use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
-use tandem_encoding::Record;
 
 pub use crate::numbers::inventory::{
     HeldNumber, InventoryEntry, InventoryQuery, InventoryTotals, NumberState,
