@@ -504,6 +504,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::LiftBlock { .. }
         | Command::Rerate { .. }
         | Command::SetAgentStatus { .. }
+        | Command::OfferCalls { .. }
         | Command::Moderate { .. }
         | Command::SetRecording { .. }
         | Command::OpenPeriods { .. }
