@@ -50,7 +50,7 @@ const operation =
 export const createAt = <T>(url: string, body: unknown, keyField = "name") =>
   request<T>("PUT", url, body, { "if-none-match": "*" }).catch((error: unknown) => {
     const exists = error instanceof ApiError && error.code === "precondition_failed";
-    throw exists ? new ApiError(409, "is already in use", keyField) : error;
+    throw exists ? ApiError.alreadyInUse(keyField) : error;
   });
 
 const create = <P extends PathOf<"put">>(template: P, input: Input<"put", P>, keyField?: string) =>

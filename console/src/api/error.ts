@@ -8,8 +8,19 @@ export class ApiError extends Error {
     readonly field?: string,
     readonly errors: string[] = [],
     readonly code?: string,
+    readonly reason?: string,
   ) {
     super(detail);
+  }
+
+  /** The error for a name or key that is taken. */
+  static alreadyInUse(field: string): ApiError {
+    return new ApiError(409, "is already in use", field, [], "conflict", "duplicate");
+  }
+
+  /** The same error, at another field of a form. */
+  at(field: string | undefined): ApiError {
+    return new ApiError(this.status, this.message, field, this.errors, this.code, this.reason);
   }
 }
 
@@ -21,16 +32,18 @@ export async function toApiError(response: Response): Promise<ApiError | EditCon
   const detail = problem.detail ?? `The server responded with status ${response.status}`;
   if (problem.code === "precondition_failed" && problem.field === "If-Match")
     return new EditConflict("Somebody else has changed or deleted this in the meantime, so nothing was saved");
-  return new ApiError(response.status, detail, problem.field ?? undefined, problem.errors, problem.code);
+  const { field, errors, code, reason } = problem;
+  return new ApiError(response.status, detail, field ?? undefined, errors, code, reason ?? undefined);
 }
 
 export const isNotFound = (error: unknown) => error instanceof ApiError && error.status === 404;
 
-/** An error as a sentence. The API words some errors as predicates ("is empty"), which get `subject` or their field. */
+/** An error as a sentence. The detail of a refused value ("is empty") has a reason, and gets `subject` or its field. */
 export function errorText(error: unknown, subject?: string): string {
   const detail = (error instanceof Error ? error.message : String(error)).replaceAll("`", "");
   const field = error instanceof ApiError ? error.field?.split(/[ .]/).at(-1)?.replaceAll("_", " ") : undefined;
-  const isPredicate = /^(is|are|has|have|names|must|needs|cannot|contains|does) /.test(detail);
+  const isPredicate =
+    error instanceof ApiError && error.reason !== undefined && (error.code === "invalid_value" || field !== undefined);
   const text = isPredicate ? `${subject ?? field ?? "The value"} ${detail}` : detail;
   return text.charAt(0).toUpperCase() + text.slice(1) + (/[.?!]$/.test(text) ? "" : ".");
 }

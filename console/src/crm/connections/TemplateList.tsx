@@ -31,7 +31,7 @@ async function save(values: Values, isNew: boolean) {
   } catch (error) {
     if (error instanceof SyntaxError) throw new ApiError(422, `This is not JSON: ${error.message}`, "definition");
     const isInDefinition = error instanceof ApiError && error.status === 422 && !OWN_FIELDS.includes(error.field ?? "");
-    throw isInDefinition ? new ApiError(422, error.message, "definition") : error;
+    throw isInDefinition ? error.at("definition") : error;
   }
 }
 

@@ -36,7 +36,7 @@ async function create(tenant: string, { id, role, extension }: Schemas["TokenBod
     return await api.post("/v1/tenants/{tenant}/tokens", { path: { tenant }, body });
   } catch (error) {
     const isTaken = error instanceof ApiError && error.status === 409 && error.message.includes("exists");
-    throw isTaken ? new ApiError(409, "is already in use", "id") : error;
+    throw isTaken ? ApiError.alreadyInUse("id") : error;
   }
 }
 

@@ -74,7 +74,7 @@ async function createParts(parts: Part[], created: Set<string>, { onCreated, onR
       if (!(error instanceof ApiError) || error.status < 400 || error.status >= 500) throw error;
       const [step, field] = part.locate(error);
       onRefused(step);
-      throw new ApiError(error.status, error.message, field);
+      throw error.at(field);
     }
     onCreated([...created.add(part.key)]);
   }

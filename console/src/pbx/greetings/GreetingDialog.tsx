@@ -108,7 +108,7 @@ function suggestName({ name }: File): string {
 async function refuseExisting(tenant: string, name: string) {
   const url = apiUrl("/v1/tenants/{tenant}/objects", { path: { tenant }, query: { q: name } });
   const files = await fetchAll<Schemas["ObjectView"]>(url);
-  if (files.some((file) => file.name === name)) throw new ApiError(409, "is already in use", "name");
+  if (files.some((file) => file.name === name)) throw ApiError.alreadyInUse("name");
 }
 
 interface Props {
