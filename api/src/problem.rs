@@ -33,7 +33,8 @@ pub struct Problem {
     #[serde(default)]
     #[schema(value_type = String, required = true)]
     pub code: ErrorCode,
-    /// Reason. For some errors with the code `invalid_value`, a stable identifier of what is wrong with the value.
+    /// Reason. For most errors with the code `invalid_value`, `conflict` or `payment_required`, a stable identifier of
+    /// what is wrong. With a reason and a `field`, `detail` continues the field's name, as in "is too long".
     /// Later releases add reasons, also to errors that have none. Example: `"bad_email"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
@@ -255,7 +256,13 @@ impl From<ImportError> for Problem {
 impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Problem {
         let has_lost_text = refusal.has_lost_text();
-        let text = if has_lost_text { REFUSED_EARLIER.to_owned() } else { refusal.to_string() };
+        let (text, reason) = match &refusal {
+            _ if has_lost_text => (REFUSED_EARLIER.to_owned(), None),
+            Refusal::Conflict(why) | Refusal::PaymentRequired(why) => {
+                (why.text().unwrap_or(why).to_owned(), why.code())
+            }
+            _ => (refusal.to_string(), None),
+        };
         let code = match refusal {
             Refusal::NoTenant(_)
             | Refusal::NoExtension(_)
@@ -302,10 +309,10 @@ impl From<Refusal> for Problem {
             Refusal::ExtensionBlocked(_) => ErrorCode::ExtensionBlocked,
             Refusal::Busy(_) => ErrorCode::ActiveCalls,
             Refusal::TooOld { .. } | Refusal::Conflict(_) => ErrorCode::Conflict,
-            Refusal::PaymentRequired(_) => return Problem::payment_required(text),
+            Refusal::PaymentRequired(_) => return Problem { reason, ..Problem::payment_required(text) },
             Refusal::Suspended => ErrorCode::AccountSuspended,
         };
-        Problem::new(code, text)
+        Problem { reason, ..Problem::new(code, text) }
     }
 }
 
@@ -374,6 +381,8 @@ impl From<HangupError> for Problem {
 
 #[cfg(test)]
 mod tests {
+    use tandem_callflow::reason;
+
     use super::*;
 
     #[test]
@@ -403,12 +412,14 @@ mod tests {
     #[test]
     fn a_refusal_without_its_text_keeps_its_code_and_field_and_says_what_to_do() {
         for refusal in [
-            Refusal::Invalid { field: "name".into(), why: "is empty".into() },
-            Refusal::Conflict("out of stock".into()),
-            Refusal::PaymentRequired("1.50 GBP is missing".into()),
+            Refusal::Invalid { field: "name".into(), why: reason!(Required, "is empty") },
+            Refusal::Conflict(reason!(Unavailable, "out of stock")),
+            Refusal::PaymentRequired(reason!(InsufficientCredit, "1.50 GBP is missing")),
         ] {
             let again = Problem::from(refusal.without_text());
-            assert_eq!(again, Problem { detail: REFUSED_EARLIER.to_owned(), ..Problem::from(refusal) });
+            let first = Problem::from(refusal);
+            assert!(first.reason.is_some(), "{first:?}");
+            assert_eq!(again, Problem { detail: REFUSED_EARLIER.to_owned(), reason: None, ..first });
         }
     }
 

@@ -173,7 +173,7 @@ mod tests {
 
     #[test]
     fn only_a_stored_text_is_reworded() {
-        let fresh = Reason::from("\"is no tenant\" is taken");
+        let fresh = tandem_callflow::reason!(Duplicate, "\"is no tenant\" is taken");
         assert_eq!(render(&fresh), "\"is no tenant\" is taken");
         let stored = tandem_encoding::encode(&"is no tenant".to_owned());
         let stored: Reason = tandem_encoding::decode(&stored, tandem_encoding::ApplyVersion(4)).unwrap();

@@ -24,7 +24,7 @@ pub struct DtmfInput {
 /// Validates the settings that `menu` and `collect` share.
 pub(crate) fn check(prompt: &Prompt, tries: u32, timeout: Span) -> Result<(), Reason> {
     if prompt.name().is_empty() {
-        return Err("has no prompt".into());
+        return Err(reason!(Required, "has no prompt"));
     }
     if !(1..=10).contains(&tries) {
         return Err(reason!(OutOfRange, "`tries` must be 1 to 10", was = "tries are 1 to 10"));

@@ -17,7 +17,7 @@ pub type Then = BTreeMap<String, String>;
 pub fn check(start: &str, steps: &BTreeMap<String, Step>) -> Result<(), (&'static str, Reason)> {
     let wrong = |why: Reason| Err(("steps", why));
     if steps.len() > STEPS_MAX {
-        return wrong(format!("are more than {STEPS_MAX}").into());
+        return wrong(reason!(BadList, "are more than {STEPS_MAX}"));
     }
     if !steps.contains_key(start) {
         return Err((

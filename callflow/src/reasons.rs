@@ -85,7 +85,8 @@ macro_rules! reason {
     };
 }
 
-/// Why a value is refused, such as `is not an e-mail address`. A string converts to a reason without a code.
+/// Why a request is refused. [`reason!`] makes one; only a reason that comes from the stored state has no code. For an
+/// invalid value, the text continues the name of the field, as in `is not an e-mail address`.
 ///
 /// Users get [`Reason::text`]. Everything else (encoding, equality, `Display` and `Deref`) uses the text of state
 /// machine versions 1 to 4, so that a new wording cannot reach their state.
@@ -130,13 +131,6 @@ impl Reason {
 
     fn stored_text(&self) -> &str {
         self.former.as_deref().unwrap_or(&self.text)
-    }
-}
-
-impl<T: Into<String>> From<T> for Reason {
-    fn from(text: T) -> Reason {
-        let text: String = text.into();
-        Reason { text: text.into_boxed_str(), ..Reason::default() }
     }
 }
 

@@ -96,7 +96,7 @@ pub(super) fn operations() -> Page {
     page.table(["Parameter", "Type", "Meaning"], common.map(parameter_row));
     page.heading(2, "Error codes");
     page.table(["Code", "Status", "Meaning"], ErrorCode::ALL.iter().map(code_row));
-    page.text("An `invalid_value` can also have a `reason`:");
+    page.text("An `invalid_value`, a `conflict` or a `payment_required` can also have a `reason`:");
     page.table(["Reason", "Meaning"], ReasonCode::ALL.iter().map(reason_row));
     for (heading, operations) in &by_heading {
         page.heading(2, heading);

@@ -1,7 +1,7 @@
 //! Size limits for everything in the replicated state, and helpers that check them. `apply` refuses anything larger, so
 //! that no client, phone or faulty node can make a replica grow without bound.
 
-use tandem_callflow::Reason;
+use tandem_callflow::{Reason, reason};
 
 use crate::calls::Party;
 use crate::outcome::Refusal;
@@ -160,14 +160,14 @@ pub const NEW_COUNTRIES: u32 = 10;
 pub const BARRED_PER_MINUTE: u32 = 10;
 
 /// Builds the refusal for an invalid field.
-pub(crate) fn invalid(field: impl Into<String>, why: impl Into<Reason>) -> Refusal {
-    Refusal::Invalid { field: field.into(), why: why.into() }
+pub(crate) fn invalid(field: impl Into<String>, why: Reason) -> Refusal {
+    Refusal::Invalid { field: field.into(), why }
 }
 
 /// Refuses a string that is longer than `max` bytes.
 pub(crate) fn check_len(field: &str, text: &str, max: usize) -> Result<(), Refusal> {
     if text.len() > max {
-        return Err(invalid(field, format!("is longer than {max} bytes")));
+        return Err(invalid(field, reason!(TooLong, "is longer than {max} bytes")));
     }
     Ok(())
 }
@@ -175,7 +175,7 @@ pub(crate) fn check_len(field: &str, text: &str, max: usize) -> Result<(), Refus
 /// Refuses a string that is blank or longer than `max` bytes.
 pub(crate) fn check_non_blank_len(field: &str, text: &str, max: usize) -> Result<(), Refusal> {
     if text.trim().is_empty() {
-        return Err(invalid(field, "is empty"));
+        return Err(invalid(field, reason!(Required, "is empty")));
     }
     check_len(field, text, max)
 }

@@ -3,6 +3,7 @@
 use std::net::Ipv6Addr;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -103,16 +104,22 @@ impl Resource for HepCollector {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if self.endpoint().is_none() {
-            let why = "must be HOST or HOST:PORT without a scheme, such as homer.example.com:9060";
+            let why = reason!(
+                BadHost,
+                "must be HOST or HOST:PORT without a scheme, such as homer.example.com:9060"
+            );
             return Err(ValidationError::new("address", why));
         }
         if self.password.0.len() > PASSWORD_MAX || self.password.0.chars().any(char::is_control) {
-            return Err(ValidationError::new("password", "must be at most 128 bytes on one line"));
+            return Err(ValidationError::new(
+                "password",
+                reason!(BadFormat, "must be at most 128 bytes on one line"),
+            ));
         }
         let is_method =
             |text: &String| (1..=20).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_uppercase());
         if self.skip_methods.len() > METHODS_MAX || !self.skip_methods.iter().all(is_method) {
-            let why = "must be at most 16 SIP methods in capital letters, such as OPTIONS";
+            let why = reason!(BadList, "must be at most 16 SIP methods in capital letters, such as OPTIONS");
             return Err(ValidationError::new("skip_methods", why));
         }
         Ok(())

@@ -5,6 +5,7 @@ mod links;
 mod tests;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -127,7 +128,7 @@ impl IdentityProvider {
         }
         Err(ValidationError::new(
             "issuer",
-            "must be an https:// URL without a query, such as https://accounts.google.com",
+            reason!(BadUrl, "must be an https:// URL without a query, such as https://accounts.google.com"),
         ))
     }
 
@@ -135,11 +136,14 @@ impl IdentityProvider {
         let fits = |b: u8| b.is_ascii_alphanumeric() || b".-".contains(&b);
         let is_domain = |domain: &str| (1..=HOST_MAX).contains(&domain.len()) && domain.bytes().all(fits);
         let why = if let Some(odd) = self.domains.iter().find(|domain| !is_domain(domain)) {
-            format!("has {:?}; write only the part after the @, such as example.com", excerpt(odd))
+            reason!(BadHost, "has {:?}; write only the part after the @, such as example.com", excerpt(odd))
         } else if self.domains.len() > DOMAINS_MAX {
-            format!("are more than {DOMAINS_MAX}")
+            reason!(BadList, "are more than {DOMAINS_MAX}")
         } else if self.domains.is_empty() && (self.default_role.is_some() || self.trust_email) {
-            "are missing; list your e-mail domains to create users or to trust their addresses".to_owned()
+            reason!(
+                Required,
+                "are missing; list your e-mail domains to create users or to trust their addresses"
+            )
         } else {
             return Ok(());
         };
@@ -181,13 +185,13 @@ impl Resource for IdentityProvider {
         if self.client_id.is_empty() {
             return Err(ValidationError::new(
                 "client_id",
-                "is missing; copy it from the application's registration",
+                reason!(Required, "is missing; copy it from the application's registration"),
             ));
         }
         if self.client_secret.0.len() > URI_MAX || self.client_secret.0.chars().any(char::is_control) {
             return Err(ValidationError::new(
                 "client_secret",
-                format!("must be at most {URI_MAX} bytes on one line"),
+                reason!(BadFormat, "must be at most {URI_MAX} bytes on one line"),
             ));
         }
         self.check_domains()
@@ -196,10 +200,14 @@ impl Resource for IdentityProvider {
     fn check_owner(&self, is_provider: bool) -> Result<(), ValidationError> {
         let why = match self.default_role {
             Some(role) if is_provider && role != UserRole::Operator => {
-                "must be operator at the top level; to create a tenant's users, add the identity provider to the tenant"
+                reason!(
+                    NotApplicable,
+                    "must be operator at the top level; to create a tenant's users, add the identity \
+                     provider to the tenant"
+                )
             }
             Some(role) if !is_provider && role.is_provider_role() => {
-                "must be user, supervisor or tenant_admin"
+                reason!(NotApplicable, "must be user, supervisor or tenant_admin")
             }
             _ => return Ok(()),
         };
@@ -212,8 +220,10 @@ impl Resource for IdentityProvider {
         {
             return Ok(());
         }
-        let why =
-            format!("exceeds the limit of {PROVIDERS_PER_OWNER_MAX} identity providers; delete one first");
+        let why = reason!(
+            TooMany,
+            "exceeds the limit of {PROVIDERS_PER_OWNER_MAX} identity providers; delete one first"
+        );
         Err(ValidationError::new("name", why))
     }
 

@@ -119,6 +119,8 @@ pub use registrations::{
     Flow, NewBinding, PhoneStatus, Transport, UnbindReason,
 };
 pub use tables::State;
+/// Makes the reason of a [`config::ValidationError`].
+pub use tandem_callflow::reason;
 /// Dry runs of a call flow, without a call.
 pub use tandem_callflow::simulation;
 pub use tandem_encoding::Record;

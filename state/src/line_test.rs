@@ -7,6 +7,7 @@ mod tests;
 use std::sync::Arc;
 
 use imbl::OrdMap;
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use crate::IntegrationAction;
@@ -134,7 +135,7 @@ impl LineTest {
             return Err(Refusal::LimitReached { name: "runs of one link".to_owned(), limit: STARTS_MAX });
         }
         if !(1..=self.calls).contains(&run.calls_max) || run.steady_calls > run.calls_max {
-            return Err(invalid("calls", format!("must be 1 to {}", self.calls)));
+            return Err(invalid("calls", reason!(OutOfRange, "must be 1 to {}", self.calls)));
         }
         let worth = |run: &Run| (!run.steps.is_empty(), !run.periods.is_empty(), run.updated);
         let least = self.runs.iter().enumerate().min_by_key(|(_, run)| worth(run)).map(|(at, _)| at);
@@ -185,7 +186,7 @@ impl LineTests {
     ) -> Result<(), Refusal> {
         check_non_blank_len("name", &link.name, DISPLAY_NAME_MAX)?;
         if !(1..=CALLS_MAX).contains(&link.calls) {
-            return Err(invalid("calls", format!("must be 1 to {CALLS_MAX}")));
+            return Err(invalid("calls", reason!(OutOfRange, "must be 1 to {CALLS_MAX}")));
         }
         if link.owner != TenantId::PROVIDER {
             common.known_tenant(link.owner)?;

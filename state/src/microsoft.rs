@@ -1,6 +1,7 @@
 //! A tenant's app registration at Microsoft, with which Tandem reads Outlook and Exchange Online calendars.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -73,7 +74,8 @@ impl Resource for MicrosoftApp {
         {
             return Ok(());
         }
-        let why = format!("exceeds the limit of {APPS_PER_TENANT_MAX} Microsoft apps; delete one first");
+        let why =
+            reason!(TooMany, "exceeds the limit of {APPS_PER_TENANT_MAX} Microsoft apps; delete one first");
         Err(ValidationError::new("name", why))
     }
 

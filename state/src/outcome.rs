@@ -2,7 +2,7 @@
 
 pub(crate) mod stored;
 
-use tandem_callflow::Reason;
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 
 use crate::archive::Archived;
@@ -72,7 +72,10 @@ impl StoredResponse {
 
     pub(crate) fn reply(&self) -> Outcome {
         if self.body.len() > Self::BYTES_MAX {
-            return Err(crate::bounds::invalid("body", format!("exceeds {} bytes", Self::BYTES_MAX)));
+            return Err(crate::bounds::invalid(
+                "body",
+                reason!(TooLong, "exceeds {} bytes", Self::BYTES_MAX),
+            ));
         }
         Ok(Reply::Response(self.clone()))
     }
@@ -251,11 +254,11 @@ pub enum Refusal {
     /// The request contradicts the current state, for the given reason.
     #[error("{0}")]
     #[n(29, since = 3)]
-    Conflict(#[n(1)] String),
+    Conflict(#[n(1)] Reason),
     /// An order cannot be paid. The text names the missing amount.
     #[error("{0}")]
     #[n(30, since = 3)]
-    PaymentRequired(#[n(1)] String),
+    PaymentRequired(#[n(1)] Reason),
     /// The tenant's standing does not allow the call or order.
     #[error("the account is restricted or suspended; pay the overdue invoices, or contact your provider")]
     #[n(31, since = 3)]

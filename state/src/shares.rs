@@ -15,6 +15,8 @@ mod usage;
 
 use std::collections::BTreeMap;
 
+use tandem_callflow::reason;
+
 use crate::apply::ApplyStep;
 use crate::bounds::excerpt;
 use crate::commerce::Commerce;
@@ -174,9 +176,9 @@ pub(crate) fn note_full_mailbox(state: &State, step: &mut ApplyStep<'_>, tenant:
 pub(crate) fn check_overrides(shares: &BTreeMap<String, u32>) -> Result<(), ValidationError> {
     for (name, limit) in shares {
         let why = match Share::named(name).map(Share::terms) {
-            None => format!("has {:?}, which is not the name of a share", excerpt(name)),
+            None => reason!(UnknownReference, "has {:?}, which is not the name of a share", excerpt(name)),
             Some(terms) if terms.is_capped && *limit > terms.standard => {
-                format!("has {name}, which must be at most {}", terms.standard)
+                reason!(OutOfRange, "has {name}, which must be at most {}", terms.standard)
             }
             Some(_) => continue,
         };

@@ -7,6 +7,7 @@ mod log;
 mod tests;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -126,7 +127,8 @@ impl Webhook {
     fn check_event_names(&self) -> Result<(), ValidationError> {
         let is_unknown = |pattern: &&String| !EVENT_NAMES.iter().any(|name| matches(pattern, name));
         let Some(unknown) = self.events.iter().find(is_unknown) else { return Ok(()) };
-        let why = format!(
+        let why = reason!(
+            UnknownReference,
             "has {:?}, which matches no event; use a name from GET /v1/event-types, or a pattern such as call.*",
             excerpt(unknown)
         );
@@ -141,7 +143,10 @@ fn random_secret(edge: &dyn ResourceEnv) -> Secret {
 
 fn check_signing_secret(secret: &str) -> Result<(), ValidationError> {
     if !(16..=128).contains(&secret.len()) {
-        return Err(ValidationError::new("secret", "needs 16 to 128 bytes; omit it to get a random one"));
+        return Err(ValidationError::new(
+            "secret",
+            reason!(BadFormat, "needs 16 to 128 bytes; omit it to get a random one"),
+        ));
     }
     let Some(encoded) = secret.strip_prefix(SECRET_PREFIX) else { return Ok(()) };
     let digits = encoded.trim_end_matches('=');
@@ -151,7 +156,7 @@ fn check_signing_secret(secret: &str) -> Result<(), ValidationError> {
     }
     Err(ValidationError::new(
         "secret",
-        "needs 16 or more base64 digits after whsec_; omit it to get a random one",
+        reason!(BadFormat, "needs 16 or more base64 digits after whsec_; omit it to get a random one"),
     ))
 }
 
@@ -181,11 +186,17 @@ impl Resource for Webhook {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if self.url.is_empty() {
-            return Err(ValidationError::new("url", "is missing; give the URL that receives the events"));
+            return Err(ValidationError::new(
+                "url",
+                reason!(Required, "is missing; give the URL that receives the events"),
+            ));
         }
         check_url("url", &self.url)?;
         if self.events.len() > PATTERNS_MAX || self.events.iter().any(|pattern| pattern.len() > NAME_MAX) {
-            let why = format!("must be at most {PATTERNS_MAX} names or patterns of up to {NAME_MAX} bytes");
+            let why = reason!(
+                BadList,
+                "must be at most {PATTERNS_MAX} names or patterns of up to {NAME_MAX} bytes"
+            );
             return Err(ValidationError::new("events", why));
         }
         check_signing_secret(&self.secret.0)
@@ -197,7 +208,8 @@ impl Resource for Webhook {
         {
             return Ok(());
         }
-        let why = format!("exceeds the limit of {WEBHOOKS_PER_OWNER_MAX} webhooks; delete one first");
+        let why =
+            reason!(TooMany, "exceeds the limit of {WEBHOOKS_PER_OWNER_MAX} webhooks; delete one first");
         Err(ValidationError::new("name", why))
     }
 

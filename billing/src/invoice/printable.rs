@@ -4,7 +4,7 @@ use rustybuzz::ttf_parser::Face;
 use tandem_state::config::{
     AnyResource, ConfigChange, InvoiceSettings, Issuer, Plan, PostalAddress, Product, Tenant, ValidationError,
 };
-use tandem_state::{State, TenantId};
+use tandem_state::{State, TenantId, reason};
 
 use super::pdf::{BOLD, REGULAR};
 
@@ -31,10 +31,11 @@ pub(super) fn printable(text: &str) -> String {
 /// Refuses unprintable text as the value of `field`.
 pub fn check_printable(field: &'static str, text: &str) -> Result<(), ValidationError> {
     let Some(c) = unprintable(text) else { return Ok(()) };
-    let why = format!(
+    let why = reason!(
+        BadFormat,
         "has {c:?} in {text:?}, which invoices cannot print; write it in Latin, Greek or Cyrillic letters"
     );
-    Err(ValidationError { field, why: why.into() })
+    Err(ValidationError { field, why })
 }
 
 /// The texts of a resource that appear on invoices, each with its field.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use krilla::image::Image;
 use tandem_state::billing::money::Money;
 use tandem_state::config::{Pricing, ValidationError};
+use tandem_state::reason;
 
 use super::sheet::{
     Block, Column, Fonts, HEIGHT, LEFT, LOGO_PIXELS_MAX, Page, RIGHT, Style, TOP, Typesetter, load_logo,
@@ -64,10 +65,12 @@ impl Printer {
 
 /// Refuses a logo that cannot be printed. It decodes the image.
 pub fn check_logo(url: &str) -> Result<(), ValidationError> {
-    let why =
-        format!("must be an intact PNG or JPEG image of at most {LOGO_PIXELS_MAX} pixels, as a data URL");
+    let why = reason!(
+        BadFormat,
+        "must be an intact PNG or JPEG image of at most {LOGO_PIXELS_MAX} pixels, as a data URL"
+    );
     let printed = load_logo(url).and_then(|image| render(&[Page::default()], Some(&image)));
-    printed.map(drop).ok_or(ValidationError { field: "logo", why: why.into() })
+    printed.map(drop).ok_or(ValidationError { field: "logo", why })
 }
 
 /// Returns the pages, and whether a character was replaced.

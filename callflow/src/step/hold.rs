@@ -44,7 +44,7 @@ impl Kind for Hold {
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.music.name().is_empty() {
-            return Err("no music is named".into());
+            return Err(reason!(Required, "no music is named"));
         }
         let is_valid = (Span::seconds(1)..=Span::seconds(3_600)).contains(&self.length);
         if is_valid {

@@ -99,7 +99,7 @@ impl Kind for Http {
             ));
         }
         if names().count() > VARIABLES_MAX {
-            return Err(format!("`sends` and `returns` name more than {VARIABLES_MAX} values").into());
+            return Err(reason!(BadList, "`sends` and `returns` name more than {VARIABLES_MAX} values"));
         }
         let is_valid = (Span::seconds(1)..=Span::seconds(30)).contains(&self.timeout);
         if is_valid {

@@ -5,11 +5,11 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
-use crate::Reason;
 use crate::dtmf_input::{self, DtmfInput, SECRET_DIGITS_MAX};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
+use crate::{Reason, reason};
 
 /// Plays a prompt and waits for a DTMF choice (IVR menu). The choices are the keys in `then` that consist of digits,
 /// `*` and `#`; at least one is required. The step ends as soon as the input matches a choice and cannot start a longer
@@ -68,13 +68,16 @@ impl Kind for Menu {
         dtmf_input::check(&self.prompt, self.tries, self.timeout)?;
         let is_pin = |choice: &str| choice.len() <= SECRET_DIGITS_MAX && !choice.contains(['*', '#']);
         if self.secret && !choices(then).all(is_pin) {
-            return Err(format!("a secret choice has up to {SECRET_DIGITS_MAX} digits, and no * or #").into());
+            return Err(reason!(
+                BadFormat,
+                "a secret choice has up to {SECRET_DIGITS_MAX} digits, and no * or #"
+            ));
         }
         let longest = choices(then).map(str::len).max();
         match (self.digits, longest) {
-            (_, None) => Err("the menu has no choice: name one in `then`, such as \"1\"".into()),
+            (_, None) => Err(reason!(Required, "the menu has no choice: name one in `then`, such as \"1\"")),
             (Some(digits), Some(longest)) if usize::try_from(digits).is_ok_and(|digits| digits < longest) => {
-                Err(format!("a choice has {longest} digits, and `digits` allows {digits}").into())
+                Err(reason!(OutOfRange, "a choice has {longest} digits, and `digits` allows {digits}"))
             }
             _ => Ok(()),
         }

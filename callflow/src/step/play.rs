@@ -5,9 +5,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
-use crate::Reason;
 use crate::graph::Then;
 use crate::prompt::Prompt;
+use crate::{Reason, reason};
 
 /// Plays a prompt to its end. DTMF does not interrupt it.
 ///
@@ -31,7 +31,7 @@ impl Kind for Play {
     const OUTCOMES: &'static str = "done";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if self.prompt.name().is_empty() { Err("no prompt is named".into()) } else { Ok(()) }
+        if self.prompt.name().is_empty() { Err(reason!(Required, "no prompt is named")) } else { Ok(()) }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

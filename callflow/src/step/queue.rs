@@ -5,11 +5,11 @@ use tandem_encoding::Record;
 use utoipa::{PartialSchema, ToSchema};
 
 use super::{Action, Event, Kind, ResourceRef};
-use crate::Reason;
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::speech;
+use crate::{Reason, reason};
 
 /// The settings of the `queue` step. `Written` is their JSON form, and has the reference text.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize)]
@@ -185,7 +185,7 @@ impl Kind for QueueStep {
     const OUTCOMES: &'static str = "timeout, full, called_back, or a key";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if self.queue.is_empty() { Err("no queue is named".into()) } else { Ok(()) }
+        if self.queue.is_empty() { Err(reason!(Required, "no queue is named")) } else { Ok(()) }
     }
 
     fn ends_with(&self, outcome: &str) -> bool {

@@ -5,11 +5,11 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
-use crate::Reason;
 use crate::dtmf_input::DtmfInput;
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
+use crate::{Reason, reason};
 
 /// Joins the conference with this name, after asking for its PIN if it has one. In the conference, `*6` mutes or
 /// unmutes the participant. A moderator can also lock or unlock the conference with `*5`, and mute the other
@@ -126,7 +126,7 @@ impl Kind for ConferenceStep {
     const OUTCOMES: &'static str = "full, locked, refused, over";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if self.0.is_empty() { Err("no room is named".into()) } else { Ok(()) }
+        if self.0.is_empty() { Err(reason!(Required, "no room is named")) } else { Ok(()) }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

@@ -5,9 +5,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind, ResourceRef};
-use crate::Reason;
 use crate::graph::Then;
 use crate::speech::{Sentence, Text};
+use crate::{Reason, reason};
 
 /// Speaks a sequence of prompts and variables, such as a number from a webhook. With `speak`, it uses
 /// text-to-speech, and the prompts are the fallback.
@@ -50,7 +50,11 @@ impl Kind for Say {
     }
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if self.text.is_empty() && self.speak.is_empty() { Err("`text` is empty".into()) } else { Ok(()) }
+        if self.text.is_empty() && self.speak.is_empty() {
+            Err(reason!(Required, "`text` is empty"))
+        } else {
+            Ok(())
+        }
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {

@@ -12,8 +12,8 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind};
-use crate::Reason;
 use crate::graph::Then;
+use crate::{Reason, reason};
 
 /// Opening hours and holidays in the tenant's time zone. As a call-flow step, it routes the call by the current time.
 ///
@@ -83,10 +83,14 @@ impl Kind for Schedule {
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.open.is_empty() {
-            return Err("`open` has no hours, such as \"Mon-Fri 09:00-17:30\"".into());
+            return Err(reason!(Required, "`open` has no hours, such as \"Mon-Fri 09:00-17:30\""));
         }
         let longest = self.open.len().max(self.holidays.len());
-        if longest > ENTRIES_MAX { Err(format!("has more than {ENTRIES_MAX} lines").into()) } else { Ok(()) }
+        if longest > ENTRIES_MAX {
+            Err(reason!(BadList, "has more than {ENTRIES_MAX} lines"))
+        } else {
+            Ok(())
+        }
     }
 
     fn fallback_outcome(outcome: &str) -> Option<&'static str> {

@@ -8,9 +8,9 @@ mod settings;
 use tandem_encoding::Record;
 
 use super::{Action, Event, Kind, ResourceRef, Step, StepSettings};
-use crate::Reason;
 use crate::duration::Span;
 use crate::graph::Then;
+use crate::{Reason, reason};
 
 pub use settings::{Stream, StreamFormat, StreamTracks};
 
@@ -52,9 +52,9 @@ impl Kind for Stream {
 
     fn check(&self, then: &Then) -> Result<(), Reason> {
         if self.listen_only && ["hangup", "no_answer"].iter().any(|outcome| then.contains_key(*outcome)) {
-            return Err("a step with `listen_only` ends only with done or failed".into());
+            return Err(reason!(NotApplicable, "a step with `listen_only` ends only with done or failed"));
         }
-        self.validate().map_err(|(field, why)| format!("`{field}` {why}").into())
+        self.validate().map_err(|(field, why)| why.prefixed(&format!("`{field}` ")))
     }
 
     fn fallback_outcome(outcome: &str) -> Option<&'static str> {

@@ -5,9 +5,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::{Action, Event, Kind};
-use crate::Reason;
 use crate::graph::Then;
 use crate::prompt::Prompt;
+use crate::{Reason, reason};
 
 /// Lets a supervisor monitor the current call of the extension with this number. The supervisor starts by listening,
 /// and switches modes by DTMF: 1 to monitor, 2 to whisper to the extension, 3 to barge in and speak to both parties,
@@ -63,7 +63,7 @@ impl Kind for Supervise {
     const OUTCOMES: &'static str = "done";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if self.0.is_empty() { Err("no extension is named".into()) } else { Ok(()) }
+        if self.0.is_empty() { Err(reason!(Required, "no extension is named")) } else { Ok(()) }
     }
 
     fn numbers(&self) -> &[String] {

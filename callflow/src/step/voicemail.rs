@@ -69,7 +69,7 @@ impl Kind for Voicemail {
             ));
         }
         if self.greeting.name().is_empty() {
-            return Err("the greeting is empty".into());
+            return Err(reason!(Required, "the greeting is empty"));
         }
         if (Span::seconds(5)..=Span::seconds(3_600)).contains(&self.longest) {
             return Ok(());

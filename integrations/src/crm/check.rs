@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde_json::Value;
-use tandem_callflow::Reason;
+use tandem_callflow::{Reason, reason};
 use tandem_state::config::{Crm, CrmTemplate, ValidationError};
 use tandem_state::crm::{CrmAuth, CrmAuthKind, CrmParameter, CrmRequest};
 
@@ -13,14 +13,17 @@ use super::placeholders::names;
 
 type Names = BTreeSet<String>;
 
-fn invalid(field: &'static str, why: impl Into<Reason>) -> ValidationError {
-    ValidationError { field, why: why.into() }
+fn invalid(field: &'static str, why: Reason) -> ValidationError {
+    ValidationError { field, why }
 }
 
 /// Checks that a connection has the values that its template asks for, and no others.
 pub fn check_connection(crm: &Crm, template: &CrmTemplate) -> Result<(), ValidationError> {
     if crm.url.is_empty() && template.url.is_empty() {
-        return Err(invalid("url", "is missing; give the CRM's address, such as https://crm.example.com"));
+        return Err(invalid(
+            "url",
+            reason!(Required, "is missing; give the CRM's address, such as https://crm.example.com"),
+        ));
     }
     check_values("parameters", &crm.parameters.keys().collect::<Vec<_>>(), template)?;
     check_values("secrets", &crm.secrets.keys().collect::<Vec<_>>(), template)
@@ -39,14 +42,14 @@ fn check_values(
         let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
         return Err(invalid(
             field,
-            format!("has {name:?}, but the template {} takes: {known}", template.name),
+            reason!(UnknownReference, "has {name:?}, but the template {} takes: {known}", template.name),
         ));
     }
     let Some(missing) = wanted.iter().find(|one| !one.optional && !given.contains(&&one.name)) else {
         return Ok(());
     };
     let hint = if is_secret { "; give it again after a change of `url` or `template`" } else { "" };
-    Err(invalid(field, format!("lacks {} ({}){hint}", missing.name, missing.label)))
+    Err(invalid(field, reason!(Required, "lacks {} ({}){hint}", missing.name, missing.label)))
 }
 
 /// Checks a template's placeholders: their syntax, their filters, and that each variable is set before it is used.
@@ -54,22 +57,27 @@ pub fn check_template(template: &CrmTemplate) -> Result<(), ValidationError> {
     let base = parameter_names(template)?;
     let secrets: Names =
         template.parameters.iter().filter(|one| one.secret).map(|one| one.name.clone()).collect();
-    let chain = |field, steps, known| check_chain(steps, known, &secrets).map_err(|why| invalid(field, why));
+    let chain = |field, steps, known| {
+        check_chain(steps, known, &secrets).map_err(|why| invalid(field, reason!(BadFormat, "{why}")))
+    };
     let with_token = chain("auth", &template.auth.token, base.clone())?;
-    check_auth(&template.auth, &with_token).map_err(|why| invalid("auth", why))?;
+    check_auth(&template.auth, &with_token).map_err(|why| invalid("auth", reason!(BadFormat, "{why}")))?;
     let with = |known: &Names, more: &[&str]| {
         known.iter().cloned().chain(more.iter().map(|&name| name.to_owned())).collect::<Names>()
     };
     let for_lookup = with(&base, &NUMBER_VARIABLES);
     let found = chain("lookup", &template.lookup, for_lookup.clone())?;
     if !template.lookup.is_empty() && !found.contains("name") {
-        return Err(invalid("lookup", "never sets the variable `name`"));
+        return Err(invalid("lookup", reason!(Required, "never sets the variable `name`")));
     }
     chain("started", &template.started, with(&for_lookup, &CALL_VARIABLES))?;
     chain("answered", &template.answered, with(&for_lookup, &CALL_VARIABLES))?;
     chain("log", &template.log, with(&found, &CALL_VARIABLES))?;
     match template.lookup.is_empty() && template.log.is_empty() {
-        true => Err(invalid("lookup", "and `log` are both empty; a template needs at least one of them")),
+        true => Err(invalid(
+            "lookup",
+            reason!(Required, "and `log` are both empty; a template needs at least one of them"),
+        )),
         false => Ok(()),
     }
 }
@@ -81,11 +89,12 @@ fn parameter_names(template: &CrmTemplate) -> Result<Names, ValidationError> {
         let reserved =
             [&NUMBER_VARIABLES[..], &CALL_VARIABLES, &["", "name", "company", "link", "access_token"]];
         if !is_plain || reserved.concat().contains(&name.as_str()) || !known.insert(name.clone()) {
-            let why = format!("has {name:?}; use a name of a-z, 0-9 and _ that no other variable has");
+            let why =
+                reason!(Duplicate, "has {name:?}; use a name of a-z, 0-9 and _ that no other variable has");
             return Err(invalid("parameters", why));
         }
         if label.trim().is_empty() {
-            return Err(invalid("parameters", format!("has {name} without a label")));
+            return Err(invalid("parameters", reason!(Required, "has {name} without a label")));
         }
     }
     Ok(known)
@@ -205,7 +214,7 @@ mod tests {
             ),
             (json!({"path": "/"}), "never sets the variable `name`"),
         ] {
-            assert_eq!(check_template(&template(&step)), Err(invalid("lookup", why)));
+            assert_eq!(check_template(&template(&step)), Err(invalid("lookup", reason!(BadFormat, "{why}"))));
         }
     }
 

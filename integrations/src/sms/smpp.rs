@@ -10,6 +10,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tandem_callflow::reason;
 use tandem_state::Refusal;
 use tandem_state::messaging::chat::MessageId;
 use tandem_state::sms::OutboundSms;
@@ -76,7 +77,10 @@ async fn commit_deliveries(carrier: &Carrier, link: &Link, mut waiting: mpsc::Re
     while let Some(request) = waiting.recv().await {
         let outcome = match deliver::read(&request.body, &carrier.gateway, session) {
             Some(action) => carrier.propose(action).await,
-            None => Some(Err(Refusal::Invalid { field: String::new(), why: "".into() })),
+            None => Some(Err(Refusal::Invalid {
+                field: String::new(),
+                why: reason!(BadFormat, "cannot be decoded"),
+            })),
         };
         if outcome.is_none() {
             // The cluster may still store the message. Only in another session does its repetition count as one.

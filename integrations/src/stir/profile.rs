@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use tandem_callflow::{Reason, reason};
 use tandem_state::ClusterTime;
 use tandem_state::config::{StirShaken, ValidationError};
 use x509_parser::certificate::X509Certificate;
@@ -41,35 +42,47 @@ pub fn check_certificates(
     Ok(expiry_s.map(|seconds| ClusterTime(seconds.saturating_mul(1_000))))
 }
 
-fn invalid(field: &'static str, why: &str) -> ValidationError {
-    ValidationError { field, why: why.into() }
+fn invalid(field: &'static str, why: Reason) -> ValidationError {
+    ValidationError { field, why }
 }
 
 /// The certificates of a field that may be empty.
 fn read_field(field: &'static str, pem: &str) -> Result<Certificates, ValidationError> {
     // The API shows these fields, and the nodes publish the certificate.
     if pem.contains("PRIVATE KEY") {
-        return Err(invalid(field, "contains a private key; give only certificates here"));
+        return Err(invalid(
+            field,
+            reason!(BadCertificate, "contains a private key; give only certificates here"),
+        ));
     }
     let read = if pem.is_empty() { Some(Vec::new()) } else { certificate::read_pem(pem) };
-    let why = "must be in PEM, which starts with -----BEGIN CERTIFICATE-----; convert DER or PKCS #7 first";
+    let why = reason!(
+        BadCertificate,
+        "must be in PEM, which starts with -----BEGIN CERTIFICATE-----; convert DER or PKCS #7 first"
+    );
     read.ok_or_else(|| invalid(field, why))
 }
 
-fn check_chain(own: &X509Certificate<'_>, issuers: &[X509Certificate<'_>]) -> Result<(), &'static str> {
+fn check_chain(own: &X509Certificate<'_>, issuers: &[X509Certificate<'_>]) -> Result<(), Reason> {
     let has_authority = |one: &X509Certificate<'_>| certificate::tn_auth_list(one).is_some();
     if !has_authority(own) {
         return Err(if issuers.iter().any(has_authority) {
-            "is in the wrong order; put your own certificate first, and then the CA's"
+            reason!(
+                BadCertificate,
+                "is in the wrong order; put your own certificate first, and then the CA's"
+            )
         } else {
-            "has no TNAuthList extension, so it is not an STI certificate"
+            reason!(BadCertificate, "has no TNAuthList extension, so it is not an STI certificate")
         });
     }
     if certificate::public_key(own).len() != PUBLIC_KEY_BYTES {
-        return Err("is not for a P-256 key, which STIR/SHAKEN requires");
+        return Err(reason!(BadCertificate, "is not for a P-256 key, which STIR/SHAKEN requires"));
     }
     if !issuers.is_empty() && issuers.iter().all(|one| one.subject().as_raw() != own.issuer().as_raw()) {
-        return Err("has a chain without its own issuer; use the intermediate certificate that came with it");
+        return Err(reason!(
+            BadCertificate,
+            "has a chain without its own issuer; use the intermediate certificate that came with it"
+        ));
     }
     Ok(())
 }
@@ -79,16 +92,21 @@ fn check_start(own: &X509Certificate<'_>, now: ClusterTime) -> Result<(), Valida
     let start_s = u64::try_from(own.validity().not_before.timestamp()).unwrap_or(0);
     let start = ClusterTime(start_s.saturating_mul(1_000));
     if start.since_ms(now) > CLOCK_SKEW_MS {
-        return Err(invalid("certificate", &format!("is not valid until {}; add it then", start.rfc3339())));
+        return Err(invalid(
+            "certificate",
+            reason!(BadCertificate, "is not valid until {}; add it then", start.rfc3339()),
+        ));
     }
     Ok(())
 }
 
-fn check_key(pem: &str, own: &X509Certificate<'_>) -> Result<(), &'static str> {
+fn check_key(pem: &str, own: &X509Certificate<'_>) -> Result<(), Reason> {
     match key_pair(pem, certificate::public_key(own)) {
         Some(_) => Ok(()),
-        None if pem.contains("ENCRYPTED") => Err("has a passphrase; remove it with `openssl pkey`"),
-        None => Err("does not belong to the certificate; give its P-256 key in PEM"),
+        None if pem.contains("ENCRYPTED") => {
+            Err(reason!(BadCertificate, "has a passphrase; remove it with `openssl pkey`"))
+        }
+        None => Err(reason!(BadCertificate, "does not belong to the certificate; give its P-256 key in PEM")),
     }
 }
 
@@ -99,6 +117,10 @@ fn check_url(profile: &StirShaken) -> Result<(), ValidationError> {
         IpAddr::V6(address) => address.is_loopback() || address.is_unique_local(),
     };
     let field = if profile.public_url.is_empty() { "certificate_url" } else { "public_url" };
-    check_x5u(&profile.x5u().unwrap_or_default(), is_private)
-        .map_err(|_| invalid(field, "must be HTTPS on port 443 or 8443, because verifiers refuse other URLs"))
+    check_x5u(&profile.x5u().unwrap_or_default(), is_private).map_err(|_| {
+        invalid(
+            field,
+            reason!(BadUrl, "must be HTTPS on port 443 or 8443, because verifiers refuse other URLs"),
+        )
+    })
 }

@@ -1,6 +1,7 @@
 //! Structured postal addresses, for invoices, emergency services and port orders.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -43,11 +44,14 @@ impl PostalAddress {
         let PostalAddress { name, street, street_2, postcode, city, region, country } = self;
         for (part, text) in [("name", name), ("street", street), ("city", city)] {
             if text.trim().is_empty() {
-                return Err(ValidationError::new(field, format!("needs a {part}")));
+                return Err(ValidationError::new(field, reason!(Required, "needs a {part}")));
             }
         }
         if country.len() != 2 || !country.bytes().all(|b| b.is_ascii_uppercase()) {
-            return Err(ValidationError::new(field, "needs a country code of two capitals, such as GB"));
+            return Err(ValidationError::new(
+                field,
+                reason!(BadCountry, "needs a country code of two capitals, such as GB"),
+            ));
         }
         [name, street, street_2, postcode, city, region]
             .into_iter()
@@ -65,7 +69,8 @@ impl PostalAddress {
 /// Validates one line of text, which may be empty.
 pub(crate) fn check_line(field: &'static str, text: &str) -> Result<(), ValidationError> {
     if text.len() > DISPLAY_NAME_MAX || text.chars().any(char::is_control) {
-        let why = format!("must have at most {DISPLAY_NAME_MAX} bytes per line, and no line breaks");
+        let why =
+            reason!(BadFormat, "must have at most {DISPLAY_NAME_MAX} bytes per line, and no line breaks");
         return Err(ValidationError::new(field, why));
     }
     Ok(())
@@ -78,5 +83,8 @@ pub fn check_vat_id(field: &'static str, id: &str) -> Result<(), ValidationError
     if id.is_empty() || (has_prefix && is_plain && (4..=32).contains(&id.len())) {
         return Ok(());
     }
-    Err(ValidationError::new(field, "must start with its country code, such as GB123456789"))
+    Err(ValidationError::new(
+        field,
+        reason!(BadFormat, "must start with its country code, such as GB123456789"),
+    ))
 }

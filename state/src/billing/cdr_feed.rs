@@ -91,13 +91,13 @@ impl CdrFeed {
         database::check_table(&self.table)?;
         let is_pem = self.ca.len() <= CA_BYTES_MAX && self.ca.contains("-----BEGIN CERTIFICATE-----");
         let (field, why) = if self.format != CdrFormat::Json {
-            ("format", "must be json for PostgreSQL")
+            ("format", reason!(NotApplicable, "must be json for PostgreSQL"))
         } else if self.secret.0.len() > PASSWORD_BYTES_MAX || self.secret.0.contains(char::is_control) {
-            ("secret", "must be one line of at most 512 bytes")
+            ("secret", reason!(BadFormat, "must be one line of at most 512 bytes"))
         } else if !self.ca.is_empty() && !is_pem {
-            ("ca", "must be a PEM certificate of at most 16 KB")
+            ("ca", reason!(BadCertificate, "must be a PEM certificate of at most 16 KB"))
         } else if !self.ca.is_empty() && url.ssl_mode != SslMode::VerifyFull {
-            ("ca", "is used only with `?sslmode=verify-full` in `url`")
+            ("ca", reason!(NotApplicable, "is used only with `?sslmode=verify-full` in `url`"))
         } else {
             return Ok(());
         };
@@ -113,7 +113,12 @@ impl CdrFeed {
         let stored = former.filter(|former| former.writes_database() && !former.secret.is_none());
         match stored.filter(|_| self.secret.is_none()) {
             Some(former) if former.url == self.url => self.secret = former.secret.clone(),
-            Some(_) => return Err(ValidationError::new("secret", "must be given again when `url` changes")),
+            Some(_) => {
+                return Err(ValidationError::new(
+                    "secret",
+                    reason!(Required, "must be given again when `url` changes"),
+                ));
+            }
             None => {}
         }
         Ok(())
@@ -156,13 +161,16 @@ impl Resource for CdrFeed {
         if let Some(field) =
             [("table", &self.table), ("ca", &self.ca)].iter().find(|field| !field.1.is_empty())
         {
-            return Err(ValidationError::new(field.0, "is used only with a postgres:// URL"));
+            return Err(ValidationError::new(
+                field.0,
+                reason!(NotApplicable, "is used only with a postgres:// URL"),
+            ));
         }
         let is_plain = self.url.bytes().all(|b| b.is_ascii_graphic());
         if self.writes_files() {
             // The name is used as a directory name.
             return match self.name.starts_with('.') {
-                true => Err(ValidationError::new("name", "begins with a dot")),
+                true => Err(ValidationError::new("name", reason!(BadName, "begins with a dot"))),
                 false => Ok(()),
             };
         }
@@ -177,7 +185,10 @@ impl Resource for CdrFeed {
             ));
         }
         if !(16..=128).contains(&self.secret.0.len()) {
-            return Err(ValidationError::new("secret", "has fewer than 16 or more than 128 bytes"));
+            return Err(ValidationError::new(
+                "secret",
+                reason!(BadFormat, "has fewer than 16 or more than 128 bytes"),
+            ));
         }
         Ok(())
     }
@@ -192,7 +203,10 @@ impl Resource for CdrFeed {
             return self.complete_database(former);
         }
         if !self.writes_files() && !self.is_webhook() {
-            return Err(ValidationError::new("url", "is no http://, https:// or postgres:// address"));
+            return Err(ValidationError::new(
+                "url",
+                reason!(BadUrl, "is no http://, https:// or postgres:// address"),
+            ));
         }
         former.into_iter().for_each(|former| self.drop_inherited_fields(former));
         let signing = former.filter(|former| !former.writes_database());
@@ -262,6 +276,9 @@ mod tests {
     fn an_older_state_machine_version_refuses_a_database_feed_as_its_release_does() {
         let mut feed = completed(DATABASE, "a-secret-of-the-provider", None).unwrap();
         feed.downgrade(ApplyVersion(3)).unwrap();
-        assert_eq!(feed.check(), Err(ValidationError::new("url", "is no http:// or https:// address")));
+        assert_eq!(
+            feed.check(),
+            Err(ValidationError::new("url", reason!(BadUrl, "is no http:// or https:// address")))
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Exchange rates, with which reports compare revenue and cost in different currencies.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -42,10 +43,13 @@ impl Resource for ExchangeRate {
     fn check(&self) -> Result<(), ValidationError> {
         let is_pair = |(from, to)| from != to && check_currency(from).and(check_currency(to)).is_ok();
         if !self.name.split_once('-').is_some_and(is_pair) {
-            return Err(ValidationError::new("name", "must be two different currencies, such as USD-EUR"));
+            return Err(ValidationError::new(
+                "name",
+                reason!(BadCurrency, "must be two different currencies, such as USD-EUR"),
+            ));
         }
         if self.rate <= Money(0) {
-            return Err(ValidationError::new("rate", "must be greater than zero"));
+            return Err(ValidationError::new("rate", reason!(OutOfRange, "must be greater than zero")));
         }
         Ok(())
     }

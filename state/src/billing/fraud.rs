@@ -7,6 +7,8 @@
 
 use std::collections::BTreeSet;
 
+use tandem_callflow::reason;
+
 use super::reservation::exposure_change_by_payer;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
@@ -63,7 +65,7 @@ impl State {
                 && fits(due.unwrap_or(confirmed), one.month_ends, MONTH_MS_MAX)
         };
         if !periods.iter().all(is_current) {
-            return Err(invalid("periods", "end before now, or last too long"));
+            return Err(invalid("periods", reason!(OutOfRange, "end before now, or last too long")));
         }
         for bounds @ PeriodBounds { tenant, day_ends, month_ends, month_begins } in periods {
             let Some(account) = self.billing.accounts.get_mut(tenant) else { continue };

@@ -1,6 +1,7 @@
 //! Invoice issuers: the provider's companies.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -63,7 +64,7 @@ pub(crate) fn check_address(field: &'static str, lines: &[String]) -> Result<(),
     if lines.len() > LINES_MAX || lines.iter().any(|line| line.len() > DISPLAY_NAME_MAX) {
         return Err(ValidationError::new(
             field,
-            format!("is more than {LINES_MAX} lines of {DISPLAY_NAME_MAX} bytes"),
+            reason!(BadList, "is more than {LINES_MAX} lines of {DISPLAY_NAME_MAX} bytes"),
         ));
     }
     Ok(())
@@ -85,7 +86,10 @@ impl Issuer {
         check_line("registration_number", &self.registration_number)?;
         check_line("bic", &self.bic)?;
         if !self.iban.is_empty() && !is_iban(&self.iban) {
-            return Err(ValidationError::new("iban", "has a wrong length or wrong check digits"));
+            return Err(ValidationError::new(
+                "iban",
+                reason!(BadFormat, "has a wrong length or wrong check digits"),
+            ));
         }
         if !self.email.is_empty() {
             check_email("email", &self.email)?;
@@ -93,7 +97,7 @@ impl Issuer {
         match self.logo.split_once(';') {
             _ if self.logo.is_empty() => Ok(()),
             Some(("data:image/png" | "data:image/jpeg", _)) => check_logo(&self.logo),
-            _ => Err("must be a PNG or JPEG image, as a data URL".to_owned()),
+            _ => Err(reason!(BadFormat, "must be a PNG or JPEG image, as a data URL")),
         }
         .map_err(|why| ValidationError::new("logo", why))
     }
@@ -119,12 +123,12 @@ impl Resource for Issuer {
         check_address("address", &self.address)?;
         self.check_details()?;
         if self.address.is_empty() && self.postal_address.is_none() {
-            return Err(ValidationError::new("address", "is missing"));
+            return Err(ValidationError::new("address", reason!(Required, "is missing")));
         }
         if self.foot.len() > 2 * DISPLAY_NAME_MAX {
             return Err(ValidationError::new(
                 "foot",
-                format!("is longer than {} bytes", 2 * DISPLAY_NAME_MAX),
+                reason!(TooLong, "is longer than {} bytes", 2 * DISPLAY_NAME_MAX),
             ));
         }
         Ok(())

@@ -39,7 +39,7 @@ impl State {
             }
         };
         if !fits {
-            return Err(invalid("amount", format!("can't be {}", requested.amount)));
+            return Err(invalid("amount", reason!(OutOfRange, "can't be {}", requested.amount)));
         }
         check_non_blank_len("reason", &requested.reason, ACTION_MAX)?;
         check_len("cdr", &requested.cdr, ACTION_MAX)?;
@@ -87,7 +87,7 @@ impl State {
             return Err(Refusal::Exists(format!("a later correction of the calls of {name}")));
         }
         if corrections.is_empty() || corrections.len() > CORRECTIONS_MAX {
-            return Err(invalid("corrections", format!("are not 1 to {CORRECTIONS_MAX}")));
+            return Err(invalid("corrections", reason!(BadList, "are not 1 to {CORRECTIONS_MAX}")));
         }
         check_non_blank_len("reason", reason, ACTION_MAX)?;
         let reseller = self.reseller(tenant);
@@ -95,9 +95,10 @@ impl State {
             check_non_blank_len("cdr", cdr, ACTION_MAX)?;
             let balance = self.billing.accounts.get(payer).map(|account| account.balance);
             let balance = balance.filter(|_| *payer == tenant || Some(*payer) == reseller);
-            let balance = balance.ok_or_else(|| invalid("payer", "does not pay for these calls"))?;
+            let balance =
+                balance.ok_or_else(|| invalid("payer", reason!(Mismatch, "does not pay for these calls")))?;
             if *amount == Money(0) || balance.0.checked_add(amount.0).is_none() {
-                return Err(invalid("amount", format!("can't be {amount}")));
+                return Err(invalid("amount", reason!(OutOfRange, "can't be {amount}")));
             }
         }
         for Correction { payer, cdr, amount } in corrections {
@@ -184,7 +185,10 @@ impl Billing {
     ) -> Result<&'a Account, Refusal> {
         let account = common.known_tenant(tenant)?.account.as_ref().and(self.accounts.get(&tenant));
         account.ok_or_else(|| {
-            Refusal::PaymentRequired("the tenant has no account; ask your provider for one".into())
+            Refusal::PaymentRequired(reason!(
+                NotAllowed,
+                "the tenant has no account; ask your provider for one"
+            ))
         })
     }
 }

@@ -106,7 +106,7 @@ impl Billing {
         tenant: TenantId,
     ) -> Option<Reason> {
         if let Some(why) = commerce.open_business(tenant) {
-            return Some(why.into());
+            return Some(reason!(AccountUnsettled, "{why}"));
         }
         let account = self.accounts.get(&tenant)?;
         if account.balance != Money(0) {

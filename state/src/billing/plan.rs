@@ -135,7 +135,7 @@ impl Resource for Plan {
         check_name("name", &self.name)?;
         check_currency(&self.currency)?;
         if self.monthly < Money(0) {
-            return Err(ValidationError::new("monthly", "is below zero"));
+            return Err(ValidationError::new("monthly", reason!(OutOfRange, "is below zero")));
         }
         check_line("title", &self.title)?;
         check_line("description", &self.description)?;
@@ -145,7 +145,10 @@ impl Resource for Plan {
             ("reseller_per_extension", self.reseller_per_extension),
         ])?;
         if self.free_minutes > FREE_MINUTES_MAX {
-            return Err(ValidationError::new("free_minutes", format!("are more than {FREE_MINUTES_MAX}")));
+            return Err(ValidationError::new(
+                "free_minutes",
+                reason!(OutOfRange, "are more than {FREE_MINUTES_MAX}"),
+            ));
         }
         let known = super::features::known_at(apply_version);
         match self.features.iter().find(|feature| !known.contains(&feature.as_str())) {

@@ -176,39 +176,47 @@ impl Resource for RateDeck {
         check_name("name", &self.name)?;
         check_currency(&self.currency)?;
         if self.rates.len() > RATES_MAX {
-            return Err(ValidationError::new("rates", format!("are more than {RATES_MAX}")));
+            return Err(ValidationError::new("rates", reason!(BadList, "are more than {RATES_MAX}")));
         }
         for rate in &self.rates {
             check_e164("rates", &rate.prefix).map_err(|unfit| {
                 ValidationError::new(
                     "rates",
-                    format!("have {:?}, which {}", excerpt(&rate.prefix), unfit.why),
+                    reason!(BadNumber, "have {:?}, which {}", excerpt(&rate.prefix), unfit.why),
                 )
             })?;
             if rate.has_negative_price() {
                 return Err(ValidationError::new(
                     "rates",
-                    format!("have a price below zero for {}", rate.prefix),
+                    reason!(OutOfRange, "have a price below zero for {}", rate.prefix),
                 ));
             }
         }
         if self.peak.as_ref().is_some_and(|peak| peak.open.is_empty()) {
-            return Err(ValidationError::new("peak", "has no hours, such as \"Mon-Fri 08:00-18:00\""));
+            return Err(ValidationError::new(
+                "peak",
+                reason!(Required, "has no hours, such as \"Mon-Fri 08:00-18:00\""),
+            ));
         }
         let allowed_range = Money(0)..=Money(1_000_000_000);
         if self.markup.as_ref().is_some_and(|markup| !allowed_range.contains(&markup.percent)) {
-            return Err(ValidationError::new("markup", "has no percentage of 0 to 1000"));
+            return Err(ValidationError::new(
+                "markup",
+                reason!(OutOfRange, "has no percentage of 0 to 1000"),
+            ));
         }
         check_import_map(self.import_map.as_deref().unwrap_or_default())?;
         if self.stream_per_minute.is_some_and(|price| price < Money(0)) {
-            return Err(ValidationError::new("stream_per_minute", "is below zero"));
+            return Err(ValidationError::new("stream_per_minute", reason!(OutOfRange, "is below zero")));
         }
         crate::sms::check_sms_rates(self.sms.as_deref().unwrap_or_default())?;
         let twice = self.rates.windows(2).find_map(|two| match two {
             [one, other] if one.prefix >= other.prefix => Some(&other.prefix),
             _ => None,
         });
-        twice.map_or(Ok(()), |prefix| Err(ValidationError::new("rates", format!("have {prefix} twice"))))
+        twice.map_or(Ok(()), |prefix| {
+            Err(ValidationError::new("rates", reason!(Duplicate, "have {prefix} twice")))
+        })
     }
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
@@ -290,7 +298,8 @@ fn check_import_map(pairs: &[String]) -> Result<(), ValidationError> {
     if pairs.len() <= IMPORT_MAP_MAX && pairs.iter().all(is_pair) {
         return Ok(());
     }
-    let why = format!(
+    let why = reason!(
+        BadList,
         "must have at most {IMPORT_MAP_MAX} pairs FIELD=HEADER of up to {IMPORT_PAIR_BYTES_MAX} bytes"
     );
     Err(ValidationError::new("import_map", why))

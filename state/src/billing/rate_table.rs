@@ -1,6 +1,7 @@
 //! Imported rate deck versions, each of which takes effect at a given time.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -53,7 +54,11 @@ impl Resource for RateTable {
 
     fn check(&self) -> Result<(), ValidationError> {
         let id_matches = self.id == RateTable::id_of(&self.deck, self.since);
-        if id_matches { Ok(()) } else { Err(ValidationError::new("id", "is not that of its deck and time")) }
+        if id_matches {
+            Ok(())
+        } else {
+            Err(ValidationError::new("id", reason!(Mismatch, "is not that of its deck and time")))
+        }
     }
 
     fn refers_to(&self) -> Vec<Reference> {

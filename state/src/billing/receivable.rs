@@ -3,6 +3,7 @@
 //! All money goes through the account's balance. An invoice is unpaid to the extent that the balance does not cover it
 //! when it is issued, so a prepaid account's invoices are paid from the start.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::month::mail_invoice;
@@ -126,7 +127,11 @@ impl State {
         self.billing.account_of(&self.common, known.tenant)?;
         let left = known.total.rounded(&known.currency).minus(self.credited(invoice)).max(Money(0));
         if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
-            let why = format!("must be a payable amount above zero, and at most {left} {}", known.currency);
+            let why = reason!(
+                OutOfRange,
+                "must be a payable amount above zero, and at most {left} {}",
+                known.currency
+            );
             return Err(invalid("amount", why));
         }
         let (tenant, corrects) = (known.tenant, invoice.to_owned());
@@ -287,7 +292,10 @@ fn store_invoice(
 ) -> Result<(), Refusal> {
     let (number, tenant, total) = (files.number.clone(), invoice.tenant, invoice.total);
     if number != state.next_invoice_number(0) {
-        return Err(Refusal::Conflict(format!("{number} is not the next invoice number; try again")));
+        return Err(Refusal::Conflict(reason!(
+            WrongState,
+            "{number} is not the next invoice number; try again"
+        )));
     }
     let currency = state.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
     let (document, pdf, made) = (files.document, Some(files.pdf), step.now);

@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use tandem_callflow::reason;
+
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::{
@@ -226,10 +228,17 @@ impl Billing {
                     if charge.reseller_charges().next().map(|level| level.reseller)
                         != common.reseller(tenant) =>
                 {
-                    return Err(invalid("change.attempts", "are not charged to the tenant's reseller"));
+                    return Err(invalid(
+                        "change.attempts",
+                        reason!(Mismatch, "are not charged to the tenant's reseller"),
+                    ));
                 }
                 (Some(_), None) if !is_free && !common.is_emergency(tenant, &attempt.to.number) => {
-                    let why = format!("go to {} without a price, and the tenant pays", attempt.to.number);
+                    let why = reason!(
+                        NotAllowed,
+                        "go to {} without a price, and the tenant pays",
+                        attempt.to.number
+                    );
                     return Err(invalid("change.attempts", why));
                 }
                 (Some(_), _) => {}

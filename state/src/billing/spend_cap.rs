@@ -1,6 +1,7 @@
 //! Spend caps: the provider's limits on the total cost of all tenants' calls.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -49,7 +50,7 @@ impl Resource for SpendCap {
         check_currency(&self.currency)?;
         for (field, limit) in [("daily", self.daily), ("monthly", self.monthly)] {
             if limit.is_some_and(|limit| limit < Money(0)) {
-                return Err(ValidationError::new(field, "is below zero"));
+                return Err(ValidationError::new(field, reason!(OutOfRange, "is below zero")));
             }
         }
         Ok(())

@@ -146,10 +146,16 @@ impl InvoiceSettings {
         check_vat_id("account", &self.vat_id)?;
         check_line("account", &self.buyer_reference)?;
         if self.reverse_charge && self.vat_id.is_empty() {
-            return Err(ValidationError::new("account", "needs the customer's `vat_id` for reverse charge"));
+            return Err(ValidationError::new(
+                "account",
+                reason!(Required, "needs the customer's `vat_id` for reverse charge"),
+            ));
         }
         if self.payment_term_days() > 365 {
-            return Err(ValidationError::new("account", "has a payment term of more than 365 days"));
+            return Err(ValidationError::new(
+                "account",
+                reason!(OutOfRange, "has a payment term of more than 365 days"),
+            ));
         }
         Ok(())
     }
@@ -258,7 +264,7 @@ impl AccountSettings {
         let error = |why: Reason| Err(ValidationError::new("account", why));
         let SpendLimits { daily, monthly, extension_daily } = self.spend_limits;
         if self.credit_limit < Money(0) {
-            return error("has a credit limit below zero".into());
+            return error(reason!(OutOfRange, "has a credit limit below zero"));
         }
         if self.balance.0.checked_add(self.credit_limit.0).is_none_or(|funds| funds < 0) {
             return error(reason!(
@@ -268,14 +274,14 @@ impl AccountSettings {
             ));
         }
         if [daily, monthly, extension_daily].into_iter().flatten().any(|limit| limit < Money(0)) {
-            return error("has a spend limit below zero".into());
+            return error(reason!(OutOfRange, "has a spend limit below zero"));
         }
         self.guard.check("account")?;
         if self.allow.contains(&NumberClass::Stream) {
-            return error(
+            return error(reason!(
+                NotApplicable,
                 "allows `stream`, which nobody dials: its price is the rate deck's `stream_per_minute`"
-                    .into(),
-            );
+            ));
         }
         if self.allow.contains(&NumberClass::Inbound) {
             return error(reason!(
@@ -290,13 +296,13 @@ impl AccountSettings {
             .enumerate()
             .any(|(at, plan)| self.plans.iter().skip(at + 1).any(|other| other == plan))
         {
-            return error("has a plan twice".into());
+            return error(reason!(Duplicate, "has a plan twice"));
         }
         self.invoices.as_ref().map_or(Ok(()), InvoiceSettings::check_details)?;
         let Some(InvoiceSettings { address, email, tax_percent, .. }) = &self.invoices else { return Ok(()) };
         check_address("account", address)?;
         if !(Money(0)..=Money(100_000_000)).contains(tax_percent) {
-            return error("has a tax that is not 0 to 100 percent".into());
+            return error(reason!(OutOfRange, "has a tax that is not 0 to 100 percent"));
         }
         if email.is_empty() { Ok(()) } else { check_email("account", email) }
     }
@@ -320,16 +326,16 @@ impl AccountSettings {
     pub(crate) fn check_against_state(&self, state: &State, currency: &str) -> Result<(), ValidationError> {
         let mut decks = self.decks().filter_map(|name| state.find::<RateDeck>(TenantId::PROVIDER, name));
         let plans = || self.plans.iter().filter_map(|name| state.find::<Plan>(TenantId::PROVIDER, name));
-        let error = |why: String| Err(ValidationError::new("account", why));
+        let error = |why: Reason| Err(ValidationError::new("account", why));
         if let Some(deck) = decks.find(|deck| deck.currency != currency) {
-            return error(format!("has a rate deck in {}", deck.currency));
+            return error(reason!(CurrencyMismatch, "has a rate deck in {}", deck.currency));
         }
         if let Some(plan) = plans().find(|plan| plan.currency != currency) {
-            return error(format!("has plan {} in {}", plan.name, plan.currency));
+            return error(reason!(CurrencyMismatch, "has plan {} in {}", plan.name, plan.currency));
         }
         match plans().filter(|plan| plan.free_minutes > 0).count() {
             0 | 1 => Ok(()),
-            _ => error("has two plans with free minutes".to_owned()),
+            _ => error(reason!(NotApplicable, "has two plans with free minutes")),
         }
     }
 }

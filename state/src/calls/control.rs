@@ -2,6 +2,7 @@
 //! survive a takeover. The events follow from the differences between a leg's records.
 
 use serde::Serialize;
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::lifecycle::call_info;
@@ -149,7 +150,10 @@ impl LegControl {
     pub(crate) fn check(&self) -> Result<(), Refusal> {
         check_len("leg.control.mobile", &self.mobile, PARTY_NUMBER_MAX)?;
         if self.forwarders.len() > DIVERSIONS_MAX {
-            return Err(invalid("leg.control.forwarders", format!("are more than {DIVERSIONS_MAX}")));
+            return Err(invalid(
+                "leg.control.forwarders",
+                reason!(BadList, "are more than {DIVERSIONS_MAX}"),
+            ));
         }
         self.forwarders
             .iter()

@@ -106,7 +106,7 @@ impl State {
     ) -> Outcome {
         let call = self.calls.owned_call(step, id, epoch)?;
         if to == call.owner || !self.nodes.takes_calls(to) {
-            return Err(invalid("to", "is not a node that takes calls"));
+            return Err(invalid("to", reason!(WrongState, "is not a node that takes calls")));
         }
         let mut changed = validate_change(self, call, change, step.now)?;
         if changed.call.phase < CallPhase::Answered || !changed.call.is_bridged() {

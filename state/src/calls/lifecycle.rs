@@ -5,6 +5,8 @@
 
 mod check;
 
+use tandem_callflow::reason;
+
 use super::cdr::close_call;
 use super::links::INTERACTIONS_SINCE;
 use crate::apply::ApplyStep;
@@ -34,10 +36,10 @@ impl State {
     ) -> Outcome {
         self.nodes.acting_node(step, node_epoch)?;
         if invite.is_some_and(|invite| invite.bytes().len() > INVITE_MAX) {
-            return Err(invalid("invite", format!("is longer than {INVITE_MAX} bytes")));
+            return Err(invalid("invite", reason!(TooLong, "is longer than {INVITE_MAX} bytes")));
         }
         if new_call.owner != step.origin.node {
-            return Err(invalid("call.owner", "is not the proposing node"));
+            return Err(invalid("call.owner", reason!(NotAllowed, "is not the proposing node")));
         }
         let limits = self.tenant(new_call.tenant).map(|tenant| tenant.limits);
         let limits = limits.ok_or_else(|| Refusal::NoTenant(new_call.tenant.to_string()))?;
@@ -222,7 +224,10 @@ pub(crate) fn validate_change(
     }
     if let Some(bridge) = &change.bridge {
         if !bridge.keys().all(|leg| call.legs.contains(leg)) {
-            return Err(invalid("change.bridge", "joins a leg that the call does not have"));
+            return Err(invalid(
+                "change.bridge",
+                reason!(UnknownReference, "joins a leg that the call does not have"),
+            ));
         }
         call.bridge = bridge.clone();
     }

@@ -20,7 +20,7 @@ impl Calls {
         cdr: &Cdr,
     ) -> Outcome {
         if cdr.id != format!("{}-{}", cdr.call, cdr.attempt) {
-            return Err(invalid("id", "is not that of its call and attempt"));
+            return Err(invalid("id", reason!(Mismatch, "is not that of its call and attempt")));
         }
         if common.tenant(cdr.tenant).is_none() {
             return Err(Refusal::NoTenant(cdr.tenant.to_string()));

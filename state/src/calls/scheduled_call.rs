@@ -174,7 +174,7 @@ impl Resource for ScheduledCall {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("id", &self.id)?;
         if !is_number(&self.calls) {
-            return Err(ValidationError::new("calls", "is no number"));
+            return Err(ValidationError::new("calls", reason!(BadNumber, "is no number")));
         }
         let is_dialled = |number: &str| {
             let fits = |b: u8| b.is_ascii_digit() || b"+*#".contains(&b);
@@ -182,7 +182,7 @@ impl Resource for ScheduledCall {
         };
         match &self.to {
             ScheduledTarget::Number(number) if !is_dialled(number) => {
-                Err(ValidationError::new("to", "names no number"))
+                Err(ValidationError::new("to", reason!(UnknownReference, "names no number")))
             }
             _ => Ok(()),
         }
@@ -197,7 +197,7 @@ impl Resource for ScheduledCall {
         let now = edge.now();
         self.at = self.at.max(now);
         if self.at.since_ms(now) > AHEAD_MS_MAX {
-            Err(ValidationError::new("at", "is more than a year ahead"))
+            Err(ValidationError::new("at", reason!(OutOfRange, "is more than a year ahead")))
         } else {
             Ok(())
         }

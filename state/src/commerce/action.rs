@@ -1,5 +1,6 @@
 //! The commands of commerce, and their dispatch. Each is atomic: a refusal changes nothing.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::customer::set_standing;
@@ -224,7 +225,7 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Result<O
         Action::Finish(work, version) => finish_work(state, work, *version),
         Action::EndAging(number) => {
             if state.numbers.held_state(number) != Some(NumberState::Aging) {
-                return Err(Refusal::Conflict("the number is not ageing".to_owned()));
+                return Err(Refusal::Conflict(reason!(WrongState, "the number is not ageing")));
             }
             state.numbers.give_up_number(&state.common, &mut state.outbox, &mut state.commerce, number);
             step.effects.push(Publication::Audit(format!("end the ageing of {number}")));

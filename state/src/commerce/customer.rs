@@ -1,6 +1,7 @@
 //! A tenant's standing as a customer: probation, restriction, suspension and termination, and its payment settings.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -226,9 +227,10 @@ pub(crate) fn set_standing(
 ) -> Result<(), Refusal> {
     check_len("reason", reason, ACTION_MAX)?;
     if !by_operator && state.commerce.customer(tenant).hold.as_ref().is_some_and(|hold| hold.by_operator) {
-        return Err(Refusal::Conflict(
-            "the provider has set this tenant's standing; ask the provider".into(),
-        ));
+        return Err(Refusal::Conflict(reason!(
+            NotAllowed,
+            "the provider has set this tenant's standing; ask the provider"
+        )));
     }
     if standing == Standing::Terminated {
         end_subscriptions(state, step, tenant)?;
@@ -244,7 +246,8 @@ pub(crate) fn set_standing(
 fn end_subscriptions(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) -> Result<(), Refusal> {
     let mut config = state.known_tenant(tenant)?.clone();
     if let Some(port) = state.commerce.port_orders(tenant).find(|port| port.is_in_progress()) {
-        return Err(Refusal::Conflict(format!(
+        return Err(Refusal::Conflict(reason!(
+            WrongState,
             "port order {} is in progress; finish or cancel it first",
             port.id
         )));

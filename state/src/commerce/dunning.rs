@@ -1,6 +1,7 @@
 //! Dunning: the steps that follow when an invoice is overdue.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -89,7 +90,7 @@ impl Resource for DunningPolicy {
         if self.steps.len() > STEPS_MAX || !self.steps.is_sorted_by_key(|step| step.after_days) {
             return Err(ValidationError::new(
                 "steps",
-                format!("must be at most {STEPS_MAX}, in order of their days"),
+                reason!(BadList, "must be at most {STEPS_MAX}, in order of their days"),
             ));
         }
         check_prices(&[("tolerance", self.tolerance)])

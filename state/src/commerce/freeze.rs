@@ -1,5 +1,6 @@
 //! A freeze by staff, which leaves a tenant's users and tokens only reading and paying. It has no effect on calls.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::CommerceEvent;
@@ -31,7 +32,10 @@ pub(super) fn set(
     check_len("reason", reason, ACTION_MAX)?;
     let former = state.commerce.customer(tenant).freeze.as_ref();
     if !by_operator && former.is_some_and(|former| former.by_operator) {
-        return Err(Refusal::Conflict("the provider has frozen this tenant; ask the provider".into()));
+        return Err(Refusal::Conflict(reason!(
+            NotAllowed,
+            "the provider has frozen this tenant; ask the provider"
+        )));
     }
     if former.is_some() != frozen {
         step.commerce_event(tenant, CommerceEvent::Frozen(frozen));

@@ -1,6 +1,7 @@
 //! Self-service sign-up: the public pages, and the creation of a new customer.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -175,11 +176,14 @@ impl Resource for SignupPage {
         check_url("url", &self.url)?;
         check_url("terms_url", &self.terms_url)?;
         if self.account.rate_deck.is_empty() {
-            return Err(ValidationError::new("account", "needs a `rate_deck`"));
+            return Err(ValidationError::new("account", reason!(Required, "needs a `rate_deck`")));
         }
         Tenant { brand: self.brand.clone(), ..self.tenant("new") }.check().map_err(own_error)?;
         if self.dial_rules.emergency.is_empty() {
-            return Err(ValidationError::new("dial_rules", "needs the country's emergency numbers"));
+            return Err(ValidationError::new(
+                "dial_rules",
+                reason!(Required, "needs the country's emergency numbers"),
+            ));
         }
         check_prices(&[("first_credit", self.first_credit), ("probation", self.probation.daily_spend)])
     }
@@ -206,7 +210,12 @@ impl Resource for SignupPage {
         let mut plans = self.plans.iter().filter_map(|name| state.find::<Plan>(TenantId::PROVIDER, name));
         match plans.find(|plan| plan.currency != self.currency || !plan.public) {
             Some(plan) => {
-                let why = format!("has {}, which is not a public plan in {}", plan.name, self.currency);
+                let why = reason!(
+                    UnknownReference,
+                    "has {}, which is not a public plan in {}",
+                    plan.name,
+                    self.currency
+                );
                 Err(ValidationError::new("plans", why))
             }
             None => Ok(()),
@@ -266,7 +275,7 @@ fn default_limits() -> Limits {
 /// Creates a tenant on probation, with its first order and payment. Returns the payment's ID, or 0.
 pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Signup) -> Result<u64, Refusal> {
     let page = state.find::<SignupPage>(TenantId::PROVIDER, &signup.page);
-    let page = page.ok_or_else(|| invalid("page", "does not exist"))?.clone();
+    let page = page.ok_or_else(|| invalid("page", reason!(UnknownReference, "does not exist")))?.clone();
     let newest = state.commerce.customers.values().rev().filter(|one| one.signup_page == page.name);
     let today = newest.take_while(|one| one.signed_up.is_some_and(|at| step.now.since_ms(at) < DAY_MS));
     if today.count() >= page.daily_limit as usize {

@@ -67,7 +67,7 @@ impl State {
             self.conferences.participants_of(&self.calls, tenant, room).map(|(call, _)| call.id).collect();
         let check_present = |call: &CallId| match participants.contains(call) {
             true => Ok(()),
-            false => Err(invalid("call", "is not in this room")),
+            false => Err(invalid("call", reason!(WrongState, "is not in this room"))),
         };
         match change {
             ConferenceChange::Mute { call, on } => {

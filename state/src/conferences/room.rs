@@ -140,7 +140,7 @@ impl Resource for Conference {
         for (field, pin) in [("pin", &self.pin), ("moderator_pin", &self.moderator_pin)] {
             let fits = (4..=12).contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit());
             if !pin.is_empty() && !fits {
-                return Err(ValidationError::new(field, "is not 4 to 12 digits"));
+                return Err(ValidationError::new(field, reason!(BadFormat, "is not 4 to 12 digits")));
             }
         }
         if !self.moderator_pin.is_empty() && self.pin.is_empty() {
@@ -173,7 +173,7 @@ impl Resource for Conference {
             ));
         }
         if !(2..=MEMBERS_MAX).contains(&self.members) {
-            return Err(ValidationError::new("members", format!("are not 2 to {MEMBERS_MAX}")));
+            return Err(ValidationError::new("members", reason!(OutOfRange, "are not 2 to {MEMBERS_MAX}")));
         }
         Ok(())
     }

@@ -1,5 +1,7 @@
 //! Applies configuration changes. The changes of one command are atomic, and only effective changes are reported.
 
+use tandem_callflow::reason;
+
 use super::holdings::{follow_change, follow_resource, release_holdings};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{CHANGES_MAX, excerpt, invalid};
@@ -71,7 +73,7 @@ crate::for_each_resource!(by_kind);
 impl State {
     pub(crate) fn configure(&mut self, step: &mut ApplyStep<'_>, changes: &[ConfigChange]) -> Outcome {
         if changes.len() > CHANGES_MAX {
-            return Err(invalid("changes", format!("are more than {CHANGES_MAX}")));
+            return Err(invalid("changes", reason!(BadList, "are more than {CHANGES_MAX}")));
         }
         let before = self.clone();
         let outcome = self.change_all(step, changes.iter());
@@ -157,7 +159,11 @@ fn change_one(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange
 }
 
 fn new_tenant(common: &mut Common) -> Result<TenantId, Refusal> {
-    let next = common.last_tenant.0.checked_add(1).ok_or_else(|| invalid("tenants", "ids ran out"))?;
+    let next = common
+        .last_tenant
+        .0
+        .checked_add(1)
+        .ok_or_else(|| invalid("tenants", reason!(TooMany, "ids ran out")))?;
     common.last_tenant = TenantId(next);
     Ok(common.last_tenant)
 }
@@ -267,13 +273,13 @@ fn remove_one<T: ResourceTable>(
         return Err(Refusal::NoSuch(name));
     }
     if let Some(why) = state.subjects().find_map(|subject| subject.removal_blocker(state, id, T::KIND, key)) {
-        return Err(invalid(name, why));
+        return Err(invalid(name, reason!(InUse, "{why}")));
     }
     let own = Reference { kind: T::KIND, key: key.to_owned() };
     let by = state.referring_to(id, &own).filter(|by| !by.kind.cascades()).take(REFERRERS_SHOWN);
     let by: Vec<String> = by.map(|by| format!("{} {}", by.kind.noun(), by.key)).collect();
     if !by.is_empty() {
-        return Err(invalid(name, format!("is referred to by {}", by.join(", "))));
+        return Err(invalid(name, reason!(InUse, "is referred to by {}", by.join(", "))));
     }
     remove_dependents(state, step, id, tenant, &own, |_| true)?;
     state.push.forget_browsers(&state.common, id, T::KIND, key);
@@ -311,18 +317,21 @@ fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Res
     {
         // A blocker is only a stored text. Billing also has a code and a wording for users.
         let coded = state.billing.unsettled_reason(&state.common, &state.commerce, id);
-        return Err(invalid(format!("tenant {name}"), coded.unwrap_or_else(|| why.into())));
+        return Err(invalid(format!("tenant {name}"), coded.unwrap_or_else(|| reason!(InUse, "{why}"))));
     }
     if let Some((_, sold)) = state.resold_by(name).next() {
-        return Err(invalid(format!("tenant {name}"), format!("is the reseller of {}", sold.name)));
+        return Err(invalid(format!("tenant {name}"), reason!(InUse, "is the reseller of {}", sold.name)));
     }
     let belongs_to_tenant = |user: &&User| user.tenant.as_deref() == Some(name);
     if let Some(user) = state.all_of::<User>(TenantId::PROVIDER).find(belongs_to_tenant) {
-        return Err(invalid(format!("tenant {name}"), format!("is that of reseller {}", user.email)));
+        return Err(invalid(format!("tenant {name}"), reason!(InUse, "is that of reseller {}", user.email)));
     }
     // The trunk has the tenant's name, so a later tenant of that name would get the organisation's calls.
     if let Some((trunk, _)) = state.teams_trunks(id).next() {
-        return Err(invalid(format!("tenant {name}"), format!("is referred to by trunk {}", trunk.name)));
+        return Err(invalid(
+            format!("tenant {name}"),
+            reason!(InUse, "is referred to by trunk {}", trunk.name),
+        ));
     }
     remove_tenant_rows(state, step, id, name);
     Ok(Some((id, "remove", format!("tenant {name}"))))

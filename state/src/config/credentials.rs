@@ -1,6 +1,7 @@
 //! Credentials with which Tandem authenticates to a carrier, a mail relay or a calendar server.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -33,12 +34,16 @@ impl Login {
         let fits = |text: &str| (1..=128).contains(&text.len()) && !text.contains(['"', '\\', '\r', '\n']);
         match (fits(&self.username), fits(&self.password.0)) {
             (true, true) => Ok(()),
-            (false, _) => {
-                Err(ValidationError::new("auth", "has no username of 1 to 128 bytes without quotes"))
-            }
+            (false, _) => Err(ValidationError::new(
+                "auth",
+                reason!(BadFormat, "has no username of 1 to 128 bytes without quotes"),
+            )),
             (true, false) => {
-                let why = "has no password of 1 to 128 bytes without quotes (an export has passwords with \
-                    --with-secrets)";
+                let why = reason!(
+                    BadFormat,
+                    "has no password of 1 to 128 bytes without quotes (an export has passwords with \
+                    --with-secrets)"
+                );
                 Err(ValidationError::new("auth", why))
             }
         }
@@ -67,7 +72,10 @@ pub(crate) fn check_secret(field: &'static str, secret: &Secret) -> Result<(), V
     if (1..=512).contains(&secret.0.len()) && !secret.0.chars().any(char::is_control) {
         return Ok(());
     }
-    let why = "needs 1 to 512 bytes on one line; give it again after a change of `url`, or export with --with-secrets";
+    let why = reason!(
+        BadFormat,
+        "needs 1 to 512 bytes on one line; give it again after a change of `url`, or export with --with-secrets"
+    );
     Err(ValidationError::new(field, why))
 }
 
@@ -79,5 +87,5 @@ pub(crate) fn check_url(field: &'static str, url: &str) -> Result<(), Validation
     if url.is_empty() || (is_plain && !host.is_empty() && !host.contains('@')) {
         return Ok(());
     }
-    Err(ValidationError::new(field, "must be a URL that starts with https:// or http://"))
+    Err(ValidationError::new(field, reason!(BadUrl, "must be a URL that starts with https:// or http://")))
 }

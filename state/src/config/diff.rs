@@ -8,7 +8,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
-use tandem_callflow::Reason;
+use tandem_callflow::{Reason, reason};
 
 use super::apply_file::*;
 use super::packed::PackedChange;
@@ -230,7 +230,8 @@ impl Planner<'_> {
         let mut redacted = former.filter(|_| T::COMPLETES_SECRETS).cloned();
         redacted.iter_mut().for_each(T::redact);
         let merged = wanted.merge_over(redacted.as_ref().or(former));
-        let mut now = merged.map_err(|error| PlanError { what: path(), why: error.to_string().into() })?;
+        let mut now =
+            merged.map_err(|error| PlanError { what: path(), why: reason!(BadFormat, "{error}") })?;
         let completed = now.complete(former, of.domain, self.edge);
         completed.map_err(|ValidationError { field, why }| PlanError {
             what: format!("{}.{field}", path()),
@@ -245,7 +246,10 @@ impl Planner<'_> {
         };
         let change = PackedChange::of(&ConfigChange::put(of.name, now.clone()));
         if change.unpack().is_none() {
-            return Err(PlanError { what: path(), why: "has a value that cannot be stored".into() });
+            return Err(PlanError {
+                what: path(),
+                why: reason!(BadFormat, "has a value that cannot be stored"),
+            });
         }
         let stage = if T::SERVES_TENANTS { Stage::PutForTenants(T::KIND) } else { Stage::Put(T::KIND) };
         self.steps.entry(stage).or_default().push((change, line));
@@ -321,7 +325,10 @@ fn unique_names(list: &str, names: impl Iterator<Item = String>) -> Result<BTree
     let mut seen = BTreeSet::new();
     for name in names {
         if seen.contains(&name) {
-            return Err(PlanError { what: format!("{list}.{name}"), why: "is listed twice".into() });
+            return Err(PlanError {
+                what: format!("{list}.{name}"),
+                why: reason!(Duplicate, "is listed twice"),
+            });
         }
         seen.insert(name);
     }

@@ -5,6 +5,8 @@
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
+use tandem_callflow::reason;
+
 use super::changes::draft_change;
 use super::mentions::{self, Expected, Mention, Target};
 use crate::bounds::excerpt;
@@ -149,7 +151,7 @@ impl<'a> ReferenceReport<'a> {
                     Kind::Tenant => self.references_to_tenant(owner, key),
                     _ => self.references_to(owner, &Reference { kind: *kind, key: key.clone() }),
                 };
-                Refusal::Invalid { field, why: why.into() }
+                Refusal::Invalid { field, why: reason!(InUse, "{why}") }
             }
             other => other,
         }

@@ -380,8 +380,8 @@ pub struct ValidationError {
 }
 
 impl ValidationError {
-    pub(crate) fn new(field: &'static str, why: impl Into<Reason>) -> ValidationError {
-        ValidationError { field, why: why.into() }
+    pub(crate) fn new(field: &'static str, why: Reason) -> ValidationError {
+        ValidationError { field, why }
     }
 }
 
@@ -392,7 +392,10 @@ pub(crate) fn check_name(field: &'static str, name: &str) -> Result<(), Validati
     if (1..=NAME_MAX).contains(&name.len()) && name.bytes().all(fits) && name.bytes().any(|b| b != b'.') {
         return Ok(());
     }
-    Err(ValidationError::new(field, format!("is not 1 to {NAME_MAX} letters, digits, '.', '_' and '-'")))
+    Err(ValidationError::new(
+        field,
+        reason!(BadName, "is not 1 to {NAME_MAX} letters, digits, '.', '_' and '-'"),
+    ))
 }
 
 /// Whether `text` is a dialable number: 1 to 20 digits with an optional leading `+`.
@@ -574,7 +577,7 @@ pub fn check_e164(field: &'static str, number: &str) -> Result<(), ValidationErr
     if (1..=15).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit()) {
         return Ok(());
     }
-    Err(ValidationError::new(field, "is not E.164: '+' and 1 to 15 digits"))
+    Err(ValidationError::new(field, reason!(BadNumber, "is not E.164: '+' and 1 to 15 digits")))
 }
 
 /// Validates a list of E.164 prefixes, in which `+` stands for all numbers.
@@ -583,5 +586,8 @@ pub(crate) fn check_prefixes(prefixes: &[String]) -> Result<(), ValidationError>
     if prefixes.len() <= 1_000 && prefixes.iter().all(fits) {
         return Ok(());
     }
-    Err(ValidationError::new("prefixes", "must be at most 1000 prefixes of '+' and digits, such as +44"))
+    Err(ValidationError::new(
+        "prefixes",
+        reason!(BadList, "must be at most 1000 prefixes of '+' and digits, such as +44"),
+    ))
 }

@@ -1,5 +1,7 @@
 //! Puts an entry of the trash back, through the checks of any other change.
 
+use tandem_callflow::reason;
+
 use super::changes::draft_change;
 use super::holdings::follow_resource;
 use super::{AnyResource, ConfigChange, Extension, Kind, Reference, VoicemailMessage};
@@ -113,7 +115,7 @@ fn conflicts(state: &State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<
         found.push(match conflict {
             // Only operators restore tenants, and only they may learn who has a value.
             Refusal::Taken { what, .. } if !is_tenant => {
-                Refusal::Conflict(format!("{what} is already in use"))
+                Refusal::Conflict(reason!(Duplicate, "{what} is already in use"))
             }
             conflict => conflict,
         });
@@ -128,9 +130,9 @@ fn deleted_owner(state: &State, entry: &TrashEntry) -> Refusal {
         state.trash.entries().iter().find(|(_, one)| one.kind == Kind::Tenant && one.owner == entry.owner);
     Refusal::Conflict(match found {
         Some((id, _)) if state.tenant_by_name(name).is_some() => {
-            format!("this belongs to an earlier tenant {name}: restore trash entry {id} first")
+            reason!(WrongState, "this belongs to an earlier tenant {name}: restore trash entry {id} first")
         }
-        _ => format!("tenant {name} is deleted: restore it first"),
+        _ => reason!(WrongState, "tenant {name} is deleted: restore it first"),
     })
 }
 
@@ -146,7 +148,7 @@ fn check_inventory(state: &State, owner: TenantId, item: &TrashItem) -> Result<(
         None if was_supplied && state.range_of(&did.number).is_none() => "has gone back to its supplier",
         Some(_) | None => return Ok(()),
     };
-    Err(Refusal::Conflict(format!("number {} {why}", did.number)))
+    Err(Refusal::Conflict(reason!(WrongState, "number {} {why}", did.number)))
 }
 
 /// Does what must precede the puts. A tenant's name leads to its old ID, and its account is there, so it gets no
@@ -185,9 +187,9 @@ fn insert_rows(state: &mut State, entry: &TrashEntry, is_due: fn(u64) -> bool) -
     for (number, row) in entry.rows.iter().filter(|(number, _)| is_due(*number)) {
         let (_, mut subjects) = state.subjects_mut();
         let table = subjects.find_map(|subject| subject.table_mut(*number));
-        table
-            .and_then(|table| table.insert_encoded(row).ok())
-            .ok_or_else(|| Refusal::Conflict(format!("the entry has an unreadable row of table {number}")))?;
+        table.and_then(|table| table.insert_encoded(row).ok()).ok_or_else(|| {
+            Refusal::Conflict(reason!(WrongState, "the entry has an unreadable row of table {number}"))
+        })?;
     }
     Ok(())
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -69,12 +70,13 @@ fn check_values<'a>(
     mut values: impl ExactSizeIterator<Item = (&'a String, &'a String)>,
 ) -> Result<(), ValidationError> {
     if values.len() > PARAMETERS_MAX {
-        return Err(ValidationError::new(field, format!("must be at most {PARAMETERS_MAX}")));
+        return Err(ValidationError::new(field, reason!(BadList, "must be at most {PARAMETERS_MAX}")));
     }
     let is_bad = |(name, value): &(&String, &String)| {
         name.len() > NAME_MAX || value.len() > VALUE_BYTES_MAX || value.chars().any(char::is_control)
     };
-    let why = |name| format!("has {name:?}, which must be one line of at most {VALUE_BYTES_MAX} bytes");
+    let why =
+        |name| reason!(BadFormat, "has {name:?}, which must be one line of at most {VALUE_BYTES_MAX} bytes");
     values.find(is_bad).map_or(Ok(()), |(name, _)| Err(ValidationError::new(field, why(excerpt(name)))))
 }
 
@@ -94,13 +96,14 @@ impl Resource for Crm {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if self.template.is_empty() {
-            let why = format!("is missing; the built-in ones are {}", BUILT_IN_TEMPLATES.join(", "));
+            let why =
+                reason!(Required, "is missing; the built-in ones are {}", BUILT_IN_TEMPLATES.join(", "));
             return Err(ValidationError::new("template", why));
         }
         check_name("template", &self.template)?;
         check_url("url", &self.url)?;
         if self.url.contains(['?', '#']) {
-            return Err(ValidationError::new("url", "must end before any '?' or '#'"));
+            return Err(ValidationError::new("url", reason!(BadUrl, "must end before any '?' or '#'")));
         }
         check_values("parameters", self.parameters.iter())?;
         check_values("secrets", self.secrets.iter().map(|(name, secret)| (name, &secret.0)))
@@ -134,7 +137,10 @@ impl Resource for Crm {
         if state.all_of::<Crm>(tenant).filter(|other| other.name != self.name).count() < CRMS_PER_TENANT_MAX {
             return Ok(());
         }
-        let why = format!("is one too many: a tenant can have {CRMS_PER_TENANT_MAX} CRMs; remove one first");
+        let why = reason!(
+            TooMany,
+            "is one too many: a tenant can have {CRMS_PER_TENANT_MAX} CRMs; remove one first"
+        );
         Err(ValidationError::new("name", why))
     }
 

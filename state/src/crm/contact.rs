@@ -2,6 +2,7 @@
 
 use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -97,12 +98,13 @@ impl Contact {
 
     fn check_numbers(&self) -> Result<(), ValidationError> {
         if !(1..=NUMBERS_PER_CONTACT_MAX).contains(&self.numbers.len()) {
-            let why = format!("must have 1 to {NUMBERS_PER_CONTACT_MAX} phone numbers");
+            let why = reason!(BadList, "must have 1 to {NUMBERS_PER_CONTACT_MAX} phone numbers");
             return Err(ValidationError::new("numbers", why));
         }
         let bad = self.numbers.iter().find(|one| !ContactNumber::is_valid(&one.number));
-        let why =
-            |number| format!("has {number:?}, which is no phone number; write it like +44 20 7946 0321");
+        let why = |number| {
+            reason!(BadNumber, "has {number:?}, which is no phone number; write it like +44 20 7946 0321")
+        };
         bad.map_or(Ok(()), |one| Err(ValidationError::new("numbers", why(excerpt(&one.number)))))
     }
 }
@@ -121,7 +123,10 @@ impl Resource for Contact {
         check_line("name", &self.name)?;
         check_line("company", &self.company)?;
         if self.display_name().trim().is_empty() {
-            return Err(ValidationError::new("name", "is missing; give a name or a company"));
+            return Err(ValidationError::new(
+                "name",
+                reason!(Required, "is missing; give a name or a company"),
+            ));
         }
         self.check_numbers()?;
         if self.email.is_empty() { Ok(()) } else { check_email("email", &self.email) }
@@ -138,8 +143,10 @@ impl Resource for Contact {
         if book.is_none_or(|book| book.len() < CONTACTS_PER_TENANT_MAX || book.contains_key(&self.id)) {
             return Ok(());
         }
-        let why =
-            format!("is one too many: a phone book holds {CONTACTS_PER_TENANT_MAX} contacts; remove some");
+        let why = reason!(
+            TooMany,
+            "is one too many: a phone book holds {CONTACTS_PER_TENANT_MAX} contacts; remove some"
+        );
         Err(ValidationError::new("id", why))
     }
 }

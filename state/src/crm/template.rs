@@ -1,6 +1,7 @@
 //! CRM templates: the description of a CRM's API as data.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::{Record, encode};
 use utoipa::ToSchema;
 
@@ -150,18 +151,24 @@ impl CrmTemplate {
 
     fn check_sizes(&self) -> Result<(), ValidationError> {
         if let Some((field, _)) = self.chains().into_iter().find(|(_, steps)| steps.len() > STEPS_MAX) {
-            return Err(ValidationError::new(field, format!("must have at most {STEPS_MAX} steps")));
+            return Err(ValidationError::new(field, reason!(BadList, "must have at most {STEPS_MAX} steps")));
         }
         if self.parameters.len() > PARAMETERS_MAX {
-            return Err(ValidationError::new("parameters", format!("must be at most {PARAMETERS_MAX}")));
+            return Err(ValidationError::new(
+                "parameters",
+                reason!(BadList, "must be at most {PARAMETERS_MAX}"),
+            ));
         }
         if self.concurrency.is_some_and(|limit| !(1..=CONCURRENCY_MAX).contains(&limit)) {
-            return Err(ValidationError::new("concurrency", format!("must be 1 to {CONCURRENCY_MAX}")));
+            return Err(ValidationError::new(
+                "concurrency",
+                reason!(OutOfRange, "must be 1 to {CONCURRENCY_MAX}"),
+            ));
         }
         if encode(self).len() > TEMPLATE_BYTES_MAX {
             return Err(ValidationError::new(
                 "lookup",
-                "and the other steps must be at most 32 KiB together",
+                reason!(TooLong, "and the other steps must be at most 32 KiB together"),
             ));
         }
         Ok(())
@@ -186,7 +193,10 @@ impl Resource for CrmTemplate {
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         if BUILT_IN_TEMPLATES.contains(&self.name.as_str()) {
-            return Err(ValidationError::new("name", "belongs to a built-in template; choose another"));
+            return Err(ValidationError::new(
+                "name",
+                reason!(Duplicate, "belongs to a built-in template; choose another"),
+            ));
         }
         check_line("title", &self.title)?;
         check_url("url", &self.url)?;

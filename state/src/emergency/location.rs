@@ -1,6 +1,7 @@
 //! The location resource: a place where phones are.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -69,13 +70,22 @@ impl Resource for Location {
         self.address.check("address")?;
         // ISO 3166-1 assigns none of these. `UK` is the common mistake.
         if matches!(self.address.country.as_bytes(), b"UK" | b"EU" | b"AA" | b"ZZ" | [b'Q', b'M'..=b'Z']) {
-            return Err(ValidationError::new("address", "needs an ISO 3166-1 country code, such as GB"));
+            return Err(ValidationError::new(
+                "address",
+                reason!(BadCountry, "needs an ISO 3166-1 country code, such as GB"),
+            ));
         }
         if self.networks.len() > NETWORKS_MAX {
-            return Err(ValidationError::new("networks", format!("has more than {NETWORKS_MAX} entries")));
+            return Err(ValidationError::new(
+                "networks",
+                reason!(BadList, "has more than {NETWORKS_MAX} entries"),
+            ));
         }
         if self.notify.len() > CONTACTS_MAX {
-            return Err(ValidationError::new("notify", format!("has more than {CONTACTS_MAX} addresses")));
+            return Err(ValidationError::new(
+                "notify",
+                reason!(BadList, "has more than {CONTACTS_MAX} addresses"),
+            ));
         }
         self.notify.iter().try_for_each(|address| check_email("notify", address))
     }
@@ -85,7 +95,7 @@ impl Resource for Location {
         if others.count() >= PER_TENANT_MAX {
             return Err(ValidationError::new(
                 "name",
-                format!("exceeds the {PER_TENANT_MAX} locations of a tenant"),
+                reason!(TooMany, "exceeds the {PER_TENANT_MAX} locations of a tenant"),
             ));
         }
         Ok(())

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::SINCE;
@@ -202,7 +203,9 @@ pub(crate) fn apply_report(
     check_len("reason", &report.reason, ACTION_MAX)?;
     let did =
         DidAddress::of(state, report.tenant, &report.number).filter(|did| *did.address == report.address);
-    let did = did.ok_or_else(|| invalid("address", "is no longer the emergency address of this DID"))?;
+    let did = did.ok_or_else(|| {
+        invalid("address", reason!(WrongState, "is no longer the emergency address of this DID"))
+    })?;
     // An operator's confirmation can overtake the job.
     if did.stage() == Some(RegistrationStage::Registered) {
         return Ok(Reply::Done);

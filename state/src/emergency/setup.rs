@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tandem_callflow::reason;
+
 use super::numbers;
 use crate::bounds::invalid;
 use crate::config::{AnyResource, ConfigChange, Extension, Kind, Location, Number};
@@ -48,7 +50,7 @@ pub fn check_references(before: &State, after: &State, name: &str) -> Result<(),
     let Some((tenant, _)) = after.tenant_by_name(name) else { return Ok(()) };
     let known = broken_references(before, tenant);
     let new = broken_references(after, tenant).into_iter().find(|broken| !known.contains(broken));
-    new.map_or(Ok(()), |(field, why)| Err(invalid(field, format!("{why} after this change"))))
+    new.map_or(Ok(()), |(field, why)| Err(invalid(field, reason!(WrongState, "{why} after this change"))))
 }
 
 /// The internal numbers of a tenant that are emergency numbers too.

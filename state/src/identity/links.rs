@@ -3,6 +3,7 @@
 //! The first login links a user, by e-mail address, to the ID token's subject. From then on only the subject counts, so
 //! that a person who later gets the same address does not become that user.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::IdentityProvider;
@@ -126,7 +127,7 @@ impl Identities {
             if known.is_some_and(|known| known != other) {
                 return Err(invalid(
                     "email",
-                    "is linked to another account; ask your administrator to unlink it",
+                    reason!(Duplicate, "is linked to another account; ask your administrator to unlink it"),
                 ));
             }
         }
@@ -183,18 +184,23 @@ fn ensure_user(
 ) -> Result<(), Refusal> {
     let IdentityAction { owner, email, name, .. } = action;
     if !provider.admits(email) {
-        return Err(invalid("email", "is not in a domain of this identity provider"));
+        return Err(invalid("email", reason!(NotAllowed, "is not in a domain of this identity provider")));
     }
     if state.user_in_reach(*owner, email).is_some() {
         return Ok(());
     }
     let is_free = !state.index().claims.contains_key(&(Kind::User, email.clone()));
     if state.find::<User>(*owner, email).is_some() {
-        return Err(invalid("email", "is not confirmed yet; open your invitation first"));
+        return Err(invalid(
+            "email",
+            reason!(WrongState, "is not confirmed yet; open your invitation first"),
+        ));
     }
     // A tenant runs its own identity provider, which can therefore assert any address.
     let role = provider.default_role.filter(|_| is_free && !needs_confirmation(state, *owner));
-    let role = role.ok_or_else(|| invalid("email", "has no user here; ask your administrator for one"))?;
+    let role = role.ok_or_else(|| {
+        invalid("email", reason!(UnknownReference, "has no user here; ask your administrator for one"))
+    })?;
     let provisional = state.apply_version >= CONFIRMATION_SINCE && *owner != TenantId::PROVIDER;
     let user = User { email: email.clone(), name: name.clone(), role, provisional, ..User::default() };
     state.change_all(step, [ConfigChange::put(tenant, user)].iter()).map(drop)

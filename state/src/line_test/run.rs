@@ -1,5 +1,6 @@
 //! One run of a line test: the ramp that finds how many calls fit, and the timeline of a long probe.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use crate::bounds::invalid;
@@ -152,7 +153,7 @@ impl Run {
 
     pub(super) fn add(&mut self, sample: Sample, interrupted_ms: u64, is_last: bool) -> Result<(), Refusal> {
         if self.next_calls() != Some(sample.calls) {
-            return Err(invalid("run", "is finished, or has gone on to another step"));
+            return Err(invalid("run", reason!(WrongState, "is finished, or has gone on to another step")));
         }
         match self.next_step() {
             Some(_) => self.steps.push(sample),

@@ -1,6 +1,7 @@
 //! Instant messages (SIP MESSAGE) between extensions, stored until they are delivered.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -54,7 +55,10 @@ impl Resource for InstantMessage {
         if fits {
             Ok(())
         } else {
-            Err(ValidationError::new("body", format!("is longer than {INSTANT_MESSAGE_BYTES_MAX} bytes")))
+            Err(ValidationError::new(
+                "body",
+                reason!(TooLong, "is longer than {INSTANT_MESSAGE_BYTES_MAX} bytes"),
+            ))
         }
     }
 

@@ -1,6 +1,7 @@
 //! The SMTP relays through which Tandem sends e-mail.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -69,10 +70,13 @@ impl MailOauth {
         check_email("oauth.username", &self.username)?;
         check_url("oauth.token_url", &self.token_url)?;
         if !is_secure_url(&self.token_url) {
-            return Err(ValidationError::new("oauth.token_url", "must be a URL that starts with https://"));
+            return Err(ValidationError::new(
+                "oauth.token_url",
+                reason!(BadUrl, "must be a URL that starts with https://"),
+            ));
         }
         if self.client_id.is_empty() {
-            return Err(ValidationError::new("oauth.client_id", "is missing"));
+            return Err(ValidationError::new("oauth.client_id", reason!(Required, "is missing")));
         }
         check_line("oauth.client_id", &self.client_id)?;
         check_line("oauth.scope", &self.scope)?;
@@ -115,7 +119,10 @@ impl MailRelay {
     /// An access token must not cross a network unencrypted (RFC 6750 section 5.3).
     fn check_oauth(&self, oauth: &MailOauth) -> Result<(), ValidationError> {
         if self.auth.is_some() {
-            return Err(ValidationError::new("oauth", "excludes `auth`; set one of them to null"));
+            return Err(ValidationError::new(
+                "oauth",
+                reason!(NotApplicable, "excludes `auth`; set one of them to null"),
+            ));
         }
         let is_plain = |(tls, host, _): (MailTls, &str, u16)| {
             tls == MailTls::None && !is_secure_url(&format!("http://{host}"))
@@ -123,7 +130,7 @@ impl MailRelay {
         if self.endpoint().is_some_and(is_plain) {
             return Err(ValidationError::new(
                 "server",
-                "must start with smtps:// or smtp+tls:// for `oauth`",
+                reason!(BadUrl, "must start with smtps:// or smtp+tls:// for `oauth`"),
             ));
         }
         oauth.check()
@@ -152,7 +159,7 @@ impl Resource for MailRelay {
         if self.endpoint().is_none() {
             return Err(ValidationError::new(
                 "server",
-                "is not smtps://HOST, smtp+tls://HOST or smtp://HOST",
+                reason!(BadUrl, "is not smtps://HOST, smtp+tls://HOST or smtp://HOST"),
             ));
         }
         self.oauth.as_ref().map_or(Ok(()), |oauth| self.check_oauth(oauth))?;

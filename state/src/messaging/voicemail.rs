@@ -1,6 +1,7 @@
 //! Voicemail messages and received faxes in an extension's mailbox.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -84,10 +85,13 @@ impl Resource for VoicemailMessage {
 
     fn check(&self) -> Result<(), ValidationError> {
         if !(1..=NAME_MAX).contains(&self.id.len()) || !self.id.bytes().all(|b| b.is_ascii_alphanumeric()) {
-            return Err(ValidationError::new("id", format!("is not 1 to {NAME_MAX} letters and digits")));
+            return Err(ValidationError::new(
+                "id",
+                reason!(BadName, "is not 1 to {NAME_MAX} letters and digits"),
+            ));
         }
         if self.from.len() > PARTY_NUMBER_MAX || self.name.len() > DISPLAY_NAME_MAX {
-            return Err(ValidationError::new("from", "is too long"));
+            return Err(ValidationError::new("from", reason!(TooLong, "is too long")));
         }
         Ok(())
     }

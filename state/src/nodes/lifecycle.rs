@@ -4,6 +4,8 @@
 //! removed, and its calls fail over ([`crate::calls::failover`]). Its UDP bindings stay, because the node's address is
 //! unchanged.
 
+use tandem_callflow::reason;
+
 use crate::apply::ApplyStep;
 use crate::bounds::{HOST_MAX, NAME_MAX, NODES_MAX, check_non_blank_len, invalid};
 use crate::event::EventKind;
@@ -17,7 +19,7 @@ use crate::tables::State;
 impl State {
     pub(crate) fn node_started(&mut self, step: &mut ApplyStep<'_>, node: &NodeRecord) -> Outcome {
         if node.id != step.origin.node || node.incarnation != step.origin.incarnation {
-            return Err(invalid("node", "only a node itself says that it started"));
+            return Err(invalid("node", reason!(NotAllowed, "only a node itself says that it started")));
         }
         check_node(node)?;
         if node.apply_version < self.apply_version {
@@ -49,7 +51,7 @@ impl State {
 
     pub(crate) fn node_removed(&mut self, step: &mut ApplyStep<'_>, node: NodeId) -> Outcome {
         if !self.nodes.records.contains_key(&node) {
-            return Err(invalid("node", "no such node"));
+            return Err(invalid("node", reason!(UnknownReference, "no such node")));
         }
         let at = self.nodes.lost_at(step, node);
         on_node_lost(self, step, node, at, false, |_| true);
@@ -104,7 +106,7 @@ fn check_node(node: &NodeRecord) -> Result<(), Refusal> {
     for (field, text) in [("node.name", &node.name), ("node.site", &node.site)] {
         check_non_blank_len(field, text, NAME_MAX)?;
         if !text.bytes().all(plain) {
-            return Err(invalid(field, "may have letters, digits, '.', '_' and '-' only"));
+            return Err(invalid(field, reason!(BadName, "may have letters, digits, '.', '_' and '-' only")));
         }
     }
     check_non_blank_len("node.cluster_address", &node.cluster_address, HOST_MAX + 6)?;

@@ -1,5 +1,7 @@
 //! Checks whether a node may propose commands, take calls, and serve the flows of phones.
 
+use tandem_callflow::reason;
+
 use super::{NodeRecord, Role};
 use crate::apply::ApplyStep;
 use crate::bounds;
@@ -36,7 +38,10 @@ impl Nodes {
         let none = Refusal::StaleNodeEpoch { current: NodeEpoch(0) };
         let node = self.records.get(&step.origin.node).ok_or(none)?;
         if node.incarnation != step.origin.incarnation {
-            return Err(bounds::invalid("origin.incarnation", "has not been announced by NodeStarted"));
+            return Err(bounds::invalid(
+                "origin.incarnation",
+                reason!(WrongState, "has not been announced by NodeStarted"),
+            ));
         }
         Ok(node)
     }

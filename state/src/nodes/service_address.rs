@@ -6,6 +6,8 @@
 
 use std::net::IpAddr;
 
+use tandem_callflow::reason;
+
 use crate::apply::ApplyStep;
 use crate::bounds::{ADDRESSES_MAX, DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::Calls;
@@ -26,7 +28,7 @@ impl Nodes {
     ) -> Outcome {
         let node = self.acting_node(step, node_epoch)?.id;
         if addresses.len() > ADDRESSES_MAX {
-            return Err(invalid("addresses", format!("are more than {ADDRESSES_MAX}")));
+            return Err(invalid("addresses", reason!(BadList, "are more than {ADDRESSES_MAX}")));
         }
         let taken =
             |address: &&IpAddr| self.service_addresses.get(*address).is_some_and(|known| known.home != node);
@@ -191,7 +193,10 @@ impl Nodes {
         reason: &str,
     ) -> Outcome {
         check_len("reason", reason, DISPLAY_NAME_MAX)?;
-        let record = self.records.get_mut(&node).ok_or_else(|| invalid("node", "no such node"))?;
+        let record = self
+            .records
+            .get_mut(&node)
+            .ok_or_else(|| invalid("node", reason!(UnknownReference, "no such node")))?;
         record.drain_reason = if on { reason.to_owned() } else { String::new() };
         if std::mem::replace(&mut record.draining, on) != on {
             step.event(None, EventKind::NodeDraining(node, on));

@@ -1,6 +1,7 @@
 //! DIDs and internal numbers, and the destinations that they route to.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -105,24 +106,24 @@ impl Resource for Number {
         if !is_internal && check_e164("number", &self.number).is_err() {
             return Err(ValidationError::new(
                 "number",
-                "is neither E.164 ('+' and 1 to 15 digits) nor 1 to 15 digits",
+                reason!(BadNumber, "is neither E.164 ('+' and 1 to 15 digits) nor 1 to 15 digits"),
             ));
         }
         if is_internal && self.product.is_some() {
-            return Err(ValidationError::new("product", "applies only to DIDs"));
+            return Err(ValidationError::new("product", reason!(NotApplicable, "applies only to DIDs")));
         }
         if is_internal && self.sms.is_some() {
-            return Err(ValidationError::new("sms", "applies only to DIDs"));
+            return Err(ValidationError::new("sms", reason!(NotApplicable, "applies only to DIDs")));
         }
         if self.sms.as_ref().is_some_and(|sms| sms.extensions.len() > SMS_EXTENSIONS_MAX) {
             return Err(ValidationError::new(
                 "sms",
-                format!("has more than {SMS_EXTENSIONS_MAX} extensions"),
+                reason!(BadList, "has more than {SMS_EXTENSIONS_MAX} extensions"),
             ));
         }
         self.emergency_address.as_ref().map_or(Ok(()), |address| address.check("emergency_address"))?;
         if self.to == NumberTarget::default() {
-            Err(ValidationError::new("to", "is missing"))
+            Err(ValidationError::new("to", reason!(Required, "is missing")))
         } else {
             Ok(())
         }
@@ -183,7 +184,7 @@ impl Resource for Number {
         if is_claimed || is_releasing(&state.outbox, &self.number) {
             return Err(ValidationError::new(
                 "number",
-                "is being ordered, ported in or given back to its supplier",
+                reason!(WrongState, "is being ordered, ported in or given back to its supplier"),
             ));
         }
         self.product.as_ref().map_or(Ok(()), |name| state.check_product(tenant, name, ProductKind::Number))

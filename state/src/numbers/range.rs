@@ -1,6 +1,7 @@
 //! The provider's own blocks of phone numbers.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -85,7 +86,11 @@ pub(crate) fn digits(number: &str) -> u64 {
 }
 
 pub(crate) fn check_aging_days(days: u32) -> Result<(), ValidationError> {
-    if days <= 3_650 { Ok(()) } else { Err(ValidationError::new("aging_days", "must be at most 3650")) }
+    if days <= 3_650 {
+        Ok(())
+    } else {
+        Err(ValidationError::new("aging_days", reason!(OutOfRange, "must be at most 3650")))
+    }
 }
 
 impl Resource for NumberRange {
@@ -108,16 +113,16 @@ impl Resource for NumberRange {
         check_e164("first", &self.first)?;
         check_e164("last", &self.last)?;
         if self.first.starts_with("+0") {
-            return Err(ValidationError::new("first", "must start with a country code"));
+            return Err(ValidationError::new("first", reason!(BadNumber, "must start with a country code")));
         }
         if self.last.len() != self.first.len() || self.last < self.first {
             return Err(ValidationError::new(
                 "last",
-                "must have as many digits as `first`, and not be lower",
+                reason!(BadNumber, "must have as many digits as `first`, and not be lower"),
             ));
         }
         if self.monthly_cost < Money(0) {
-            return Err(ValidationError::new("monthly_cost", "is below zero"));
+            return Err(ValidationError::new("monthly_cost", reason!(OutOfRange, "is below zero")));
         }
         if !self.monthly_cost.is_zero() || !self.currency.is_empty() {
             check_currency(&self.currency)?;
@@ -138,7 +143,9 @@ impl Resource for NumberRange {
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         let before = ranges_up_to(&state.common, &self.last).find(|other| other.name != self.name);
         match before.filter(|other| other.last >= self.first) {
-            Some(other) => Err(ValidationError::new("first", format!("overlaps the range {}", other.name))),
+            Some(other) => {
+                Err(ValidationError::new("first", reason!(Duplicate, "overlaps the range {}", other.name)))
+            }
             None => Ok(()),
         }
     }

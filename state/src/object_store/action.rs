@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::{FilePolicy, MovedFile, StoredBackup};
@@ -138,10 +139,16 @@ impl ObjectStores {
         let unknown = || Refusal::NoSuch(format!("object store {}", excerpt(name)));
         let store = common.object_store(name).ok_or_else(unknown)?;
         if store.backup_interval.is_none() {
-            return Err(invalid("backup_interval", "is not set: turn on scheduled backups first"));
+            return Err(invalid(
+                "backup_interval",
+                reason!(WrongState, "is not set: turn on scheduled backups first"),
+            ));
         }
         if store.read_only {
-            return Err(invalid("read_only", "is set, so Tandem writes no backup to this store"));
+            return Err(invalid(
+                "read_only",
+                reason!(WrongState, "is set, so Tandem writes no backup to this store"),
+            ));
         }
         self.change_contents(common, name, |contents| contents.backup_requested = Some(now));
         Ok(())

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tandem_callflow::Span;
+use tandem_callflow::{Reason, Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -139,40 +139,51 @@ impl ObjectStore {
 
     /// Validates the fields that a connection needs.
     pub fn check_access(&self) -> Result<(), ValidationError> {
-        let example = "must be an endpoint such as https://s3.eu-central-1.amazonaws.com";
+        let example = reason!(BadUrl, "must be an endpoint such as https://s3.eu-central-1.amazonaws.com");
         let is_plain = self.url.bytes().all(|b| b.is_ascii_alphanumeric() || b":/._-[]".contains(&b));
         require("url", !self.url.is_empty() && is_plain, example)?;
         check_url("url", &self.url)?;
         require(
             "bucket",
             is_word(&self.bucket),
-            "must be a bucket's name: letters, digits, '.', '_' and '-'",
+            reason!(BadName, "must be a bucket's name: letters, digits, '.', '_' and '-'"),
         )?;
         let prefix = self.prefix.trim_matches('/');
         let fits = prefix.is_empty() || (prefix.len() <= 256 && prefix.split('/').all(is_word));
         require(
             "prefix",
             fits,
-            "must be a folder such as tandem/production: letters, digits, '.', '_' and '-'",
+            reason!(BadName, "must be a folder such as tandem/production: letters, digits, '.', '_' and '-'"),
         )?;
-        require("region", is_word(&self.region), "must be a region such as us-east-1")?;
+        require("region", is_word(&self.region), reason!(BadFormat, "must be a region such as us-east-1"))?;
         let key = &self.access_key_id;
         let fits = (1..=256).contains(&key.len()) && key.bytes().all(|b| b.is_ascii_graphic());
-        require("access_key_id", fits, "needs 1 to 256 ASCII characters without spaces")?;
+        require("access_key_id", fits, reason!(BadFormat, "needs 1 to 256 ASCII characters without spaces"))?;
         check_secret("secret_access_key", &self.secret_access_key)
     }
 
     fn check_backups(&self) -> Result<(), ValidationError> {
-        require("backup_keep", (1..=BACKUPS_MAX).contains(&self.backup_keep), "must be 1 to 1000")?;
+        require(
+            "backup_keep",
+            (1..=BACKUPS_MAX).contains(&self.backup_keep),
+            reason!(OutOfRange, "must be 1 to 1000"),
+        )?;
         let passphrase = &self.backup_passphrase.0;
         let fits = passphrase.chars().count() >= PASSPHRASE_MIN && passphrase.len() <= 512;
         let is_unused = passphrase.is_empty() && self.backup_interval.is_none();
-        let why = "needs 12 to 512 characters, because it encrypts the backups (an export has it with --with-secrets)";
+        let why = reason!(
+            BadFormat,
+            "needs 12 to 512 characters, because it encrypts the backups (an export has it with --with-secrets)"
+        );
         require("backup_passphrase", fits || is_unused, why)?;
         let Some(Span(interval)) = self.backup_interval else { return Ok(()) };
-        require("backup_interval", (1_000..=YEAR_MS).contains(&interval), "must be between 1s and 365d")?;
+        require(
+            "backup_interval",
+            (1_000..=YEAR_MS).contains(&interval),
+            reason!(OutOfRange, "must be between 1s and 365d"),
+        )?;
         let fits = self.backup_max_age.is_none_or(|age| age.0 > interval);
-        require("backup_max_age", fits, "must be longer than backup_interval")
+        require("backup_max_age", fits, reason!(OutOfRange, "must be longer than backup_interval"))
     }
 
     /// The number of files that keep the store from being removed or repointed.
@@ -186,7 +197,8 @@ impl ObjectStore {
         let Some((former, files)) = former.zip(self.protected_files(state)) else { return Ok(()) };
         let changes = [("bucket", former.bucket != self.bucket), ("prefix", former.prefix != self.prefix)];
         let field = changes.into_iter().find(|(_, differs)| *differs).map_or("url", |(field, _)| field);
-        let why = format!(
+        let why = reason!(
+            Immutable,
             "cannot change while the store holds files ({files}): bring them back with `files: return`, or copy the \
              objects to the new location and set `protected: false`"
         );
@@ -194,7 +206,7 @@ impl ObjectStore {
     }
 }
 
-fn require(field: &'static str, fits: bool, why: &str) -> Result<(), ValidationError> {
+fn require(field: &'static str, fits: bool, why: Reason) -> Result<(), ValidationError> {
     if fits { Ok(()) } else { Err(ValidationError::new(field, why)) }
 }
 
@@ -295,11 +307,14 @@ impl Resource for ObjectStore {
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         for other in state.all_of::<ObjectStore>(TenantId::PROVIDER).filter(|other| other.name != self.name) {
             let name = &other.name;
-            let why = format!("is also that of object store {name}: choose another bucket or prefix");
-            require("prefix", other.location() != self.location(), &why)?;
             let why =
-                format!("cannot be `move`, because files already move to {name}: set `keep` on one of them");
-            require("files", (self.files, other.files) != (FilePolicy::Move, FilePolicy::Move), &why)?;
+                reason!(Duplicate, "is also that of object store {name}: choose another bucket or prefix");
+            require("prefix", other.location() != self.location(), why)?;
+            let why = reason!(
+                NotApplicable,
+                "cannot be `move`, because files already move to {name}: set `keep` on one of them"
+            );
+            require("files", (self.files, other.files) != (FilePolicy::Move, FilePolicy::Move), why)?;
         }
         self.check_repointing(state)
     }

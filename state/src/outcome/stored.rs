@@ -23,8 +23,8 @@ impl Refusal {
             Refusal::Invalid { field, .. } => {
                 Refusal::Invalid { field: field.clone(), why: Reason::default() }
             }
-            Refusal::Conflict(_) => Refusal::Conflict(String::new()),
-            Refusal::PaymentRequired(_) => Refusal::PaymentRequired(String::new()),
+            Refusal::Conflict(_) => Refusal::Conflict(Reason::default()),
+            Refusal::PaymentRequired(_) => Refusal::PaymentRequired(Reason::default()),
             other => other.clone(),
         }
     }
@@ -32,8 +32,9 @@ impl Refusal {
     /// Whether this refusal had a text before it was stored.
     pub fn has_lost_text(&self) -> bool {
         match self {
-            Refusal::Invalid { why, .. } => why.is_empty(),
-            Refusal::Conflict(text) | Refusal::PaymentRequired(text) => text.is_empty(),
+            Refusal::Invalid { why, .. } | Refusal::Conflict(why) | Refusal::PaymentRequired(why) => {
+                why.is_empty()
+            }
             _ => false,
         }
     }
@@ -124,11 +125,10 @@ mod tests {
 
     #[test]
     fn no_kind_of_text_is_stored_from_version_5() {
-        let kinds: [fn(&str) -> Refusal; 4] = [
-            |text| invalid("name", text),
+        let kinds: [fn(&str) -> Refusal; 3] = [
             |text| invalid("name", reason!(BadName, "{text}")),
-            |text| Refusal::Conflict(text.to_owned()),
-            |text| Refusal::PaymentRequired(text.to_owned()),
+            |text| Refusal::Conflict(reason!(WrongState, "{text}")),
+            |text| Refusal::PaymentRequired(reason!(InsufficientCredit, "{text}")),
         ];
         let (old, new) = (at_version(4), at_version(5));
         for kind in kinds {

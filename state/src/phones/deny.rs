@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -64,15 +65,24 @@ impl DeniedPhone {
     fn check_firmware(&self) -> Result<(), ValidationError> {
         let (min, max) = (&self.firmware_min, &self.firmware_max);
         if !self.firmware.is_empty() && !is_version(&self.firmware.replace('*', "0")) {
-            return Err(ValidationError::new("firmware", "must be a version or a pattern, such as 66.84.*"));
+            return Err(ValidationError::new(
+                "firmware",
+                reason!(BadFormat, "must be a version or a pattern, such as 66.84.*"),
+            ));
         }
         for (field, bound) in [("firmware_min", min), ("firmware_max", max)] {
             if !bound.is_empty() && !is_version(bound) {
-                return Err(ValidationError::new(field, "must be a version, such as 66.85.0.5"));
+                return Err(ValidationError::new(
+                    field,
+                    reason!(BadFormat, "must be a version, such as 66.85.0.5"),
+                ));
             }
         }
         if !min.is_empty() && !max.is_empty() && compare(min, max).is_gt() {
-            return Err(ValidationError::new("firmware_max", "must not be below the lowest firmware"));
+            return Err(ValidationError::new(
+                "firmware_max",
+                reason!(OutOfRange, "must not be below the lowest firmware"),
+            ));
         }
         Ok(())
     }
@@ -81,8 +91,10 @@ impl DeniedPhone {
     pub fn check_conditions(&self) -> Result<(), ValidationError> {
         check_line("model", &self.model)?;
         if self.model.len() > MODEL_MAX || !model_name(&self.model).contains(char::is_alphanumeric) {
-            let why =
-                format!("must name a model in at most {MODEL_MAX} bytes, such as Yealink T46S or Yealink *");
+            let why = reason!(
+                BadFormat,
+                "must name a model in at most {MODEL_MAX} bytes, such as Yealink T46S or Yealink *"
+            );
             return Err(ValidationError::new("model", why));
         }
         self.check_firmware()
@@ -107,7 +119,10 @@ impl Resource for DeniedPhone {
         check_name("name", &self.name)?;
         self.check_conditions()?;
         if self.reason.trim().is_empty() {
-            return Err(ValidationError::new("reason", "is missing; say why the phone is denied"));
+            return Err(ValidationError::new(
+                "reason",
+                reason!(Required, "is missing; say why the phone is denied"),
+            ));
         }
         check_line("reason", &self.reason)
     }

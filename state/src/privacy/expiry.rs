@@ -1,5 +1,6 @@
 //! Raises the floor of an archive stream, below which its records are expired.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::{Digest, RetainedData};
@@ -104,12 +105,12 @@ impl State {
         let is_current =
             *from == self.privacy.first_retained(*stream) && *erasure == self.privacy.last_erasure();
         if !is_current || first <= *from || first > end {
-            return Err(invalid("floor", "does not continue the expired records"));
+            return Err(invalid("floor", reason!(WrongState, "does not continue the expired records")));
         }
         let is_old = stream_retention_ms(&self.common, *stream)
             .is_some_and(|keep| step.now.since_ms(floor.until) > keep);
         if !is_old || (*stream == Stream::Cdrs && first > first_unfed_cdr(&self.common, &self.cursors)) {
-            return Err(invalid("floor", "includes records that must be kept"));
+            return Err(invalid("floor", reason!(WrongState, "includes records that must be kept")));
         }
         self.privacy.streams.entry(*stream).or_default().floor = *floor;
         for (payer, cost) in costs {

@@ -1,5 +1,6 @@
 //! The person whose data is exported or erased: one number of one tenant, in all its spellings.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::holdings::conversations_with;
@@ -76,7 +77,10 @@ impl State {
         if !is_number(&plain) || (plain.starts_with('+') && plain.len() < PSTN_DIGITS_MIN) {
             return Err(invalid(
                 "number",
-                "is neither an extension, such as 101, nor a number, such as +442079460123",
+                reason!(
+                    BadNumber,
+                    "is neither an extension, such as 101, nor a number, such as +442079460123"
+                ),
             ));
         }
         let is_extension = |number: &str| self.extension(tenant, number).is_some();

@@ -1,7 +1,7 @@
 //! The retention times of the provider's data.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Span;
+use tandem_callflow::{Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -81,15 +81,20 @@ impl Resource for Retention {
     fn check(&self) -> Result<(), ValidationError> {
         let names = RetainedData::ALL.map(RetainedData::name);
         if !names.contains(&self.name.as_str()) {
-            return Err(ValidationError::new("name", format!("is not one of {}", names.join(", "))));
+            return Err(ValidationError::new(
+                "name",
+                reason!(BadFormat, "is not one of {}", names.join(", ")),
+            ));
         }
         if self.keep < Span::seconds(1) {
-            let why = "needs a duration such as 730d; to keep everything, delete the rule";
+            let why = reason!(Required, "needs a duration such as 730d; to keep everything, delete the rule");
             return Err(ValidationError::new("keep", why));
         }
         if self.keep.0 < DAY_MS && !self.allow_short {
-            let why =
-                "is less than a day (`m` means minutes): write days, such as 180d, or set `allow_short`";
+            let why = reason!(
+                OutOfRange,
+                "is less than a day (`m` means minutes): write days, such as 180d, or set `allow_short`"
+            );
             return Err(ValidationError::new("keep", why));
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! The provider's accounts at push notification services.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Span;
+use tandem_callflow::{Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -118,12 +118,15 @@ impl PushService {
             if is_required && text.is_empty() {
                 return Err(ValidationError::new(
                     field,
-                    format!("is required for the kind {}", self.kind.name()),
+                    reason!(Required, "is required for the kind {}", self.kind.name()),
                 ));
             }
             if text.len() > URI_MAX || !text.bytes().all(|b| b.is_ascii_alphanumeric() || b"._-".contains(&b))
             {
-                return Err(ValidationError::new(field, "must have only letters, digits, '.', '_' and '-'"));
+                return Err(ValidationError::new(
+                    field,
+                    reason!(BadName, "must have only letters, digits, '.', '_' and '-'"),
+                ));
             }
         }
         Ok(())
@@ -167,11 +170,14 @@ impl Resource for PushService {
             check_email("email", &self.email)?;
         }
         if self.wait.is_some_and(|wait| !(Span::seconds(2)..=Span::seconds(120)).contains(&wait)) {
-            return Err(ValidationError::new("wait", "must be from 2s to 2m"));
+            return Err(ValidationError::new("wait", reason!(OutOfRange, "must be from 2s to 2m")));
         }
         if self.private_key.is_none() || self.private_key.0.len().max(self.public_key.len()) > KEY_BYTES_MAX {
-            let why = "needs a PEM key of up to 8 KiB; give it again after a change of `kind` or of a URL, or export \
-                with --with-secrets";
+            let why = reason!(
+                BadCertificate,
+                "needs a PEM key of up to 8 KiB; give it again after a change of `kind` or of a URL, or export \
+                with --with-secrets"
+            );
             return Err(ValidationError::new("private_key", why));
         }
         Ok(())
@@ -190,7 +196,7 @@ impl Resource for PushService {
         if self.kind == PushKind::Webpush || !self.private_key.is_none() {
             let keys = edge.push_keys(self.kind, &self.private_key);
             (self.private_key, self.public_key) =
-                keys.map_err(|why| ValidationError::new("private_key", why))?;
+                keys.map_err(|why| ValidationError::new("private_key", reason!(BadCertificate, "{why}")))?;
         }
         Ok(())
     }

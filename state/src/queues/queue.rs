@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tandem_callflow::{Prompt, Span};
+use tandem_callflow::{Prompt, Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -237,7 +237,7 @@ impl Resource for Queue {
             if fits {
                 Ok(())
             } else {
-                Err(ValidationError::new(field, format!("is {from}s to {}", Span::seconds(to))))
+                Err(ValidationError::new(field, reason!(OutOfRange, "is {from}s to {}", Span::seconds(to))))
             }
         };
         within("wrap_up", self.wrap_up, 0, 3_600)?;
@@ -248,15 +248,19 @@ impl Resource for Queue {
             within("announce", announce, 10, 3_600)?;
         }
         if self.agents.len() > AGENTS_MAX {
-            return Err(ValidationError::new("agents", format!("are more than {AGENTS_MAX}")));
+            return Err(ValidationError::new("agents", reason!(BadList, "are more than {AGENTS_MAX}")));
         }
         let is_twice = |(at, agent): (usize, &QueueAgent)| {
             self.agents.iter().take(at).any(|other| other.extension == agent.extension)
         };
         if let Some((_, agent)) = self.agents.iter().enumerate().find(|one| is_twice(*one)) {
-            return Err(ValidationError::new("agents", format!("name {} twice", agent.extension)));
+            return Err(ValidationError::new("agents", reason!(Duplicate, "name {} twice", agent.extension)));
         }
-        if self.music.name().is_empty() { Err(ValidationError::new("music", "is missing")) } else { Ok(()) }
+        if self.music.name().is_empty() {
+            Err(ValidationError::new("music", reason!(Required, "is missing")))
+        } else {
+            Ok(())
+        }
     }
 
     fn refers_to(&self) -> Vec<Reference> {
@@ -321,7 +325,7 @@ mod tests {
         let agents = serde_json::to_value(&queue).unwrap()["agents"].clone();
         assert_eq!(agents, json!(["101", {"extension": "102", "tier": 2}, "103"]));
         let twice = Queue { agents: vec![queue.agents[0].clone(), queue.agents[0].clone()], ..queue };
-        assert_eq!(twice.check().map_err(|unfit| unfit.why), Err("name 101 twice".into()));
+        assert_eq!(twice.check().map_err(|unfit| unfit.why), Err(reason!(Duplicate, "name 101 twice")));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Stored call recordings, the tenant's recording quota, and the recording modes of extensions.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Span;
+use tandem_callflow::{Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -74,7 +74,10 @@ impl Resource for Recording {
 
     fn check(&self) -> Result<(), ValidationError> {
         if !(1..=NAME_MAX).contains(&self.id.len()) || !self.id.bytes().all(|b| b.is_ascii_alphanumeric()) {
-            return Err(ValidationError::new("id", format!("is not 1 to {NAME_MAX} letters and digits")));
+            return Err(ValidationError::new(
+                "id",
+                reason!(BadName, "is not 1 to {NAME_MAX} letters and digits"),
+            ));
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use tandem_callflow::reason;
 use tandem_fair_slots::{format_network, network};
 
 use crate::apply::{ApplyStep, Publication};
@@ -29,7 +30,7 @@ impl Registrations {
     ) -> Outcome {
         let node = nodes.acting_node(step, node_epoch)?.id;
         if phones.len() > AUTH_FAILURES_PER_COMMAND_MAX {
-            return Err(invalid("phones", format!("are more than {AUTH_FAILURES_PER_COMMAND_MAX}")));
+            return Err(invalid("phones", reason!(BadList, "are more than {AUTH_FAILURES_PER_COMMAND_MAX}")));
         }
         for phone in phones {
             self.record_auth_failure(common, step, node, phone);

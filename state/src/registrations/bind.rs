@@ -1,5 +1,7 @@
 //! Applies `Bind` and `Unbind`: adds, refreshes and removes the bindings of SIP registrations.
 
+use tandem_callflow::reason;
+
 use crate::apply::ApplyStep;
 use crate::bounds::*;
 use crate::config::Common;
@@ -20,11 +22,11 @@ impl State {
     ) -> Outcome {
         self.nodes.acting_node(step, node_epoch)?;
         if self.nodes.holder_of(&requested.flow) != step.origin.node {
-            return Err(invalid("binding.flow.node", "is not the proposing node"));
+            return Err(invalid("binding.flow.node", reason!(NotAllowed, "is not the proposing node")));
         }
         check_binding(requested)?;
         if requested.expires <= step.now {
-            return Err(invalid("binding.expires", "is in the past"));
+            return Err(invalid("binding.expires", reason!(OutOfRange, "is in the past")));
         }
         self.check_extension_exists(requested.tenant, &requested.number)?;
 
@@ -138,13 +140,13 @@ pub(crate) fn check_binding(requested: &NewBinding) -> Result<(), Refusal> {
     check_non_blank_len("binding.contact", &requested.contact, URI_MAX)?;
     check_non_blank_len("binding.call_id", &requested.call_id, CALL_ID_MAX)?;
     if requested.path.len() > PATH_MAX {
-        return Err(invalid("binding.path", format!("has more than {PATH_MAX} entries")));
+        return Err(invalid("binding.path", reason!(BadList, "has more than {PATH_MAX} entries")));
     }
     for uri in &requested.path {
         check_non_blank_len("binding.path", uri, URI_MAX)?;
     }
     if requested.q_milli > 1000 {
-        return Err(invalid("binding.q_milli", "is above 1000"));
+        return Err(invalid("binding.q_milli", reason!(OutOfRange, "is above 1000")));
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! SIP subscriptions for BLF, MWI and presence.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -108,7 +109,7 @@ impl Resource for Subscription {
         if texts.iter().all(fits) {
             Ok(())
         } else {
-            Err(ValidationError::new("contact", "or another header is too long"))
+            Err(ValidationError::new("contact", reason!(TooLong, "or another header is too long")))
         }
     }
 

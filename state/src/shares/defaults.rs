@@ -1,7 +1,7 @@
 //! An operator's defaults for the shares of all tenants.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Span;
+use tandem_callflow::{Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -53,11 +53,14 @@ impl DefaultShare {
     fn check_trash_fields(&self, share: Share) -> Result<(), ValidationError> {
         for (field, is_set) in [("cluster", self.cluster.is_some()), ("keep", self.keep.is_some())] {
             if is_set && share != Share::TrashMb {
-                return Err(ValidationError::new(field, "can be set only for trash_mb"));
+                return Err(ValidationError::new(
+                    field,
+                    reason!(NotApplicable, "can be set only for trash_mb"),
+                ));
             }
         }
         if self.keep.is_some_and(|keep| !(DAY_MS..=365 * DAY_MS).contains(&keep.0)) {
-            return Err(ValidationError::new("keep", "must be 1d to 365d"));
+            return Err(ValidationError::new("keep", reason!(OutOfRange, "must be 1d to 365d")));
         }
         Ok(())
     }
@@ -78,17 +81,20 @@ impl Resource for DefaultShare {
 
     fn check(&self) -> Result<(), ValidationError> {
         let Some(share) = Share::named(&self.name) else {
-            return Err(ValidationError::new("name", "is not the name of a share"));
+            return Err(ValidationError::new(
+                "name",
+                reason!(UnknownReference, "is not the name of a share"),
+            ));
         };
         self.check_trash_fields(share)?;
         let (built_in, wanted) = (share.terms(), self.over(share.terms()));
         // A default above the tenants' part of a table would let the first tenant take all of it.
         let most = if built_in.is_capped { Some(built_in.standard) } else { wanted.for_tenants() };
         if let Some(most) = most.filter(|most| wanted.standard > *most) {
-            return Err(ValidationError::new("standard", format!("must be at most {most}")));
+            return Err(ValidationError::new("standard", reason!(OutOfRange, "must be at most {most}")));
         }
         if wanted.probation > wanted.standard {
-            let why = format!("must be at most the default, which is {}", wanted.standard);
+            let why = reason!(OutOfRange, "must be at most the default, which is {}", wanted.standard);
             return Err(ValidationError::new("probation", why));
         }
         Ok(())

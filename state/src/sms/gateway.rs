@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use serde::{Deserialize, Serialize};
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -169,32 +170,48 @@ impl SmsGateway {
 
     fn check_smpp(&self) -> Result<(), ValidationError> {
         let is_plain = |text: &str| text.len() <= 64 && text.bytes().all(|b| b.is_ascii_graphic());
-        ensure(self.smsc().is_some(), "url", "must be smpp://HOST:PORT, or smpps://HOST:PORT for TLS")?;
+        ensure(
+            self.smsc().is_some(),
+            "url",
+            reason!(BadUrl, "must be smpp://HOST:PORT, or smpps://HOST:PORT for TLS"),
+        )?;
         let has_account = !self.account.is_empty() && is_plain(&self.account);
-        ensure(has_account, "account", "must be the system ID: 1 to 64 ASCII characters without spaces")?;
+        ensure(
+            has_account,
+            "account",
+            reason!(BadFormat, "must be the system ID: 1 to 64 ASCII characters without spaces"),
+        )?;
         ensure(
             is_plain(&self.system_type),
             "system_type",
-            "must be at most 64 ASCII characters without spaces",
+            reason!(BadFormat, "must be at most 64 ASCII characters without spaces"),
         )?;
         let is_pem = self.ca.len() <= 16_384 && self.ca.contains("-----BEGIN CERTIFICATE-----");
-        ensure(self.ca.is_empty() || is_pem, "ca", "must be a PEM certificate of at most 16 KB")
+        ensure(
+            self.ca.is_empty() || is_pem,
+            "ca",
+            reason!(BadCertificate, "must be a PEM certificate of at most 16 KB"),
+        )
     }
 
     fn check_http(&self) -> Result<(), ValidationError> {
         check_url("url", &self.url)?;
         check_url("public_url", &self.public_url)?;
         let is_base = !self.public_url.is_empty() && !self.public_url.contains(['?', '#']);
-        ensure(is_base, "public_url", "must be the address at which the carrier reaches Tandem's API")?;
+        ensure(
+            is_base,
+            "public_url",
+            reason!(BadUrl, "must be the address at which the carrier reaches Tandem's API"),
+        )?;
         if self.kind == SmsGatewayKind::Twilio {
             return check_name("account", &self.account);
         }
-        let why = "must be the public key of the Telnyx account: 32 bytes in Base64";
+        let why = reason!(BadCertificate, "must be the public key of the Telnyx account: 32 bytes in Base64");
         ensure(self.verifying_key().is_some(), "public_key", why)
     }
 }
 
-fn ensure(holds: bool, field: &'static str, why: &str) -> Result<(), ValidationError> {
+fn ensure(holds: bool, field: &'static str, why: Reason) -> Result<(), ValidationError> {
     if holds { Ok(()) } else { Err(ValidationError::new(field, why)) }
 }
 
@@ -229,9 +246,17 @@ impl Resource for SmsGateway {
         check_secret("secret", &self.secret)?;
         check_prefixes(&self.senders).map_err(|error| ValidationError::new("senders", error.why))?;
         check_prefixes(&self.prefixes)?;
-        ensure((1..=1_000).contains(&self.per_second), "per_second", "must be 1 to 1000")?;
-        ensure((1..=100).contains(&self.window), "window", "must be 1 to 100")?;
-        ensure((1..=3_600).contains(&self.enquire_link_s), "enquire_link_s", "must be 1 to 3600")
+        ensure(
+            (1..=1_000).contains(&self.per_second),
+            "per_second",
+            reason!(OutOfRange, "must be 1 to 1000"),
+        )?;
+        ensure((1..=100).contains(&self.window), "window", reason!(OutOfRange, "must be 1 to 100"))?;
+        ensure(
+            (1..=3_600).contains(&self.enquire_link_s),
+            "enquire_link_s",
+            reason!(OutOfRange, "must be 1 to 3600"),
+        )
     }
 
     fn complete(

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::segments::Segments;
@@ -176,7 +177,7 @@ fn add_fragment(
     Concatenation { reference, total, number }: Concatenation,
 ) -> Result<(), Refusal> {
     if sms.text.len() > PART_UNITS_MAX {
-        return Err(invalid("text", "is too long for a part"));
+        return Err(invalid("text", reason!(TooLong, "is too long for a part")));
     }
     let key = FragmentKey { did: sms.did.clone(), remote: sms.remote.clone(), reference, total };
     let known = state.sms.fragments.get(&key);

@@ -1,6 +1,7 @@
 //! Rates SMS by part and destination prefix, and books their charges and refunds.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -30,20 +31,20 @@ pub struct SmsRate {
 
 /// Validates a deck's SMS rates, which are sorted by prefix.
 pub(crate) fn check_sms_rates(rates: &[SmsRate]) -> Result<(), ValidationError> {
-    let error = |why: String| Err(ValidationError::new("sms", why));
+    let error = |why: Reason| Err(ValidationError::new("sms", why));
     if rates.len() > RATES_MAX {
-        return error(format!("has more than {RATES_MAX} prices"));
+        return error(reason!(BadList, "has more than {RATES_MAX} prices"));
     }
     let mut previous = "";
     for SmsRate { prefix, per_part } in rates {
         if prefix != "+" && check_e164("sms", prefix).is_err() {
-            return error(format!("has {:?}, which is not a prefix such as +44", excerpt(prefix)));
+            return error(reason!(BadNumber, "has {:?}, which is not a prefix such as +44", excerpt(prefix)));
         }
         if *per_part < Money(0) {
-            return error(format!("has a price below zero for {prefix}"));
+            return error(reason!(OutOfRange, "has a price below zero for {prefix}"));
         }
         if std::mem::replace(&mut previous, prefix) >= prefix.as_str() {
-            return error(format!("has {prefix} twice"));
+            return error(reason!(Duplicate, "has {prefix} twice"));
         }
     }
     Ok(())
@@ -80,7 +81,12 @@ pub(super) fn sms_charges(
         let Some(terms) = common.tenant(payer).and_then(|config| config.account.as_deref()) else {
             continue;
         };
-        let unpriced = || invalid("to", "has no SMS price in the account's rate deck; ask your provider");
+        let unpriced = || {
+            invalid(
+                "to",
+                reason!(Unavailable, "has no SMS price in the account's rate deck; ask your provider"),
+            )
+        };
         let each = common.sms_price(&terms.rate_deck, &sms.remote).ok_or_else(unpriced)?;
         let cost = Money(each.0.saturating_mul(sms.parts.into()));
         billing.check_spending(common, commerce, payer, terms, sms.spender(payer), cost)?;

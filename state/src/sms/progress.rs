@@ -1,5 +1,6 @@
 //! Follows an outbound message from its claim to its final state.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::price::refund_sms;
@@ -102,7 +103,8 @@ pub(super) fn report_sms(
         _ => sms.claim == claim && matches!(sms.stage, Stage::Sending | Stage::Unknown),
     };
     let sms = state.sms.outbound_sms(id).filter(is_allowed);
-    let sms = sms.ok_or_else(|| Refusal::Conflict("the SMS is not in the expected state".to_owned()))?;
+    let sms =
+        sms.ok_or_else(|| Refusal::Conflict(reason!(WrongState, "the SMS is not in the expected state")))?;
     match progress {
         Progress::Claimed => state.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms }),
         Progress::Accepted { reference, is_last } => {

@@ -1,5 +1,7 @@
 //! Accepts an outbound message: checks its sender, limits and price, and queues it or delivers it within the cluster.
 
+use tandem_callflow::reason;
+
 use super::gateway::sms_gateway_for;
 use super::inbound::{post_inbound_sms, sms_recipient};
 use super::price::{charge_sms, sms_charges};
@@ -98,18 +100,26 @@ impl Sms {
 
 fn check_sms_sender(common: &Common, numbers: &Numbers, sms: &OutboundSms) -> Result<(), Refusal> {
     let own = numbers.find_hosted_did(common, &sms.did).filter(|(tenant, _)| *tenant == sms.tenant);
-    let (_, number) = own.ok_or_else(|| invalid("from", "is not one of the tenant's DIDs"))?;
+    let (_, number) =
+        own.ok_or_else(|| invalid("from", reason!(UnknownReference, "is not one of the tenant's DIDs")))?;
     let settings = number.sms.as_ref();
-    let settings =
-        settings.ok_or_else(|| invalid("from", "has no SMS; turn it on in the number's settings"))?;
+    let settings = settings.ok_or_else(|| {
+        invalid("from", reason!(WrongState, "has no SMS; turn it on in the number's settings"))
+    })?;
     if !sms.extension.is_empty() && !settings.extensions.contains(&sms.extension) {
-        return Err(invalid("from", format!("does not list extension {} for SMS", sms.extension)));
+        return Err(invalid(
+            "from",
+            reason!(NotAllowed, "does not list extension {} for SMS", sms.extension),
+        ));
     }
     if check_e164("to", &sms.remote).is_err() || sms.remote.len() < "+1234567".len() {
-        return Err(invalid("to", "must be a complete phone number, such as +447700900123"));
+        return Err(invalid(
+            "to",
+            reason!(BadNumber, "must be a complete phone number, such as +447700900123"),
+        ));
     }
     if sms.remote == sms.did {
-        return Err(invalid("to", "is the sender's own number"));
+        return Err(invalid("to", reason!(Mismatch, "is the sender's own number")));
     }
     Ok(())
 }
@@ -136,11 +146,14 @@ fn check_sms_destination(
     if !terms.allow.contains(&class) {
         return Err(invalid(
             "to",
-            format!("is a number of the class {class}, which the account does not allow"),
+            reason!(NotAllowed, "is a number of the class {class}, which the account does not allow"),
         ));
     }
     if commerce.probation_bars(common, sms.tenant, class, &sms.remote) {
-        return Err(invalid("to", "is abroad, and a new account can send only within its country"));
+        return Err(invalid(
+            "to",
+            reason!(NotAllowed, "is abroad, and a new account can send only within its country"),
+        ));
     }
     Ok(())
 }
@@ -151,10 +164,10 @@ fn deliver_sms_here(
     sms: &OutboundSms,
 ) -> Result<MessageId, Refusal> {
     let recipient = sms_recipient(&state.common, &state.commerce, &sms.remote)
-        .ok_or_else(|| invalid("to", "cannot receive SMS"))?;
+        .ok_or_else(|| invalid("to", reason!(Unavailable, "cannot receive SMS")))?;
     let id = record_sms(state, step, sms, DeliveryState::Delivered)?;
     let posted = post_inbound_sms(state, step, recipient, (&sms.remote, &sms.did), &sms.text, sms.parts);
-    posted.map(|()| id).map_err(|_| invalid("to", "cannot receive SMS at present"))
+    posted.map(|()| id).map_err(|_| invalid("to", reason!(Unavailable, "cannot receive SMS at present")))
 }
 
 fn queue_sms(
@@ -163,7 +176,9 @@ fn queue_sms(
     mut sms: OutboundSms,
 ) -> Result<MessageId, Refusal> {
     let gateway = sms_gateway_for(&state.common, &state.numbers, &sms.did, &sms.remote);
-    let unreachable = || invalid("to", "is reached by no SMS gateway from this DID; ask your provider");
+    let unreachable = || {
+        invalid("to", reason!(Unavailable, "is reached by no SMS gateway from this DID; ask your provider"))
+    };
     sms.gateway = gateway.ok_or_else(unreachable)?.name.clone();
     let tables = &state.sms;
     let own = tables.queued(&sms.gateway, sms.tenant).take_while(|(tenant, _)| *tenant == sms.tenant);
@@ -213,11 +228,13 @@ impl OutboundSms {
 
 fn count_parts(text: &str) -> Result<u32, Refusal> {
     if text.trim().is_empty() {
-        return Err(invalid("text", "is empty"));
+        return Err(invalid("text", reason!(Required, "is empty")));
     }
     // A part holds at most 160 characters of four bytes, so a longer text need not be encoded.
     let parts = (text.len() <= PARTS_MAX as usize * 640).then(|| Segments::of(text).count());
-    let why =
-        "needs more than 10 parts: shorten it to 1,530 characters, or to 670 with emoji or non-Latin letters";
+    let why = reason!(
+        TooLong,
+        "needs more than 10 parts: shorten it to 1,530 characters, or to 670 with emoji or non-Latin letters"
+    );
     parts.filter(|parts| *parts <= PARTS_MAX).ok_or_else(|| invalid("text", why))
 }

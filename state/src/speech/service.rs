@@ -1,7 +1,7 @@
 //! The provider's speech servers, which speak the audio API of OpenAI.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Span;
+use tandem_callflow::{Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -118,7 +118,7 @@ impl Resource for SpeechService {
         if self.url.is_empty() {
             return Err(ValidationError::new(
                 "url",
-                "is missing: give one such as https://api.openai.com/v1",
+                reason!(Required, "is missing: give one such as https://api.openai.com/v1"),
             ));
         }
         check_url("url", &self.url)?;
@@ -126,10 +126,13 @@ impl Resource for SpeechService {
         check_line("speech_model", &self.speech_model)?;
         check_line("voice", &self.voice)?;
         if !(100..=30_000).contains(&self.say_timeout.0) {
-            return Err(ValidationError::new("say_timeout", "must be between 100ms and 30s"));
+            return Err(ValidationError::new(
+                "say_timeout",
+                reason!(OutOfRange, "must be between 100ms and 30s"),
+            ));
         }
         if self.mail_wait.0 > 600_000 {
-            return Err(ValidationError::new("mail_wait", "must be at most 10m"));
+            return Err(ValidationError::new("mail_wait", reason!(OutOfRange, "must be at most 10m")));
         }
         if self.api_key.is_none() { Ok(()) } else { check_secret("api_key", &self.api_key) }
     }

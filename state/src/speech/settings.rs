@@ -1,7 +1,7 @@
 //! A tenant's use of a speech service.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Language;
+use tandem_callflow::{Language, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -34,7 +34,7 @@ impl SpeechSettings {
         if self.service.is_empty() {
             return Err(ValidationError::new(
                 "speech",
-                "needs a `service`: one of the provider's `speech_services`",
+                reason!(Required, "needs a `service`: one of the provider's `speech_services`"),
             ));
         }
         check_line("speech", &self.voice)

@@ -1,5 +1,6 @@
 //! The transcripts of voicemail and recordings, and their tasks in the [`Outbox`]. Both follow their audio.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use crate::CounterpartError;
@@ -143,9 +144,13 @@ impl Speech {
             return Err(Refusal::NoSuch(format!("audio {}", excerpt(&key.id))));
         }
         if !may_transcribe(common, key, true) {
-            return Err(invalid("speech", "is off: select a speech service that has a transcription model"));
+            return Err(invalid(
+                "speech",
+                reason!(WrongState, "is off: select a speech service that has a transcription model"),
+            ));
         }
-        self.enqueue_transcript(common, commerce, outbox, key, true).map_err(|why| invalid("transcript", why))
+        self.enqueue_transcript(common, commerce, outbox, key, true)
+            .map_err(|why| invalid("transcript", reason!(TooMany, "cannot be made: {why}", was = "{why}")))
     }
 
     pub(crate) fn finish_transcript(

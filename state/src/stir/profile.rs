@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -148,10 +149,14 @@ impl StirShaken {
             ("crl_signers", &self.crl_signers, 16),
         ];
         for (field, text, kib) in texts {
-            require(field, text.len() <= kib * 1_024, &format!("is longer than {kib} KiB"))?;
+            require(field, text.len() <= kib * 1_024, reason!(TooLong, "is longer than {kib} KiB"))?;
         }
         for (field, trunks) in self.trunk_lists() {
-            require(field, trunks.len() <= TRUNKS_MAX, &format!("has more than {TRUNKS_MAX} trunks"))?;
+            require(
+                field,
+                trunks.len() <= TRUNKS_MAX,
+                reason!(BadList, "has more than {TRUNKS_MAX} trunks"),
+            )?;
         }
         Ok(())
     }
@@ -160,7 +165,11 @@ impl StirShaken {
     fn check_expiry(&self, former: Option<&Self>, now: ClusterTime) -> Result<(), ValidationError> {
         let is_new = former.is_none_or(|former| former.certificate != self.certificate);
         let Some(expired) = self.expires.filter(|expires| is_new && *expires <= now) else { return Ok(()) };
-        let why = format!("or its chain expired at {}; get a new one from the STI-CA", expired.rfc3339());
+        let why = reason!(
+            BadCertificate,
+            "or its chain expired at {}; get a new one from the STI-CA",
+            expired.rfc3339()
+        );
         Err(ValidationError::new("certificate", why))
     }
 
@@ -171,7 +180,7 @@ impl StirShaken {
             require(
                 field,
                 is_plain,
-                "must have at most 200 characters, and no query, fragment or parameter",
+                reason!(BadUrl, "must have at most 200 characters, and no query, fragment or parameter"),
             )?;
         }
         if self.certificate.is_empty() {
@@ -179,21 +188,24 @@ impl StirShaken {
             return require(
                 "certificate",
                 !is_needed,
-                "is required for signing; give the STI certificate in PEM",
+                reason!(Required, "is required for signing; give the STI certificate in PEM"),
             );
         }
-        let why = "is required with a certificate; give its key in PEM, or export with --with-secrets";
+        let why = reason!(
+            Required,
+            "is required with a certificate; give its key in PEM, or export with --with-secrets"
+        );
         require("private_key", !self.private_key.is_none(), why)?;
         let has_one_url = self.certificate_url.is_empty() != self.public_url.is_empty();
         require(
             "certificate_url",
             has_one_url,
-            "or `public_url` is required with a certificate, but not both",
+            reason!(Required, "or `public_url` is required with a certificate, but not both"),
         )
     }
 }
 
-fn require(field: &'static str, holds: bool, why: &str) -> Result<(), ValidationError> {
+fn require(field: &'static str, holds: bool, why: Reason) -> Result<(), ValidationError> {
     if holds { Ok(()) } else { Err(ValidationError::new(field, why)) }
 }
 
@@ -238,12 +250,16 @@ impl Resource for StirShaken {
         self.check_sizes()?;
         self.check_signing()?;
         let has_roots = self.verify_trunks.is_empty() || !self.trusted_roots.is_empty();
-        require("trusted_roots", has_roots, "is required for verification; give the STI-CAs' roots in PEM")?;
+        require(
+            "trusted_roots",
+            has_roots,
+            reason!(Required, "is required for verification; give the STI-CAs' roots in PEM"),
+        )?;
         let is_apart = self.trusted_trunks.iter().all(|trunk| !self.verify_trunks.contains(trunk));
         require(
             "trusted_trunks",
             is_apart,
-            "has a trunk that is also in `verify_trunks`; keep it in one list",
+            reason!(Duplicate, "has a trunk that is also in `verify_trunks`; keep it in one list"),
         )
     }
 
@@ -275,7 +291,8 @@ impl Resource for StirShaken {
             for (field, trunks) in self.trunk_lists() {
                 let uses = if field == "sign_trunks" { StirShaken::signs } else { StirShaken::verifies };
                 if let Some(trunk) = trunks.iter().find(|trunk| uses(other, trunk)) {
-                    let why = format!("has the trunk {trunk}, which the profile {} has too", other.name);
+                    let why =
+                        reason!(Duplicate, "has the trunk {trunk}, which the profile {} has too", other.name);
                     return Err(ValidationError::new(field, why));
                 }
             }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tandem_callflow::{StepState, Stream};
+use tandem_callflow::{StepState, Stream, reason};
 
 use super::charging::{begin_stream_charge, end_stream_charge};
 use super::{
@@ -145,7 +145,7 @@ impl Common {
         match features.iter().find(|kind| tandem_callflow::Step::kind_since(kind) > self.apply_version) {
             Some(kind) => Err(ValidationError::new(
                 "features",
-                format!("can have {kind:?} once all nodes are upgraded"),
+                reason!(WrongState, "can have {kind:?} once all nodes are upgraded"),
             )),
             None => Ok(()),
         }
@@ -157,11 +157,17 @@ fn fork(state: &mut State, step: &mut ApplyStep<'_>, id: CallId, settings: &Stre
     let settings = Stream { listen_only: true, ..settings.clone() };
     settings.validate().map_err(|(field, why)| invalid(field, why))?;
     if !settings.token.is_empty() && state.find::<StreamToken>(tenant, &settings.token).is_none() {
-        return Err(invalid("token", format!("{:?} is no stream token", excerpt(&settings.token))));
+        return Err(invalid(
+            "token",
+            reason!(UnknownReference, "{:?} is no stream token", excerpt(&settings.token)),
+        ));
     }
     let steps = [(String::new(), settings.clone().into())].into();
     if state.missing_paid_feature(tenant, &Callflow { steps, ..Callflow::default() }).is_some() {
-        return Err(Refusal::PaymentRequired("the tenant's plans do not include `stream`".into()));
+        return Err(Refusal::PaymentRequired(reason!(
+            NotAllowed,
+            "the tenant's plans do not include `stream`"
+        )));
     }
     let action = format!("stream call {id} to {}", settings.host());
     let key = state.streams.open_stream(&state.calls, id, settings, Position::default())?;
@@ -170,7 +176,7 @@ fn fork(state: &mut State, step: &mut ApplyStep<'_>, id: CallId, settings: &Stre
         // A refusal is not rolled back, and the call's next checkpoint would start the stream.
         state.streams.active.remove(&key);
         step.effects.pop();
-        return Err(Refusal::PaymentRequired(credit_error(&refusal).into()));
+        return Err(Refusal::PaymentRequired(reason!(InsufficientCredit, "{}", credit_error(&refusal))));
     }
     Ok(Reply::Placed(key.number.into()))
 }

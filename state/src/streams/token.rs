@@ -1,6 +1,7 @@
 //! The secrets that tenants share with their voice agents.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -41,7 +42,10 @@ impl Resource for StreamToken {
         if (16..=128).contains(&secret.len()) && secret.bytes().all(|b| b.is_ascii_graphic()) {
             return Ok(());
         }
-        let why = "needs 16 to 128 characters without spaces (an export has secrets with --with-secrets)";
+        let why = reason!(
+            BadFormat,
+            "needs 16 to 128 characters without spaces (an export has secrets with --with-secrets)"
+        );
         Err(ValidationError::new("secret", why))
     }
 

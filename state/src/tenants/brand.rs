@@ -3,6 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -40,13 +41,13 @@ impl Brand {
     /// Validates the brand. The error names the brand's own field.
     pub fn check(&self) -> Result<(), ValidationError> {
         if !(1..=DISPLAY_NAME_MAX).contains(&self.name.len()) || self.name.chars().any(char::is_control) {
-            let why = format!("must have 1 to {DISPLAY_NAME_MAX} bytes and no control characters");
+            let why = reason!(BadFormat, "must have 1 to {DISPLAY_NAME_MAX} bytes and no control characters");
             return Err(ValidationError::new("name", why));
         }
         if !self.color.as_deref().is_none_or(is_color) {
             return Err(ValidationError::new(
                 "color",
-                "must be # and six hexadecimal digits, such as #0b7285",
+                reason!(BadFormat, "must be # and six hexadecimal digits, such as #0b7285"),
             ));
         }
         self.logo.as_deref().map_or(Ok(()), check_logo).map_err(|why| ValidationError::new("logo", why))
@@ -58,21 +59,26 @@ fn is_color(text: &str) -> bool {
         .is_some_and(|digits| digits.len() == 6 && digits.bytes().all(|b| b.is_ascii_hexdigit()))
 }
 
-pub(crate) fn check_logo(url: &str) -> Result<(), String> {
+pub(crate) fn check_logo(url: &str) -> Result<(), Reason> {
     let parts = url.strip_prefix("data:image/").and_then(|rest| rest.split_once(";base64,"));
-    let (format, encoded) = parts.ok_or("must be a data URL that starts like data:image/png;base64,")?;
+    let (format, encoded) = parts
+        .ok_or_else(|| reason!(BadFormat, "must be a data URL that starts like data:image/png;base64,"))?;
     if encoded.len() > LOGO_BYTES_MAX / 3 * 4 {
-        return Err(format!("must be an image of at most {} KiB", LOGO_BYTES_MAX / 1024));
+        return Err(reason!(TooLong, "must be an image of at most {} KiB", LOGO_BYTES_MAX / 1024));
     }
-    let image = STANDARD.decode(encoded).map_err(|_| "must be valid Base64")?;
+    let image = STANDARD.decode(encoded).map_err(|_| reason!(BadFormat, "must be valid Base64"))?;
     let has_signature = match format {
         "png" => image.starts_with(b"\x89PNG\r\n\x1a\n"),
         "jpeg" => image.starts_with(b"\xff\xd8\xff"),
         "webp" => image.starts_with(b"RIFF") && image.get(8..).is_some_and(|rest| rest.starts_with(b"WEBP")),
         "svg+xml" => std::str::from_utf8(&image).is_ok_and(|text| text.contains("<svg")),
-        _ => return Err("must be a PNG, JPEG, WebP or SVG image".to_owned()),
+        _ => return Err(reason!(BadFormat, "must be a PNG, JPEG, WebP or SVG image")),
     };
-    if has_signature { Ok(()) } else { Err(format!("must contain the image/{format} data that it declares")) }
+    if has_signature {
+        Ok(())
+    } else {
+        Err(reason!(Mismatch, "must contain the image/{format} data that it declares"))
+    }
 }
 
 /// The brand that a tenant's users see: the tenant's own, its sign-up page's, or else its reseller's.

@@ -69,7 +69,7 @@ impl Calendar {
             false if self.url.is_empty() && self.auth.is_none() => {
                 return check_email("calendar", &self.mailbox);
             }
-            false => "has a `mailbox`, so it takes no `url` and no `auth`".into(),
+            false => reason!(NotApplicable, "has a `mailbox`, so it takes no `url` and no `auth`"),
         };
         Err(ValidationError::new("calendar", why))
     }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -76,7 +77,7 @@ const KEYS_MAX: usize = 100;
 const CODE_KEYS_SINCE: u16 = 3;
 
 fn invalid_keys() -> ValidationError {
-    ValidationError::new("keys", format!("are more than {KEYS_MAX}, or none of 1 to 15 digits"))
+    ValidationError::new("keys", reason!(BadList, "are more than {KEYS_MAX}, or none of 1 to 15 digits"))
 }
 
 /// A secret string. Tandem stores it, and never writes it to a log. Example: `"JBSWY3DPEHPK3PXPJBSWY3DP"`.
@@ -125,7 +126,10 @@ impl Resource for Device {
             return Err(invalid_keys());
         }
         if !(16..=128).contains(&self.secret.0.len()) {
-            return Err(ValidationError::new("secret", "has fewer than 16 or more than 128 bytes"));
+            return Err(ValidationError::new(
+                "secret",
+                reason!(BadFormat, "has fewer than 16 or more than 128 bytes"),
+            ));
         }
         Ok(())
     }
@@ -152,7 +156,7 @@ impl Resource for Device {
         {
             return Err(ValidationError::new(
                 "secret",
-                "must not contain a line break or another control character",
+                reason!(BadFormat, "must not contain a line break or another control character"),
             ));
         }
         if self.secret.is_none() {
@@ -190,7 +194,10 @@ impl Resource for Device {
 
 pub(crate) fn check_mac(mac: &str) -> Result<(), ValidationError> {
     if mac.len() != 12 || !mac.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f')) {
-        return Err(ValidationError::new("mac", "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc"));
+        return Err(ValidationError::new(
+            "mac",
+            reason!(BadFormat, "is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc"),
+        ));
     }
     Ok(())
 }
@@ -202,7 +209,10 @@ pub(crate) fn check_vendor_and_model(vendor: &str, model: &str) -> Result<(), Va
     };
     for (field, text) in [("vendor", vendor), ("model", model)] {
         if !is_name(text) {
-            return Err(ValidationError::new(field, format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+            return Err(ValidationError::new(
+                field,
+                reason!(BadName, "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+            ));
         }
     }
     Ok(())

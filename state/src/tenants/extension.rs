@@ -263,13 +263,16 @@ impl Resource for Extension {
 
     fn check(&self) -> Result<(), ValidationError> {
         if !(1..=15).contains(&self.number.len()) || !self.number.bytes().all(|b| b.is_ascii_digit()) {
-            return Err(ValidationError::new("number", "is not 1 to 15 digits"));
+            return Err(ValidationError::new("number", reason!(BadNumber, "is not 1 to 15 digits")));
         }
         if self.name.len() > DISPLAY_NAME_MAX {
-            return Err(ValidationError::new("name", format!("is longer than {DISPLAY_NAME_MAX} bytes")));
+            return Err(ValidationError::new(
+                "name",
+                reason!(TooLong, "is longer than {DISPLAY_NAME_MAX} bytes"),
+            ));
         }
         if self.name.chars().any(char::is_control) {
-            return Err(ValidationError::new("name", "has a control character"));
+            return Err(ValidationError::new("name", reason!(BadFormat, "has a control character")));
         }
         if !self.caller_id.is_empty() {
             check_e164("caller_id", &self.caller_id)?;
@@ -308,7 +311,7 @@ impl Resource for Extension {
         let pin = self.pin();
         let is_pin = (4..=12).contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit());
         if !pin.is_empty() && !is_pin {
-            return Err(ValidationError::new("pin", "is not 4 to 12 digits"));
+            return Err(ValidationError::new("pin", reason!(BadFormat, "is not 4 to 12 digits")));
         }
         if self.asks_pin && pin.is_empty() {
             return Err(ValidationError::new(
@@ -320,12 +323,12 @@ impl Resource for Extension {
         self.pbx.as_deref().map_or(Ok(()), Pbx::check)?;
         self.forward.as_deref().map_or(Ok(()), |forward| forward.check(&self.number))?;
         if self.secret.is_none() {
-            return Err(ValidationError::new("password", "is missing"));
+            return Err(ValidationError::new("password", reason!(Required, "is missing")));
         }
         for (name, digest, digits) in [("md5", &self.secret.md5, 32), ("sha256", &self.secret.sha256, 64)] {
             let is_hex = digest.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
             if !(digest.is_empty() || is_hex && digest.len() == digits) {
-                let why = format!("{name} is not {digits} lower-case hex digits");
+                let why = reason!(BadPasswordHash, "{name} is not {digits} lower-case hex digits");
                 return Err(ValidationError::new("password_digest", why));
             }
         }

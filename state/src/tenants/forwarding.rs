@@ -83,7 +83,7 @@ impl Forward {
         if self.after.is_none_or(fits) {
             Ok(())
         } else {
-            Err(ValidationError::new("forward", "has an `after` that is not 5s to 2m"))
+            Err(ValidationError::new("forward", reason!(OutOfRange, "has an `after` that is not 5s to 2m")))
         }
     }
 }

@@ -40,7 +40,7 @@ const COMMON: [&str; 28] = [
 /// Why a password is too weak for this extension number, or `None` if it is acceptable.
 pub(crate) fn weakness(password: &str, number: &str) -> Option<Reason> {
     if password.len() > BYTES_MAX {
-        return Some("is longer than 256 bytes".into());
+        return Some(reason!(TooLong, "is longer than 256 bytes"));
     }
     if password.chars().count() < CHARACTERS_MIN {
         return Some(reason!(WeakPassword, "has fewer than 10 characters"));
@@ -89,7 +89,7 @@ mod tests {
             let code = weakness(weak, "101").and_then(|why| why.code());
             assert_eq!(code, Some(tandem_callflow::ReasonCode::WeakPassword), "{weak}");
         }
-        assert_eq!(weakness(&"ab".repeat(200), "101"), Some("is longer than 256 bytes".into()));
+        assert_eq!(weakness(&"ab".repeat(200), "101"), Some(reason!(TooLong, "is longer than 256 bytes")));
         for good in ["a-long-one-please", "xk27-fjw9-pq", "phones-Secret-1", "ten letters"] {
             assert_eq!(weakness(good, "101"), None, "{good}");
         }

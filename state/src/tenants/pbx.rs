@@ -66,7 +66,10 @@ impl Pbx {
     pub(crate) fn check(&self) -> Result<(), ValidationError> {
         self.guard.check("pbx")?;
         if !self.address.is_empty() && self.static_address().is_none() {
-            return Err(ValidationError::new("pbx", "has an address that is not like 203.0.113.7:5060"));
+            return Err(ValidationError::new(
+                "pbx",
+                reason!(BadHost, "has an address that is not like 203.0.113.7:5060"),
+            ));
         }
         if self.burst > 0 && self.channels.is_none() {
             return Err(ValidationError::new(
@@ -82,7 +85,7 @@ impl Pbx {
             true => Ok(()),
             false => Err(ValidationError::new(
                 "pbx",
-                "has a `when_down` that is not E.164: '+' and 1 to 15 digits",
+                reason!(BadNumber, "has a `when_down` that is not E.164: '+' and 1 to 15 digits"),
             )),
         }
     }

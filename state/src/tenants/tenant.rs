@@ -235,12 +235,15 @@ impl Resource for Tenant {
 
     fn check(&self) -> Result<(), ValidationError> {
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(is_label) {
-            return Err(ValidationError::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+            return Err(ValidationError::new(
+                "name",
+                reason!(BadName, "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+            ));
         }
         if self.domain.is_empty() {
             return Err(ValidationError::new(
                 "domain",
-                "is missing: a new tenant needs one, such as acme.example",
+                reason!(Required, "is missing: a new tenant needs one, such as acme.example"),
             ));
         }
         if !is_host(&self.domain) {
@@ -272,7 +275,7 @@ impl Resource for Tenant {
         self.speech.as_deref().map_or(Ok(()), crate::config::SpeechSettings::check)?;
         let brand = self.brand.as_deref().map_or(Ok(()), Brand::check);
         brand.map_err(|ValidationError { field, why }| {
-            ValidationError::new("brand", format!("{field} {why}"))
+            ValidationError::new("brand", why.prefixed(&format!("{field} ")))
         })?;
         self.account.as_deref().map_or(Ok(()), AccountSettings::check)?;
         self.dial_rules.as_ref().map_or(Ok(()), DialRules::check)
@@ -303,8 +306,12 @@ impl Resource for Tenant {
         if edge.is_time_zone(&self.timezone) {
             return Ok(());
         }
-        let why =
-            format!("no time zone {}: give an IANA name such as Europe/London", excerpt(&self.timezone));
+        let why = reason!(
+            BadTimeZone,
+            "cannot be {}: give an IANA name such as Europe/London",
+            was = "no time zone {}: give an IANA name such as Europe/London",
+            excerpt(&self.timezone)
+        );
         Err(ValidationError::new("timezone", why))
     }
 
@@ -327,7 +334,8 @@ impl Resource for Tenant {
                 .get(&id)
                 .is_some_and(|account| account.entries > 1 || account.balance != Money(0))
             {
-                let why = format!("can't be changed: the account has entries in {}", former.currency);
+                let why =
+                    reason!(Immutable, "can't be changed: the account has entries in {}", former.currency);
                 return Err(ValidationError::new("currency", why));
             }
             if let Some(why) = state.billing.unsettled_reason(&state.common, &state.commerce, id) {
@@ -344,9 +352,11 @@ impl Resource for Tenant {
             let mut products = numbers.chain(state.addon_products(id));
             if let Some(other) = products.find(|one| one.currency != self.currency || one.currency != *seller)
             {
-                let why = format!(
+                let why = reason!(
+                    CurrencyMismatch,
                     "of the tenant and its reseller must be {}, for the product {}",
-                    other.currency, other.name
+                    other.currency,
+                    other.name
                 );
                 return Err(ValidationError::new("currency", why));
             }
@@ -373,7 +383,7 @@ impl Resource for Tenant {
             Some(seller) if !seller.reseller.is_empty() => {
                 error(reason!(Nested, "has a reseller itself", was = "has a reseller himself"))
             }
-            Some(seller) if seller.name == self.name => error("is the tenant itself".into()),
+            Some(seller) if seller.name == self.name => error(reason!(Loop, "is the tenant itself")),
             Some(_) if state.resold_by(&self.name).next().is_some() => {
                 error(reason!(Nested, "can't be set on a reseller", was = "can't be had by a reseller"))
             }

@@ -167,10 +167,10 @@ impl Resource for User {
     fn check(&self) -> Result<(), ValidationError> {
         check_email("email", &self.email)?;
         if self.email.len() > NAME_MAX {
-            return Err(ValidationError::new("email", format!("is longer than {NAME_MAX} bytes")));
+            return Err(ValidationError::new("email", reason!(TooLong, "is longer than {NAME_MAX} bytes")));
         }
         if self.name.len() > DISPLAY_NAME_MAX || self.name.chars().any(char::is_control) {
-            let why = format!("is longer than {DISPLAY_NAME_MAX} bytes, or has a control character");
+            let why = reason!(TooLong, "is longer than {DISPLAY_NAME_MAX} bytes, or has a control character");
             return Err(ValidationError::new("name", why));
         }
         if !(self.password_hash.is_none() || is_password_hash(&self.password_hash.0)) {
@@ -183,10 +183,13 @@ impl Resource for User {
         }
         let is_base32 = |text: &str| text.bytes().all(|b| matches!(b, b'A'..=b'Z' | b'2'..=b'7'));
         if !(self.totp.is_none() || (16..=128).contains(&self.totp.0.len()) && is_base32(&self.totp.0)) {
-            return Err(ValidationError::new("totp", "is not 16 to 128 characters of base 32"));
+            return Err(ValidationError::new(
+                "totp",
+                reason!(BadFormat, "is not 16 to 128 characters of base 32"),
+            ));
         }
         if !self.queues.is_empty() && self.role != UserRole::Supervisor {
-            return Err(ValidationError::new("queues", "are for supervisors"));
+            return Err(ValidationError::new("queues", reason!(NotApplicable, "are for supervisors")));
         }
         match (self.role, &self.tenant) {
             (UserRole::Reseller, None) => Err(ValidationError::new(
@@ -237,7 +240,7 @@ impl Resource for User {
                 Err(ValidationError::new("provisional", reason!(NotApplicable, "is for a tenant's users")))
             }
             (true, _) if self.unconfirmed => {
-                Err(ValidationError::new("unconfirmed", "is for a tenant's users"))
+                Err(ValidationError::new("unconfirmed", reason!(NotApplicable, "is for a tenant's users")))
             }
             _ => Ok(()),
         }

@@ -367,7 +367,10 @@ impl Resource for Trunk {
     fn check(&self) -> Result<(), ValidationError> {
         let plain = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-';
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(plain) {
-            return Err(ValidationError::new("name", format!("is not 1 to {NAME_MAX} of a-z, 0-9 and '-'")));
+            return Err(ValidationError::new(
+                "name",
+                reason!(BadName, "is not 1 to {NAME_MAX} of a-z, 0-9 and '-'"),
+            ));
         }
         self.check_teams()?;
         self.emergency_caller_id
@@ -377,7 +380,7 @@ impl Resource for Trunk {
         if self.backup_proxies.len() > BACKUP_PROXIES_MAX {
             return Err(ValidationError::new(
                 "backup_proxies",
-                format!("are more than {BACKUP_PROXIES_MAX}"),
+                reason!(BadList, "are more than {BACKUP_PROXIES_MAX}"),
             ));
         }
         self.backup_proxies.iter().try_for_each(|one| Proxy::parse("backup_proxies", one).map(drop))?;
@@ -393,18 +396,24 @@ impl Resource for Trunk {
         }
         for (field, prefixes) in [("prefixes", &self.prefixes), ("brings", &self.brings)] {
             if prefixes.iter().any(|prefix| !is_prefix(prefix)) {
-                return Err(ValidationError::new(field, "are not all '+' and up to 15 digits"));
+                return Err(ValidationError::new(
+                    field,
+                    reason!(BadList, "are not all '+' and up to 15 digits"),
+                ));
             }
         }
         let is_odd = |ping: &Span| !(Span::seconds(5)..=Span::seconds(3_600)).contains(ping);
         if self.options_ping.as_ref().is_some_and(is_odd) {
-            return Err(ValidationError::new("options_ping", "is not 5s to 1h"));
+            return Err(ValidationError::new("options_ping", reason!(OutOfRange, "is not 5s to 1h")));
         }
         self.check_options()?;
         self.check_dialect()?;
         let QualityThresholds { answered_percent, mos_x100, .. } = self.expected;
         if answered_percent.is_some_and(|percent| percent > 100) || mos_x100.is_some_and(|mos| mos > 450) {
-            return Err(ValidationError::new("expected", "has more than 100 percent, or a MOS above 450"));
+            return Err(ValidationError::new(
+                "expected",
+                reason!(OutOfRange, "has more than 100 percent, or a MOS above 450"),
+            ));
         }
         self.auth.as_ref().map_or(Ok(()), Login::check)
     }
@@ -505,7 +514,7 @@ impl Trunk {
             }
         }
         if self.headers.len() > HEADERS_MAX {
-            return Err(ValidationError::new("headers", format!("are more than {HEADERS_MAX}")));
+            return Err(ValidationError::new("headers", reason!(BadList, "are more than {HEADERS_MAX}")));
         }
         let is_dialled = |b: u8| b.is_ascii_digit() || b"+#*".contains(&b);
         if self
@@ -513,13 +522,19 @@ impl Trunk {
             .as_ref()
             .is_some_and(|prefix| prefix.len() > 16 || !prefix.bytes().all(is_dialled))
         {
-            return Err(ValidationError::new("number_prefix", "is not up to 16 of '+', '#', '*' and digits"));
+            return Err(ValidationError::new(
+                "number_prefix",
+                reason!(BadNumber, "is not up to 16 of '+', '#', '*' and digits"),
+            ));
         }
         if self.weight == Some(0) {
-            return Err(ValidationError::new("weight", "is zero: a trunk without prefixes gets no calls"));
+            return Err(ValidationError::new(
+                "weight",
+                reason!(NotApplicable, "is zero: a trunk without prefixes gets no calls"),
+            ));
         }
         if self.hours.as_ref().is_some_and(|hours| hours.open.is_empty()) {
-            return Err(ValidationError::new("hours", "have no `open`"));
+            return Err(ValidationError::new("hours", reason!(Required, "have no `open`")));
         }
         match self.srtp && self.proxies().any(|proxy| proxy.transport != Some(Transport::Tls)) {
             true => Err(ValidationError::new(

@@ -1,5 +1,6 @@
 //! The events that each webhook has yet to get, which are ranges in [`Cursors`], and the commands about them.
 
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 
 use super::{Delivery, DeliveryState, Webhook};
@@ -82,7 +83,10 @@ impl Webhooks {
             }
             WebhookChange::Skip(event) => {
                 let failing = cursors.skip_event(&of, *event).ok_or_else(|| {
-                    invalid("event", "is not being retried; it may have been delivered meanwhile")
+                    invalid(
+                        "event",
+                        reason!(WrongState, "is not being retried; it may have been delivered meanwhile"),
+                    )
                 })?;
                 self.log_deliveries(owner, name, [skipped(failing)]);
             }

@@ -2,6 +2,7 @@
 //! them `appointments`.
 
 use serde_json::{Map, Value};
+use tandem_callflow::reason;
 use tandem_state::config::{Number, ScheduledCall, UserRole};
 use tandem_state::e164;
 
@@ -104,7 +105,10 @@ fn check_invited(session: &Session, tenant: &str, number: &str) -> Result<(), Pr
     if is_own || e164(config.dial_rules.as_ref(), number).is_some() || session.view.is_emergency(id, number) {
         return Ok(());
     }
-    Err(Problem::invalid("calls", "is not an extension, a number of the tenant or a PSTN number"))
+    Err(Problem::refused_value(
+        "calls",
+        &reason!(BadNumber, "is not an extension, a number of the tenant or a PSTN number"),
+    ))
 }
 
 /// Cancel a scheduled call

@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use crate::{Reason, reason};
+
 /// Connects the caller to a voice agent (a bot) over a WebSocket, in the Twilio Media Streams protocol: audio in both
 /// directions, DTMF, marks and `clear`. The bot can transfer the caller or hang up. With `listen_only`, the step
 /// instead forks the audio of the rest of the call, and ends at once.
@@ -88,25 +90,33 @@ const PARAMETER_BYTES_MAX: usize = 500;
 
 impl Stream {
     /// Validates the settings. The error has the field and the reason.
-    pub fn validate(&self) -> Result<(), (&'static str, String)> {
+    pub fn validate(&self) -> Result<(), (&'static str, Reason)> {
         let is_plain =
             self.url.len() <= URL_MAX && self.url.bytes().all(|b| b.is_ascii_graphic() && b != b'#');
         if self.host().is_empty() || !is_plain {
-            return Err(("url", "must be a WebSocket URL, such as wss://bot.example.com/ws".to_owned()));
+            return Err((
+                "url",
+                reason!(BadUrl, "must be a WebSocket URL, such as wss://bot.example.com/ws"),
+            ));
         }
         if self.host().contains('@') {
-            return Err(("url", "must have no password, which would be shown; use `token`".to_owned()));
+            return Err(("url", reason!(BadUrl, "must have no password, which would be shown; use `token`")));
         }
         let fits = |(name, value): (&String, &String)| {
             !name.is_empty() && name.len() + value.len() <= PARAMETER_BYTES_MAX
         };
         if self.parameters.len() > PARAMETERS_MAX || !self.parameters.iter().all(fits) {
-            let why =
-                format!("must be at most {PARAMETERS_MAX} named texts of up to {PARAMETER_BYTES_MAX} bytes");
+            let why = reason!(
+                BadList,
+                "must be at most {PARAMETERS_MAX} named texts of up to {PARAMETER_BYTES_MAX} bytes"
+            );
             return Err(("parameters", why));
         }
         if !self.listen_only && self.tracks.is_some_and(|tracks| tracks != StreamTracks::Inbound) {
-            return Err(("tracks", "needs `listen_only`: a bot hears only the caller".to_owned()));
+            return Err((
+                "tracks",
+                reason!(NotApplicable, "needs `listen_only`: a bot hears only the caller"),
+            ));
         }
         Ok(())
     }

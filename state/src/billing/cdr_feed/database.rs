@@ -1,5 +1,7 @@
 //! The URL and the table name of a CDR feed to PostgreSQL.
 
+use tandem_callflow::{Reason, reason};
+
 use crate::bounds::{URI_MAX, excerpt};
 use crate::config::ValidationError;
 
@@ -43,7 +45,10 @@ impl DatabaseUrl {
         let rest = without_scheme(url).ok_or_else(malformed)?;
         let (user, rest) = rest.rsplit_once('@').unwrap_or(("", rest));
         if user.contains(':') || url.contains("password=") {
-            return Err(wrong("must not contain the password: remove it, and give it in `secret`"));
+            return Err(wrong(reason!(
+                BadUrl,
+                "must not contain the password: remove it, and give it in `secret`"
+            )));
         }
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
         let (address, database) = rest.split_once('/').unwrap_or((rest, ""));
@@ -56,12 +61,15 @@ impl DatabaseUrl {
     }
 }
 
-fn wrong(why: impl Into<String>) -> ValidationError {
+fn wrong(why: Reason) -> ValidationError {
     ValidationError::new("url", why)
 }
 
 fn malformed() -> ValidationError {
-    wrong("must have the form postgres://USER@HOST:PORT/DATABASE, where the port is optional")
+    wrong(reason!(
+        BadUrl,
+        "must have the form postgres://USER@HOST:PORT/DATABASE, where the port is optional"
+    ))
 }
 
 fn host_and_port(address: &str) -> Option<(&str, u16)> {
@@ -97,10 +105,14 @@ fn ssl_mode(query: &str) -> Result<SslMode, ValidationError> {
             ("sslmode", "require") => SslMode::Require,
             ("sslmode", "verify-full") => SslMode::VerifyFull,
             ("sslmode", _) => {
-                return Err(wrong("must have `sslmode` disable, prefer, require or verify-full"));
+                return Err(wrong(reason!(
+                    BadUrl,
+                    "must have `sslmode` disable, prefer, require or verify-full"
+                )));
             }
             (name, _) => {
-                return Err(wrong(format!(
+                return Err(wrong(reason!(
+                    BadUrl,
                     "has the parameter {:?}, but only `sslmode` is supported; the feed has the fields `table` and `ca`",
                     excerpt(name)
                 )));
@@ -121,7 +133,10 @@ pub(super) fn check_table(table: &str) -> Result<(), ValidationError> {
     if table.splitn(2, '.').all(is_identifier) {
         return Ok(());
     }
-    let why = "must be a name such as cdrs or billing.cdrs, in lower-case letters, digits and `_`";
+    let why = reason!(
+        BadName,
+        "must be a name such as cdrs or billing.cdrs, in lower-case letters, digits and `_`"
+    );
     Err(ValidationError::new("table", why))
 }
 

@@ -1,5 +1,7 @@
 //! Size and range checks for the call state that an owner proposes.
 
+use tandem_callflow::reason;
+
 use crate::bounds::*;
 use crate::calls::{Attempt, DIVERSIONS_MAX, DialogRecord, LegRecord, Program, StepKind, Trail};
 use crate::ids::CallId;
@@ -8,10 +10,10 @@ use crate::outcome::Refusal;
 pub(super) fn program(program: &Program) -> Result<(), Refusal> {
     check_len("program.flow", &program.flow, DISPLAY_NAME_MAX)?;
     if program.payer.as_deref().is_some_and(|payer| truncate_party(payer) != *payer) {
-        return Err(invalid("program.payer", "is longer than a party may be"));
+        return Err(invalid("program.payer", reason!(TooLong, "is longer than a party may be")));
     }
     if program.path.len() > STEPS_MAX {
-        return Err(invalid("program.path", format!("has more than {STEPS_MAX} steps")));
+        return Err(invalid("program.path", reason!(BadList, "has more than {STEPS_MAX} steps")));
     }
     for step in &program.path {
         check_len("program.path", &step.id, DISPLAY_NAME_MAX)?;
@@ -20,7 +22,7 @@ pub(super) fn program(program: &Program) -> Result<(), Refusal> {
             StepKind::Named(step_state) if tandem_encoding::encode(step_state).len() > STEP_STATE_MAX => {
                 return Err(invalid(
                     "program.path",
-                    format!("a step keeps more than {STEP_STATE_MAX} bytes"),
+                    reason!(TooLong, "a step keeps more than {STEP_STATE_MAX} bytes"),
                 ));
             }
             StepKind::Named(_) => {}
@@ -31,7 +33,7 @@ pub(super) fn program(program: &Program) -> Result<(), Refusal> {
 
 pub(super) fn trail(trail: &Trail) -> Result<(), Refusal> {
     if trail.diversions.len() > DIVERSIONS_MAX {
-        return Err(invalid("change.trail", format!("has more than {DIVERSIONS_MAX} diversions")));
+        return Err(invalid("change.trail", reason!(BadList, "has more than {DIVERSIONS_MAX} diversions")));
     }
     let mut numbers = trail.diversions.iter().flat_map(|one| [&one.extension, &one.number]);
     numbers.try_for_each(|number| check_len("change.trail", number, PARTY_NUMBER_MAX))?;
@@ -42,12 +44,12 @@ pub(super) fn attempts(attempts: &[Attempt]) -> Result<(), Refusal> {
     if attempts.iter().all(|attempt| (1..=ATTEMPTS_MAX).contains(&attempt.number)) {
         return Ok(());
     }
-    Err(invalid("change.attempts", format!("are numbered from 1 to {ATTEMPTS_MAX}")))
+    Err(invalid("change.attempts", reason!(BadList, "are numbered from 1 to {ATTEMPTS_MAX}")))
 }
 
 pub(super) fn leg(leg: &LegRecord, call: CallId) -> Result<(), Refusal> {
     if leg.call != call {
-        return Err(invalid("change.legs", "name another call"));
+        return Err(invalid("change.legs", reason!(Mismatch, "name another call")));
     }
     dialog(&leg.dialog)?;
     check_len("leg.user_agent", &leg.user_agent, USER_AGENT_MAX)?;
@@ -64,7 +66,7 @@ fn dialog(dialog: &DialogRecord) -> Result<(), Refusal> {
     check_len("leg.dialog.contact", &dialog.contact, URI_MAX)?;
     check_len("leg.dialog.remote_target", &dialog.remote_target, URI_MAX)?;
     if dialog.route_set.len() > ROUTES_MAX {
-        return Err(invalid("leg.dialog.route_set", format!("has more than {ROUTES_MAX} entries")));
+        return Err(invalid("leg.dialog.route_set", reason!(BadList, "has more than {ROUTES_MAX} entries")));
     }
     dialog.route_set.iter().try_for_each(|route| check_len("leg.dialog.route_set", route, URI_MAX))
 }

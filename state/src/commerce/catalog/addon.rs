@@ -1,6 +1,7 @@
 //! The add-ons that a tenant has.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -61,13 +62,17 @@ impl Common {
         name: &str,
         kind: ProductKind,
     ) -> Result<(), ValidationError> {
-        let error = |why: String| Err(ValidationError::new("product", why));
+        let error = |why: Reason| Err(ValidationError::new("product", why));
         match self.find::<Product>(TenantId::PROVIDER, name) {
-            None => error(format!("{} is not in the catalogue", excerpt(name))),
-            Some(product) if product.kind != kind => error(format!("{name} is another kind of product")),
-            Some(product) if !self.pays_in(tenant, &product.currency) => {
-                error(format!("{name} is sold in {}, which is not the account's currency", product.currency))
+            None => error(reason!(UnknownReference, "{} is not in the catalogue", excerpt(name))),
+            Some(product) if product.kind != kind => {
+                error(reason!(Mismatch, "{name} is another kind of product"))
             }
+            Some(product) if !self.pays_in(tenant, &product.currency) => error(reason!(
+                CurrencyMismatch,
+                "{name} is sold in {}, which is not the account's currency",
+                product.currency
+            )),
             Some(_) => Ok(()),
         }
     }

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -100,7 +101,10 @@ impl Resource for Handset {
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         match state.find::<Product>(TenantId::PROVIDER, &self.product).map(|product| product.kind) {
             Some(ProductKind::Hardware) => Ok(()),
-            _ => Err(ValidationError::new("product", "must be a product of the kind `hardware`")),
+            _ => Err(ValidationError::new(
+                "product",
+                reason!(Mismatch, "must be a product of the kind `hardware`"),
+            )),
         }
     }
 

@@ -142,7 +142,7 @@ impl Product {
         match fees.into_iter().find(|(_, fee)| *fee != fee.rounded(&self.currency)) {
             Some((field, _)) => Err(ValidationError::new(
                 field,
-                format!("has more decimal places than {} allows", self.currency),
+                reason!(BadFormat, "has more decimal places than {} allows", self.currency),
             )),
             None => Ok(()),
         }
@@ -159,7 +159,10 @@ impl Product {
             ("model", !self.model.is_empty(), ProductKind::Hardware),
         ];
         if let Some((field, ..)) = only_for.iter().find(|(_, is_set, kind)| *is_set && *kind != self.kind) {
-            return Err(ValidationError::new(field, "does not apply to this kind of product"));
+            return Err(ValidationError::new(
+                field,
+                reason!(NotApplicable, "does not apply to this kind of product"),
+            ));
         }
         if self.kind != ProductKind::Hardware {
             return Ok(());
@@ -167,7 +170,7 @@ impl Product {
         if !self.monthly.is_zero() || !self.wholesale().monthly.is_zero() {
             return Err(ValidationError::new(
                 "monthly",
-                "does not apply to hardware; sell a rental as an add-on",
+                reason!(NotApplicable, "does not apply to hardware; sell a rental as an add-on"),
             ));
         }
         crate::tenants::device::check_vendor_and_model(&self.vendor, &self.model)
@@ -188,7 +191,7 @@ impl Product {
 /// Validates that no price is negative.
 pub(crate) fn check_prices(prices: &[(&'static str, Money)]) -> Result<(), ValidationError> {
     match prices.iter().find(|(_, price)| *price < Money(0)) {
-        Some((field, _)) => Err(ValidationError::new(field, "is below zero")),
+        Some((field, _)) => Err(ValidationError::new(field, reason!(OutOfRange, "is below zero"))),
         None => Ok(()),
     }
 }
@@ -247,8 +250,12 @@ impl Resource for Product {
         let Some(former) = state.find::<Product>(TenantId::PROVIDER, &self.name) else { return Ok(()) };
         let changed = [("currency", former.currency != self.currency), ("kind", former.kind != self.kind)];
         let Some((field, _)) = changed.into_iter().find(|(_, is_changed)| *is_changed) else { return Ok(()) };
-        let in_use =
-            |user| Err(ValidationError::new(field, format!("cannot change while {user} uses the product")));
+        let in_use = |user| {
+            Err(ValidationError::new(
+                field,
+                reason!(Immutable, "cannot change while {user} uses the product"),
+            ))
+        };
         self.user(state).map_or(Ok(()), in_use)
     }
 }

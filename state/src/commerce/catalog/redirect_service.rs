@@ -1,6 +1,7 @@
 //! The vendors' redirect services, which send a new desk phone to its provisioning URL.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -93,7 +94,7 @@ impl Resource for RedirectService {
         for (field, text, is_required) in texts.into_iter().chain([("site", &self.site, is_gdms)]) {
             check_line(field, text)?;
             if is_required && text.is_empty() {
-                return Err(ValidationError::new(field, "is missing"));
+                return Err(ValidationError::new(field, reason!(Required, "is missing")));
             }
         }
         check_secret("client_secret", &self.client_secret)?;

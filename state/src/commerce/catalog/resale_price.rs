@@ -1,6 +1,7 @@
 //! A reseller's own prices for its customers.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -82,7 +83,7 @@ impl Resource for ResalePrice {
         }
         Err(ValidationError::new(
             "name",
-            "is not in the catalogue with this kind and the reseller's currency",
+            reason!(UnknownReference, "is not in the catalogue with this kind and the reseller's currency"),
         ))
     }
 }

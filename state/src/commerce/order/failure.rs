@@ -22,6 +22,9 @@ impl Order {
         let again = deliver_items(&mut copy, &mut step, tenant, self).err();
         match again.filter(|again| stored::quotation(&state.common, again) == self.failure) {
             Some(Refusal::Invalid { field, why }) => format!("{field}: {}", why.text().unwrap_or(&*why)),
+            Some(Refusal::Conflict(why) | Refusal::PaymentRequired(why)) => {
+                why.text().unwrap_or(&*why).to_owned()
+            }
             Some(refusal) => refusal.to_string(),
             None => self.failure.clone(),
         }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tandem_callflow::reason;
+
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
@@ -165,7 +167,7 @@ pub(super) fn deliver_items(
                     .numbers
                     .hold_number(&state.common, &line.number, NumberState::InService, tenant)
                     .until = None;
-                let to = line.to.clone().ok_or_else(|| invalid("to", "is missing"))?;
+                let to = line.to.clone().ok_or_else(|| invalid("to", reason!(Required, "is missing")))?;
                 let (product, emergency_address) =
                     (Some(line.product.clone()), line.emergency_address.clone());
                 ConfigChange::put(
@@ -213,8 +215,11 @@ pub(crate) fn cancel_order(
         OrderState::Pending => abandon_order(state, step, tenant, order, None),
         OrderState::Completed if undo => undo_order(state, step, tenant, order)?,
         OrderState::Completed => {
-            let why = "the order is already completed; release its numbers or cancel its add-ons instead";
-            return Err(Refusal::Conflict(why.to_owned()));
+            let why = reason!(
+                WrongState,
+                "the order is already completed; release its numbers or cancel its add-ons instead"
+            );
+            return Err(Refusal::Conflict(why));
         }
         OrderState::Failed | OrderState::Cancelled => {}
     }
@@ -275,13 +280,18 @@ pub(crate) fn report_delivery(
 ) -> Result<(), Refusal> {
     let mut order = state.commerce.known_order(tenant, id)?;
     let is_pending = order.holds_credit();
-    let item = order.items.get_mut(index as usize).ok_or_else(|| invalid("item", "does not exist"))?;
+    let item = order
+        .items
+        .get_mut(index as usize)
+        .ok_or_else(|| invalid("item", reason!(UnknownReference, "does not exist")))?;
     let is_open = item.delivery <= Delivery::Sent;
     match report {
         DeliveryReport::Sending if is_pending && is_open => {
             (item.delivery, item.sent) = (Delivery::Sent, item.sent.or(Some(step.now)));
         }
-        DeliveryReport::Sending => return Err(Refusal::Conflict("the item must not be sent".to_owned())),
+        DeliveryReport::Sending => {
+            return Err(Refusal::Conflict(reason!(WrongState, "the item must not be sent")));
+        }
         _ if !is_open => return Ok(()),
         DeliveryReport::Pending(note) => truncate(note, ACTION_MAX).clone_into(&mut item.note),
         DeliveryReport::Delivered(reference) => {

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tandem_callflow::reason;
+
 use super::fulfil::{advance_order, deliver_items};
 use super::*;
 use crate::apply::ApplyStep;
@@ -30,7 +32,7 @@ impl State {
     ) -> Result<u64, Refusal> {
         self.commerce.check_may_order(&self.common, &self.billing, tenant)?;
         if !(1..=ORDER_ITEMS_MAX).contains(&lines.len()) {
-            return Err(invalid("items", format!("must be 1 to {ORDER_ITEMS_MAX}")));
+            return Err(invalid("items", reason!(BadList, "must be 1 to {ORDER_ITEMS_MAX}")));
         }
         if self.commerce.orders_of(tenant).filter(|order| order.state == OrderState::Pending).count()
             >= PENDING_MAX as usize
@@ -150,7 +152,7 @@ impl Commerce {
         if line.requirements.len() > REQUIREMENTS_MAX || line.requirements.iter().any(is_long) {
             return Err(invalid(
                 "requirements",
-                format!("must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes"),
+                reason!(BadList, "must be at most {REQUIREMENTS_MAX} of {ACTION_MAX} bytes"),
             ));
         }
         let has_api = |offer: &&SupplierOffer| {
@@ -161,7 +163,10 @@ impl Commerce {
         let offer =
             line.offer.as_ref().filter(|_| !numbers.is_in_inventory(common, number)).filter(has_api).cloned();
         if offer.is_none() && !numbers.is_in_stock_for(common, outbox, tenant, number) {
-            return Err(Refusal::Conflict(format!("{number} is not available; choose another number")));
+            return Err(Refusal::Conflict(reason!(
+                Unavailable,
+                "{number} is not available; choose another number"
+            )));
         }
         let held = numbers.hold_number(common, number, NumberState::Reserved, tenant);
         held.order = order;
@@ -184,7 +189,7 @@ impl Commerce {
             self.orders_of(tenant).filter(|other| other.state == OrderState::Pending).chain([order]);
         let is_ordered = pending.flat_map(|one| &one.items).any(|item| item.line.product == product.name);
         if is_ordered || common.find::<Addon>(tenant, &product.name).is_some() {
-            return Err(Refusal::Conflict(format!("the account already has {}", product.label())));
+            return Err(Refusal::Conflict(reason!(Duplicate, "the account already has {}", product.label())));
         }
         Ok(ItemKind::Addon)
     }
@@ -240,9 +245,16 @@ impl Commerce {
         let why = match missing > Money(0) {
             false => return Ok(()),
             true if payer == tenant => {
-                format!("the account lacks {} {currency}; top it up", missing.in_currency(currency))
+                reason!(
+                    InsufficientCredit,
+                    "the account lacks {} {currency}; top it up",
+                    missing.in_currency(currency)
+                )
             }
-            true => "the reseller's account has too little credit; contact your provider".to_owned(),
+            true => reason!(
+                InsufficientCredit,
+                "the reseller's account has too little credit; contact your provider"
+            ),
         };
         Err(Refusal::PaymentRequired(why))
     }
@@ -260,11 +272,14 @@ fn ordered_plan<'a>(common: &'a Common, order: &Order, line: &OrderLine) -> Resu
         || !line.number.is_empty()
         || order.items.iter().any(|i| i.kind == ItemKind::Plan)
     {
-        return Err(invalid("plan", "needs an item of its own, and an order can have only one"));
+        return Err(invalid(
+            "plan",
+            reason!(NotApplicable, "needs an item of its own, and an order can have only one"),
+        ));
     }
     let plan = common.find::<Plan>(TenantId::PROVIDER, &line.plan);
     let plan = plan.filter(|plan| plan.public && plan.currency == order.currency);
-    plan.ok_or_else(|| invalid("plan", format!("{} is not on sale", excerpt(&line.plan))))
+    plan.ok_or_else(|| invalid("plan", reason!(Unavailable, "{} is not on sale", excerpt(&line.plan))))
 }
 
 fn ordered_product<'a>(
@@ -275,24 +290,26 @@ fn ordered_product<'a>(
 ) -> Result<&'a Product, Refusal> {
     let (best, number) = (common.number_product(currency, &line.number), excerpt(&line.number));
     let product = match line.product.as_str() {
-        "" if number.is_empty() => Err(invalid("product", "is missing")),
-        "" => best.ok_or_else(|| invalid("number", format!("{number} has no price in {currency}"))),
+        "" if number.is_empty() => Err(invalid("product", reason!(Required, "is missing"))),
+        "" => {
+            best.ok_or_else(|| invalid("number", reason!(Unavailable, "{number} has no price in {currency}")))
+        }
         name => (common.find::<Product>(TenantId::PROVIDER, name).filter(|product| !product.hidden))
-            .ok_or_else(|| invalid("product", format!("{} is not on sale", excerpt(name)))),
+            .ok_or_else(|| invalid("product", reason!(Unavailable, "{} is not on sale", excerpt(name)))),
     }?;
     common.check_product(tenant, &product.name, product.kind).map_err(field_refusal)?;
     if product.kind != ProductKind::Number {
         return if number.is_empty() {
             Ok(product)
         } else {
-            Err(invalid("number", "needs a number product"))
+            Err(invalid("number", reason!(Mismatch, "needs a number product")))
         };
     }
     check_e164("number", &line.number).map_err(field_refusal)?;
     match best {
         Some(best) if best.matched_length(&number) == product.matched_length(&number) => Ok(product),
-        Some(best) => Err(invalid("product", format!("for {number} is {}", best.name))),
-        None => Err(invalid("number", format!("{number} does not match the product's prefixes"))),
+        Some(best) => Err(invalid("product", reason!(Mismatch, "for {number} is {}", best.name))),
+        None => Err(invalid("number", reason!(Mismatch, "{number} does not match the product's prefixes"))),
     }
 }
 
@@ -308,7 +325,8 @@ fn reserve_handset(
         handset.is_some_and(|one| one.product == product.name && common.handset_holder(one).is_none())
     };
     let device = line.devices.iter().find(is_free);
-    let device = device.ok_or_else(|| Refusal::Conflict(format!("{} is out of stock", product.label())))?;
+    let device = device
+        .ok_or_else(|| Refusal::Conflict(reason!(Unavailable, "{} is out of stock", product.label())))?;
     common.update_handset(&device.mac, |handset| handset.order = Some(order));
     item.line.to = device.extension.clone().map(NumberTarget::Extension);
     (item.mac, item.line.devices) = (device.mac.clone(), vec![device.clone()]);

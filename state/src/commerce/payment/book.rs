@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use tandem_callflow::reason;
+
 use super::start::REFUNDS_MAX;
 use super::*;
 use crate::apply::ApplyStep;
@@ -25,7 +27,10 @@ impl Payment {
             if known.is_empty() {
                 known.clone_from(reported);
             } else if !reported.is_empty() && known != reported {
-                return Err(Refusal::Conflict(format!("the payment belongs to {known}, not to {reported}")));
+                return Err(Refusal::Conflict(reason!(
+                    Duplicate,
+                    "the payment belongs to {known}, not to {reported}"
+                )));
             }
         }
         check_len("checkout_url", &report.checkout_url, URL_MAX)?;
@@ -161,7 +166,7 @@ pub(crate) fn report_payment(
     for reference in [&payment.session, &payment.intent].into_iter().filter(|one| !one.is_empty()) {
         let owner = *state.commerce.payment_references.entry(reference.clone()).or_insert((tenant, id));
         if owner != (tenant, id) {
-            return Err(Refusal::Conflict(format!("{reference} belongs to another payment")));
+            return Err(Refusal::Conflict(reason!(Duplicate, "{reference} belongs to another payment")));
         }
     }
     if state.commerce.customer(tenant).gateway == payment.gateway {

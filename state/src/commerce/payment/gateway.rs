@@ -1,6 +1,7 @@
 //! Payment gateways.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -136,7 +137,10 @@ impl Common {
         {
             return Ok(());
         }
-        Err(ValidationError::new("reseller", "must be a tenant with an account, and without a reseller"))
+        Err(ValidationError::new(
+            "reseller",
+            reason!(Mismatch, "must be a tenant with an account, and without a reseller"),
+        ))
     }
 }
 

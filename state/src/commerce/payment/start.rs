@@ -1,5 +1,7 @@
 //! Starts payments and refunds, and changes a tenant's payment settings.
 
+use tandem_callflow::reason;
+
 use super::book::store_payment;
 use super::*;
 use crate::apply::ApplyStep;
@@ -21,10 +23,10 @@ pub(super) const REFUNDS_MAX: usize = 50;
 
 fn check_amount(field: &str, amount: Money, currency: &str) -> Result<(), Refusal> {
     if amount <= Money(0) || amount > AMOUNT_MAX {
-        return Err(invalid(field, "must be above zero, and at most 1,000,000,000"));
+        return Err(invalid(field, reason!(OutOfRange, "must be above zero, and at most 1,000,000,000")));
     }
     if amount != amount.rounded(currency) {
-        return Err(invalid(field, format!("has more decimal places than {currency}")));
+        return Err(invalid(field, reason!(BadFormat, "has more decimal places than {currency}")));
     }
     Ok(())
 }
@@ -47,14 +49,16 @@ impl Commerce {
         check_len("reference", &request.reference, ACTION_MAX / 2)?;
         match request.method {
             PaymentMethod::CardSetup if request.amount.is_zero() => {}
-            PaymentMethod::CardSetup => return Err(invalid("amount", "does not apply to saving a card")),
+            PaymentMethod::CardSetup => {
+                return Err(invalid("amount", reason!(NotApplicable, "does not apply to saving a card")));
+            }
             _ => check_amount("amount", request.amount, currency)?,
         }
         let invoice = common.find::<Invoice>(TenantId::PROVIDER, &request.invoice);
         if !request.invoice.is_empty() && invoice.is_none_or(|invoice| invoice.tenant != tenant) {
             return Err(invalid(
                 "invoice",
-                format!("{} is not an invoice of this account", excerpt(&request.invoice)),
+                reason!(UnknownReference, "{} is not an invoice of this account", excerpt(&request.invoice)),
             ));
         }
         let reference = comparable_reference(common, &request.reference);
@@ -75,11 +79,15 @@ impl Commerce {
         tenant: TenantId,
         request: &mut NewPayment,
     ) -> Result<String, Refusal> {
-        let none =
-            || Refusal::Conflict("card payments are not set up for this account; ask your provider".into());
+        let none = || {
+            Refusal::Conflict(reason!(
+                Unavailable,
+                "card payments are not set up for this account; ask your provider"
+            ))
+        };
         let gateway = common.gateway_for(tenant).ok_or_else(none)?.clone();
         if request.method != PaymentMethod::CardSetup && request.amount < gateway.minimum {
-            return Err(invalid("amount", format!("must be at least {}", gateway.minimum)));
+            return Err(invalid("amount", reason!(OutOfRange, "must be at least {}", gateway.minimum)));
         }
         let today = self.payments_of(tenant).rev().take_while(|one| step.now.since_ms(one.created) < DAY_MS);
         if today.count() >= PAYMENTS_PER_DAY_MAX as usize {
@@ -93,7 +101,10 @@ impl Commerce {
                 && one.request.invoice == request.invoice
         };
         if !request.invoice.is_empty() && self.payments_of(tenant).any(is_charging) {
-            return Err(Refusal::Conflict("a saved card is being charged for this invoice".to_owned()));
+            return Err(Refusal::Conflict(reason!(
+                WrongState,
+                "a saved card is being charged for this invoice"
+            )));
         }
         if self.customer(tenant).gateway != gateway.name {
             self.update_customer(step, tenant, |customer| {
@@ -105,7 +116,9 @@ impl Commerce {
         request.card = match request.method {
             PaymentMethod::SavedCard => (cards
                 .find(|card| request.card.is_empty() || card.id == request.card))
-            .ok_or_else(|| invalid("card", "is not one of the account's saved cards"))?
+            .ok_or_else(|| {
+                invalid("card", reason!(UnknownReference, "is not one of the account's saved cards"))
+            })?
             .id
             .clone(),
             _ => String::new(),
@@ -136,15 +149,21 @@ impl Commerce {
             check_amount("auto_top_up.amount", amount, &common.known_tenant(tenant)?.currency)?;
             let minimum = common.gateway_for(tenant).map_or(Money(0), |gateway| gateway.minimum);
             if amount < minimum {
-                return Err(invalid("auto_top_up.amount", format!("must be at least {minimum}")));
+                return Err(invalid("auto_top_up.amount", reason!(OutOfRange, "must be at least {minimum}")));
             }
             if daily_limit < amount {
-                return Err(invalid("auto_top_up.daily_limit", "must be at least the amount of one top-up"));
+                return Err(invalid(
+                    "auto_top_up.daily_limit",
+                    reason!(OutOfRange, "must be at least the amount of one top-up"),
+                ));
             }
         }
         if !default_card.is_empty() && !self.customer(tenant).cards.iter().any(|card| card.id == default_card)
         {
-            return Err(invalid("default_card", "is not one of the account's saved cards"));
+            return Err(invalid(
+                "default_card",
+                reason!(UnknownReference, "is not one of the account's saved cards"),
+            ));
         }
         self.update_customer(step, tenant, |customer| {
             (customer.auto_top_up, customer.pays_manually, customer.paused_until) =
@@ -251,7 +270,9 @@ pub(crate) fn cancel_payment(
             Ok(())
         }
         PaymentState::Failed | PaymentState::Cancelled => Ok(()),
-        _ => Err(Refusal::Conflict("the payment has been sent, and can only be refunded".to_owned())),
+        _ => {
+            Err(Refusal::Conflict(reason!(WrongState, "the payment has been sent, and can only be refunded")))
+        }
     }
 }
 
@@ -269,7 +290,7 @@ pub(crate) fn refund_payment(
     if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
         return Err(invalid(
             "amount",
-            format!("is more than the {} that can be refunded", payment.refundable()),
+            reason!(OutOfRange, "is more than the {} that can be refunded", payment.refundable()),
         ));
     }
     let refund = state.commerce.next_commerce_id(&state.common);

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use tandem_callflow::reason;
+
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::address::check_line;
@@ -89,9 +91,10 @@ impl Commerce {
     ) -> Result<(), Refusal> {
         let port = self.known_port(tenant, id)?;
         if port.state() > PortState::ActionRequired {
-            return Err(Refusal::Conflict(
-                "a port order can be changed only as a draft or when action is required".into(),
-            ));
+            return Err(Refusal::Conflict(reason!(
+                WrongState,
+                "a port order can be changed only as a draft or when action is required"
+            )));
         }
         self.fill_in(common, numbers, tenant, port, form)
     }
@@ -108,7 +111,10 @@ impl Commerce {
         check_len("supplier_ref", &form.supplier_ref, ACTION_MAX)?;
         let numbers: BTreeSet<&String> = form.numbers.iter().map(|(number, _)| number).collect();
         if numbers.len() != form.numbers.len() || !(1..=PORT_NUMBERS_MAX).contains(&numbers.len()) {
-            return Err(invalid("numbers", format!("must be 1 to {PORT_NUMBERS_MAX} different numbers")));
+            return Err(invalid(
+                "numbers",
+                reason!(BadList, "must be 1 to {PORT_NUMBERS_MAX} different numbers"),
+            ));
         }
         if port.revision == 0 {
             numbers.iter().try_for_each(|number| {
@@ -127,7 +133,10 @@ impl Commerce {
         } else if numbers != port.numbers.iter().map(|one| &one.number).collect() {
             return Err(invalid(
                 "numbers",
-                "cannot change after the submission; cancel the port order and create a new one",
+                reason!(
+                    Immutable,
+                    "cannot change after the submission; cancel the port order and create a new one"
+                ),
             ));
         }
         for one in port.numbers.iter_mut().filter(|_| port.direction == PortDirection::In) {
@@ -150,7 +159,7 @@ impl Commerce {
     ) -> Result<(), Refusal> {
         let mut port = self.known_port(tenant, id)?;
         if port.state() >= PortState::Completed {
-            return Err(Refusal::Conflict("the port order has ended".to_owned()));
+            return Err(Refusal::Conflict(reason!(WrongState, "the port order has ended")));
         }
         check_line("name", &document.name)
             .and(check_line("media_type", &document.media_type))
@@ -204,7 +213,7 @@ impl Common {
         if did.refers_to().iter().all(|to| self.has(tenant, to)) {
             return Ok(());
         }
-        Err(invalid("to", format!("of {} is missing, or does not exist", one.number)))
+        Err(invalid("to", reason!(UnknownReference, "of {} is missing, or does not exist", one.number)))
     }
 }
 
@@ -215,17 +224,19 @@ pub(super) fn check_portable(
     direction: PortDirection,
     number: &str,
 ) -> Result<(), Refusal> {
-    let not_e164 = |_| invalid("numbers", format!("has {:?}, which is not in E.164 form", excerpt(number)));
+    let not_e164 =
+        |_| invalid("numbers", reason!(BadNumber, "has {:?}, which is not in E.164 form", excerpt(number)));
     check_e164("numbers", number).map_err(not_e164)?;
     let entry = numbers.inventory_entry(common, number).map(|entry| (entry.state, entry.tenant));
     match (direction, entry) {
         (PortDirection::In, None | Some((NumberState::PortedOut, _))) => Ok(()),
-        (PortDirection::In, _) => {
-            Err(Refusal::Conflict(format!("{number} is already with this provider, or is being ported")))
-        }
+        (PortDirection::In, _) => Err(Refusal::Conflict(reason!(
+            Duplicate,
+            "{number} is already with this provider, or is being ported"
+        ))),
         (PortDirection::Out, entry) if entry == Some((NumberState::InService, Some(tenant))) => Ok(()),
         (PortDirection::Out, _) => {
-            Err(Refusal::Conflict(format!("{number} is not in service at this tenant")))
+            Err(Refusal::Conflict(reason!(WrongState, "{number} is not in service at this tenant")))
         }
     }
 }
@@ -238,5 +249,7 @@ fn port_supplier(common: &Common, direction: PortDirection, form: &PortForm) -> 
         return Ok(first.map_or_else(String::new, |one| one.name.clone()));
     }
     let named = all.find(|one| one.name == form.supplier);
-    named.map(|one| one.name.clone()).ok_or_else(|| invalid("supplier", "does not exist"))
+    named
+        .map(|one| one.name.clone())
+        .ok_or_else(|| invalid("supplier", reason!(UnknownReference, "does not exist")))
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use tandem_callflow::reason;
+
 use super::edit::check_portable;
 use super::*;
 use crate::apply::ApplyStep;
@@ -28,7 +30,7 @@ impl State {
             return if port.is_in_progress() {
                 Ok(())
             } else {
-                Err(Refusal::Conflict("the port order has ended".into()))
+                Err(Refusal::Conflict(reason!(WrongState, "the port order has ended")))
             };
         }
         if port.direction == PortDirection::In {
@@ -64,7 +66,7 @@ impl State {
     ) -> Result<(), Refusal> {
         let port = self.commerce.known_port(tenant, id)?;
         if port.state() == PortState::Completed {
-            return Err(Refusal::Conflict("the numbers have already been ported".to_owned()));
+            return Err(Refusal::Conflict(reason!(WrongState, "the numbers have already been ported")));
         }
         if port.is_in_progress()
             && self.commerce.tell_supplier(
@@ -104,7 +106,7 @@ impl Commerce {
             ),
         ];
         if let Some((field, _, why)) = required.into_iter().find(|(_, is_given, _)| !is_given) {
-            return Err(invalid(field, why));
+            return Err(invalid(field, reason!(Required, "{why}")));
         }
         let open = || port.numbers.iter().filter(|one| one.state <= PortState::ActionRequired);
         open().try_for_each(|one| common.check_destination(tenant, one))?;
@@ -148,7 +150,7 @@ pub(crate) fn update_port(
 ) -> Result<(), Refusal> {
     let mut port = state.commerce.known_port(tenant, id)?;
     if port.revision == 0 {
-        return Err(Refusal::Conflict("the port order has not been submitted".to_owned()));
+        return Err(Refusal::Conflict(reason!(WrongState, "the port order has not been submitted")));
     }
     if revision.is_some_and(|revision| revision != port.revision) {
         return Ok(());
@@ -167,8 +169,12 @@ fn apply_port_updates(
     let mut news = BTreeSet::new();
     for update in updates {
         let known = port.numbers.iter_mut().find(|one| one.number == update.number);
-        let unknown =
-            || invalid("numbers", format!("has {}, which is not in the port order", excerpt(&update.number)));
+        let unknown = || {
+            invalid(
+                "numbers",
+                reason!(UnknownReference, "has {}, which is not in the port order", excerpt(&update.number)),
+            )
+        };
         let known = known.ok_or_else(unknown)?;
         let former = known.clone();
         if former.state >= PortState::Completed {
@@ -292,9 +298,9 @@ impl PortNumber {
     fn merge(&mut self, update: &PortUpdate) -> Result<(), Refusal> {
         self.foc = update.foc.or(self.foc);
         match update.state {
-            PortState::Draft => return Err(invalid("state", "cannot go back to draft")),
+            PortState::Draft => return Err(invalid("state", reason!(WrongState, "cannot go back to draft"))),
             PortState::Scheduled if self.foc.is_none() => {
-                return Err(invalid("foc", "is needed to schedule a port"));
+                return Err(invalid("foc", reason!(Required, "is needed to schedule a port")));
             }
             _ => {}
         }

@@ -1,4 +1,5 @@
 use serde_json::{Value, json};
+use tandem_callflow::reason;
 
 use super::*;
 use crate::fixture::{extension, put_extension, started, tenant};
@@ -126,7 +127,10 @@ fn a_refused_removal_names_every_reference() {
     let refusal = report(&state).preview([ConfigChange::remove::<Extension>("acme", "102")].iter()).err();
     let why = "is referred to by queue q1, queue q2, queue q3, queue q4, queue q5, queue q6, queue q7; \
         it is also named by extension 101 (forward.busy)";
-    assert_eq!(refusal, Some(Refusal::Invalid { field: "extension acme/102".into(), why: why.into() }));
+    assert_eq!(
+        refusal,
+        Some(Refusal::Invalid { field: "extension acme/102".into(), why: reason!(InUse, "{why}") })
+    );
 }
 
 #[test]
@@ -141,5 +145,5 @@ fn only_an_operator_learns_of_the_providers_users() {
     assert!(ReferenceReport { state: &state, is_for_operator: false }.dangling(ACME).is_empty());
     let refusal = report(&state).preview([ConfigChange::remove::<Tenant>("acme", "acme")].iter()).err();
     let why = "is referred to by user ann@provider.example (tenant), user ben@provider.example (tenant)";
-    assert_eq!(refusal, Some(Refusal::Invalid { field: "tenant acme".into(), why: why.into() }));
+    assert_eq!(refusal, Some(Refusal::Invalid { field: "tenant acme".into(), why: reason!(InUse, "{why}") }));
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -44,15 +45,21 @@ impl Resource for ChatGroup {
         if !self.name.starts_with(|first: char| first.is_ascii_alphabetic()) {
             return Err(ValidationError::new(
                 "name",
-                "must start with a letter, so that it is no phone number",
+                reason!(BadName, "must start with a letter, so that it is no phone number"),
             ));
         }
         check_line("title", &self.title)?;
         if self.members.len() > MEMBERS_MAX {
-            return Err(ValidationError::new("members", format!("must be at most {MEMBERS_MAX} extensions")));
+            return Err(ValidationError::new(
+                "members",
+                reason!(BadList, "must be at most {MEMBERS_MAX} extensions"),
+            ));
         }
         if self.members.iter().collect::<BTreeSet<_>>().len() < self.members.len() {
-            return Err(ValidationError::new("members", "must name each extension only once"));
+            return Err(ValidationError::new(
+                "members",
+                reason!(Duplicate, "must name each extension only once"),
+            ));
         }
         Ok(())
     }

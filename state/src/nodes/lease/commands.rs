@@ -4,6 +4,8 @@
 //! is refused, and so is ending a lease twice. The machines in [`crate::nodes::lease`] decide how long the holder
 //! trusts a lease, and when other nodes expire it.
 
+use tandem_callflow::reason;
+
 use crate::apply::ApplyStep;
 use crate::bounds::{LEASE_MS_MAX, invalid};
 use crate::event::EventKind;
@@ -25,7 +27,7 @@ impl State {
     ) -> Outcome {
         let node = self.nodes.announced_node(step, epoch)?.clone();
         if !(1..=LEASE_MS_MAX).contains(&lease_ms) {
-            return Err(invalid("lease_ms", format!("is not from 1 to {LEASE_MS_MAX}")));
+            return Err(invalid("lease_ms", reason!(OutOfRange, "is not from 1 to {LEASE_MS_MAX}")));
         }
         let former = self.nodes.lease_of(node.id);
         if attempt <= former.attempt {
@@ -87,7 +89,11 @@ impl Nodes {
     }
 
     fn active_lease(&self, node: NodeId, epoch: NodeEpoch) -> Result<LeaseRecord, Refusal> {
-        let current = self.records.get(&node).ok_or_else(|| invalid("node", "no such node"))?.epoch;
+        let current = self
+            .records
+            .get(&node)
+            .ok_or_else(|| invalid("node", reason!(UnknownReference, "no such node")))?
+            .epoch;
         if current != epoch {
             return Err(Refusal::StaleNodeEpoch { current });
         }

@@ -1,6 +1,7 @@
 //! The SIP dialect of a carrier: number formats, and the headers that carry the numbers.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -137,16 +138,22 @@ impl Trunk {
         let Dialect { called, caller, inbound, from_user, .. } = self.dialect();
         if self.country.is_empty() && [called, Some(caller), inbound].contains(&Some(NumberFormat::National))
         {
-            return Err(ValidationError::new("country", "is required for numbers in national format"));
+            return Err(ValidationError::new(
+                "country",
+                reason!(Required, "is required for numbers in national format"),
+            ));
         }
         if from_user == FromUser::Username && self.auth.is_none() {
-            return Err(ValidationError::new("auth", "is required to put the user name in From"));
+            return Err(ValidationError::new(
+                "auth",
+                reason!(Required, "is required to put the user name in From"),
+            ));
         }
         let is_host = |byte: u8| byte.is_ascii_alphanumeric() || b"-.".contains(&byte);
         if self.domain.len() > 253 || !self.domain.bytes().all(is_host) {
             return Err(ValidationError::new(
                 "domain",
-                "must be a host name without a port, such as example.com",
+                reason!(BadHost, "must be a host name without a port, such as example.com"),
             ));
         }
         Ok(())

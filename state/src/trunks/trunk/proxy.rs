@@ -21,7 +21,7 @@ impl<'a> Proxy<'a> {
     pub(super) fn parse(field: &'static str, written: &'a str) -> Result<Proxy<'a>, ValidationError> {
         let invalid = |why: Reason| ValidationError::new(field, why);
         if written.is_empty() {
-            return Err(invalid("is missing".into()));
+            return Err(invalid(reason!(Required, "is missing")));
         }
         let secure = written.strip_prefix("sips:");
         let text = secure.or_else(|| written.strip_prefix("sip:")).unwrap_or(written);
@@ -63,11 +63,11 @@ impl<'a> Proxy<'a> {
             || (host.contains(':') && !is_address)
             || is_odd_address
         {
-            return Err(invalid("is not sip:HOST, sip:HOST:PORT or the like".into()));
+            return Err(invalid(reason!(BadHost, "is not sip:HOST, sip:HOST:PORT or the like")));
         }
         let port = port.map(|port| port.parse().ok().filter(|port| *port > 0));
         match port {
-            Some(None) => Err(invalid("has a port that is not 1 to 65535".into())),
+            Some(None) => Err(invalid(reason!(OutOfRange, "has a port that is not 1 to 65535"))),
             Some(Some(port)) => Ok(Proxy { host, port: Some(port), transport }),
             None => Ok(Proxy { host, port: None, transport }),
         }

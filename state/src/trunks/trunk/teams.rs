@@ -1,7 +1,7 @@
 //! Trunks to Microsoft Teams Direct Routing, and the extensions that are Teams users.
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::Span;
+use tandem_callflow::{Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -53,10 +53,16 @@ impl Trunk {
         let teams = match (self.teams.as_deref(), self.preset == Some(TrunkPreset::Teams)) {
             (None, false) => return Ok(()),
             (None, true) => {
-                return Err(ValidationError::new("teams", "needs `fqdn` and `tenant` for this preset"));
+                return Err(ValidationError::new(
+                    "teams",
+                    reason!(Required, "needs `fqdn` and `tenant` for this preset"),
+                ));
             }
             (Some(_), false) => {
-                return Err(ValidationError::new("preset", "must be `teams` for a trunk to Teams"));
+                return Err(ValidationError::new(
+                    "preset",
+                    reason!(NotApplicable, "must be `teams` for a trunk to Teams"),
+                ));
             }
             (Some(teams), true) => teams,
         };
@@ -65,13 +71,15 @@ impl Trunk {
         if !Proxy::parse("teams", &teams.fqdn).is_ok_and(is_name) {
             return Err(ValidationError::new(
                 "teams",
-                "needs an `fqdn` such as sbc.example.com, without a port",
+                reason!(BadHost, "needs an `fqdn` such as sbc.example.com, without a port"),
             ));
         }
         check_name("teams", &teams.tenant)
-            .map_err(|_| ValidationError::new("teams", "needs the name of a `tenant`"))?;
-        let why =
-            "does not apply to a trunk to Teams, which carries only the calls of Teams users; remove it";
+            .map_err(|_| ValidationError::new("teams", reason!(BadName, "needs the name of a `tenant`")))?;
+        let why = reason!(
+            NotApplicable,
+            "does not apply to a trunk to Teams, which carries only the calls of Teams users; remove it"
+        );
         self.carrier_setting().map_or(Ok(()), |field| Err(ValidationError::new(field, why)))
     }
 
@@ -82,7 +90,10 @@ impl Trunk {
             other.name != self.name && other.teams.as_ref().is_some_and(|theirs| theirs.fqdn == teams.fqdn)
         };
         let Some(other) = state.all_of::<Trunk>(TenantId::PROVIDER).find(has_name) else { return Ok(()) };
-        Err(ValidationError::new("teams", format!("has the `fqdn` of trunk {}; choose another", other.name)))
+        Err(ValidationError::new(
+            "teams",
+            reason!(Duplicate, "has the `fqdn` of trunk {}; choose another", other.name),
+        ))
     }
 
     /// The first setting that only a trunk to a carrier can have.
@@ -109,9 +120,10 @@ impl Extension {
         }
         check_e164("teams_number", &self.teams_number)?;
         match state.teams_user(tenant, &self.teams_number).filter(|other| other.number != self.number) {
-            Some(other) => {
-                Err(ValidationError::new("teams_number", format!("belongs to extension {}", other.number)))
-            }
+            Some(other) => Err(ValidationError::new(
+                "teams_number",
+                reason!(Duplicate, "belongs to extension {}", other.number),
+            )),
             None => Ok(()),
         }
     }

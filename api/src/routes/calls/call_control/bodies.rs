@@ -4,6 +4,7 @@ use axum::body::HttpBody;
 use axum::extract::{FromRequest, Request};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use tandem_callflow::reason;
 use tandem_state::calls::{DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
 use tandem_state::config::{Callflow, Conference, Extension, Number, Queue, ResourceTable};
 use tandem_state::{State, TenantId, e164};
@@ -156,7 +157,7 @@ pub(super) fn dialled(view: &State, tenant: TenantId, field: &str, number: &str)
     if !is_routable(view, tenant, number) {
         let advice =
             "is no extension or number of the tenant; give an outside number in full, such as +442079460000";
-        return Err(Problem::invalid(field, advice));
+        return Err(Problem::refused_value(field, &reason!(BadNumber, "{advice}")));
     }
     Ok(number.to_owned())
 }

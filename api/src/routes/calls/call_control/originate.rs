@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use serde::Deserialize;
+use tandem_callflow::reason;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{
     Callflow, Conference, ConfigChange, Queue, ResourceEnv, ScheduledCall, ScheduledTarget, UserRole,
@@ -112,7 +113,10 @@ impl OriginateBody {
         if view.extension(tenant, &by).is_none() {
             return Err(match self.by {
                 Some(_) => Problem::invalid("by", "the tenant has no such extension"),
-                None => Problem::invalid("from", "is no extension, so name the extension that pays in `by`"),
+                None => Problem::refused_value(
+                    "from",
+                    &reason!(BadNumber, "is no extension, so name the extension that pays in `by`"),
+                ),
             });
         }
         let (id, to) = (format!("call-{interaction}"), self.destination(view, tenant)?);

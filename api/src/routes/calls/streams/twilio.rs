@@ -6,6 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 use subtle::ConstantTimeEq;
+use tandem_callflow::reason;
 use tandem_state::config::StreamToken;
 use tandem_state::streams::{StreamCause, StreamKey};
 use tandem_state::{CallId, Principal, State, TenantId};
@@ -79,9 +80,9 @@ pub(super) async fn update_call(
     })?;
     let TwilioCallForm { status } = TwilioCallForm::parse(&body);
     if status != "completed" {
-        return Err(Problem::invalid(
+        return Err(Problem::refused_value(
             "Status",
-            "must be `completed`; the routes under /v1 control calls otherwise",
+            &reason!(BadFormat, "must be `completed`; the routes under /v1 control calls otherwise"),
         ));
     }
     let sid = file.strip_suffix(".json").unwrap_or(&file).to_owned();

@@ -1,6 +1,7 @@
 //! The messages of one conversation: its history, sending, and the read position.
 
 use serde::Deserialize;
+use tandem_callflow::reason;
 use tandem_state::messaging::chat::{
     ChatAction, ConversationKey, MESSAGES_PER_MINUTE_MAX, RATE_LIMIT, SendChat,
 };
@@ -117,9 +118,9 @@ async fn send(
 fn check_text(text: &str) -> Result<(), Problem> {
     let max = tandem_state::messaging::chat::TEXT_BYTES_MAX;
     if text.len() > max {
-        return Err(Problem::invalid(
+        return Err(Problem::refused_value(
             "text",
-            format!("is longer than {max} bytes; send it as several messages"),
+            &reason!(TooLong, "is longer than {max} bytes; send it as several messages"),
         ));
     }
     Ok(())
