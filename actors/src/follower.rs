@@ -190,6 +190,7 @@ fn execute(handles: &Arc<Followers>, order: Order) {
         | Order::FlowEvent(..)
         | Order::ConferenceHost(..)
         | Order::Recording(..)
+        | Order::RecordingNotice(..)
         | Order::Monitoring(..)
         | Order::HangUp(_) => {
             order.into_input().into_iter().for_each(|(call, input)| send_to_call(handles, call, input));

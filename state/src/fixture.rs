@@ -257,6 +257,7 @@ pub(crate) fn refuse_call(id: u128, cause: Cause) -> Command {
         faults: Vec::new(),
         answer: None,
         end: None,
+        dialled: String::new(),
     };
     Command::RefuseCall { node_epoch: NodeEpoch(1), refused }
 }

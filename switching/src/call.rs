@@ -7,6 +7,7 @@
 //! This module must not depend on sockets, actors, Raft, or the transport that carries a message.
 
 mod attempts;
+mod channel_release;
 mod charging;
 mod copy_on_write;
 mod diagnosis;
@@ -22,6 +23,7 @@ mod queries;
 mod release;
 mod setup;
 mod signalling;
+mod timeline;
 
 use std::sync::Arc;
 
@@ -49,8 +51,10 @@ pub(crate) use signalling::stir::stir_reason;
 pub use tandem_media::plan::EndId;
 use tandem_media::srtp::Secret;
 use tandem_state::{CallEpoch, CallId, Cause, LegId, NodeEpoch, Party, Record as _, TenantId};
+pub(crate) use timeline::dialled_did;
 
 use self::attempts::Attempts;
+use self::channel_release::ChannelRelease;
 use self::diagnosis::Diagnosis;
 use self::failover::checkpoint::CheckpointState;
 use self::failover::handover::NodeHandover;
@@ -177,6 +181,7 @@ pub struct Call {
     diagnosis: Diagnosis,
     checkpoint_state: CheckpointState,
     node_handover: NodeHandover,
+    channel_release: ChannelRelease,
     /// An input that waits for more media ends to be opened.
     deferred_input: Option<Box<Input>>,
 }
@@ -271,6 +276,7 @@ impl Call {
                 self.flow.set_conference_node(Some(at).filter(|at| *at != self.legs.info.node))
             }
             Input::RecordingDecision(what) => self.recorder.on_decision(&mut self.legs, what),
+            Input::RecordingNotice(what) => self.recorder.on_notice(&mut self.legs, &what),
             Input::Monitoring(heard) => self.set_monitoring(heard),
             Input::Pickup(joiner) => self.on_pickup(now, *joiner),
             Input::Control(order) => self.on_control(now, *order),
@@ -323,12 +329,15 @@ impl Machine for Call {
             self.dispatch(now, input);
         }
         self.follow_up(now);
+        self.resume_dial(now);
+        self.flow.follow_hold(&self.legs, now);
         self.update_handover(now);
         self.update_connected_lines(now);
         self.move_to_conference_node(now);
         self.recorder.update(&mut self.legs, &self.flow, now);
         self.follow_up(now);
         self.attempts.update_paid_time(now);
+        self.channel_release.update(&mut self.legs, now);
     }
 
     fn poll_output(&mut self) -> Option<Output> {
@@ -363,6 +372,7 @@ impl Machine for Call {
             self.attempts.credit.poll_timeout(),
             self.recorder.poll_timeout(),
             self.mobility.poll_timeout(),
+            self.channel_release.poll_timeout(),
         ]
         .into_iter()
         .flatten();
@@ -405,6 +415,9 @@ impl Machine for Call {
         self.follow_up(now);
         self.on_emergency_timer(now);
         self.on_step_timer(now);
+        self.forward_unanswered(now);
+        self.run_in_call_codes(now);
+        self.follow_up(now);
         self.legs.retransmit_2xx(&mut self.attempts, now);
         self.follow_up(now);
         self.legs.retransmit_provisional(now);
@@ -416,6 +429,7 @@ impl Machine for Call {
         self.recorder.update(&mut self.legs, &self.flow, now);
         self.follow_up(now);
         self.attempts.update_paid_time(now);
+        self.channel_release.update(&mut self.legs, now);
     }
 
     fn is_finished(&self) -> bool {

@@ -234,6 +234,7 @@ pub(crate) fn refused_call(id: u128) -> RefusedCall {
         faults: Vec::new(),
         answer: None,
         end: None,
+        dialled: String::new(),
     }
 }
 

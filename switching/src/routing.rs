@@ -1,12 +1,15 @@
 //! Call routing: resolves a dialled extension, DID or feature code to phones or a call flow, from the replicated state.
-//! Applies DND, call waiting, blocked callers and call forwarding. [`trunks`] routes calls to and from the PSTN.
+//! `handling` applies DND, call waiting, blocked callers and call forwarding. [`trunks`] routes calls to and from the
+//! PSTN.
 
 pub(crate) mod caller_id;
 mod consultation;
 mod dial_plan;
+pub mod diversion;
 pub(crate) mod emergency;
 pub mod explain;
 pub(crate) mod feature_codes;
+pub(crate) mod handling;
 mod named_targets;
 mod numbering_plan;
 pub(crate) mod on_net;
@@ -20,6 +23,7 @@ mod targets;
 pub mod teams;
 pub mod trunks;
 
+pub(crate) use consultation::may_join;
 pub(crate) use dial_plan::{e164, external_number, is_tenant_host, without_hash};
 pub use phones::{Phone, sent_by, signalling_paths};
 pub(crate) use phones::{is_reachable, substitute_flow};
@@ -28,14 +32,14 @@ pub use targets::resolve_targets;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tandem_state::config::{Extension, NumberTarget};
+use tandem_state::config::NumberTarget;
 use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
 
 use crate::call::FlowPosition;
 use crate::features::linked_calls;
 use dial_plan::own_number;
 use feature_codes::FeatureCode;
-use phones::targets_of;
+use handling::{Approach, Forward, Handling};
 use trunks::TrunkLine;
 
 /// The maximum number of an extension's phones that ring at once.
@@ -79,6 +83,8 @@ pub struct Target {
     pub push: Option<Arc<push::PushTarget>>,
     /// Set if the phone is an extension's user in Microsoft Teams.
     pub teams: Option<Arc<teams::TeamsLine>>,
+    /// Set if the call has a diversion history, or the phone forwards it when it is not answered.
+    pub forwards: Option<Arc<diversion::Forwards>>,
 }
 
 impl Target {
@@ -97,6 +103,7 @@ impl Target {
             is_intercom: false,
             push: None,
             teams: None,
+            forwards: None,
         }
     }
 }
@@ -126,42 +133,6 @@ impl Route {
     }
 }
 
-/// Like [`route`], for a caller who may withhold the caller ID. Such a call is declined if the callee blocks either the
-/// number or anonymous calls.
-pub(crate) fn route_with_privacy(
-    state: &State,
-    here: &ThisNode,
-    tenant: TenantId,
-    (from, is_private): (&str, bool),
-    dialled: &str,
-) -> Result<Route, NoRoute> {
-    match is_private.then(|| route(state, here, tenant, "", dialled)) {
-        Some(Err(refused)) if refused.cause == Cause::Declined => Err(refused),
-        Some(_) | None => route(state, here, tenant, from, dialled),
-    }
-}
-
-/// The cause, if the extension rejects this caller: blocked caller, DND, or busy with call waiting off.
-fn rejection_cause(state: &State, tenant: TenantId, extension: &Extension, from: &str) -> Option<Cause> {
-    let rules = state.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
-    // Users enter blocked numbers as they would dial them.
-    let is_written = |refused: &String| e164(rules, refused).is_some_and(|refused| refused == from);
-    if extension.refuses(from) || extension.refuses.iter().any(is_written) {
-        return Some(Cause::Declined);
-    }
-    let talks = || state.calls.legs_per_number().contains_key(&(tenant, extension.number.as_str().into()));
-    // A call that Tandem originates for the extension itself was requested, so it overrides DND.
-    let is_dnd = from != extension.number && extension.is_dnd(state.time, from);
-    (is_dnd || (extension.one_call && talks())).then_some(Cause::Busy)
-}
-
-/// Whether the extension's call forwarding applies. It does not if the caller is a forwarding target, or if a target is
-/// an emergency number.
-fn forwarding_applies(state: &State, tenant: TenantId, extension: &Extension, from: &str) -> bool {
-    let mut to = extension.forward.iter().flat_map(|forward| forward.targets());
-    to.all(|to| to != from && !state.is_emergency(tenant, to))
-}
-
 /// Routes `dialled` within the tenant.
 pub fn route(
     state: &State,
@@ -170,6 +141,32 @@ pub fn route(
     from: &str,
     dialled: &str,
 ) -> Result<Route, NoRoute> {
+    route_direct(state, here, tenant, Approach::direct(from), dialled)
+}
+
+/// Like [`route`], for a caller who may withhold the caller ID or has been diverted.
+pub(crate) fn route_direct(
+    state: &State,
+    here: &ThisNode,
+    tenant: TenantId,
+    call: Approach<'_>,
+    dialled: &str,
+) -> Result<Route, NoRoute> {
+    let did = dial_plan::public_number(state, tenant, dialled);
+    let entered = did.map(|did| diversion::entering(call.diversions, tenant, &did));
+    let diversions = entered.as_deref().unwrap_or(call.diversions);
+    let route = find_route(state, here, tenant, Approach { diversions, ..call }, dialled)?;
+    Ok(Route { position: route.position.map(|position| position.following(diversions)), ..route })
+}
+
+fn find_route(
+    state: &State,
+    here: &ThisNode,
+    tenant: TenantId,
+    call: Approach<'_>,
+    dialled: &str,
+) -> Result<Route, NoRoute> {
+    let from = call.caller;
     let unknown = |cause| NoRoute { to: Party { number: dialled.to_owned(), name: String::new() }, cause };
     let direction = || match state.extension(tenant, from) {
         Some(_) => CallDirection::Internal,
@@ -196,12 +193,12 @@ pub fn route(
         Some(FeatureCode::Monitor(of)) => Some(("Supervision", FlowPosition::monitor(of))),
         Some(FeatureCode::LeaveVoicemail(of)) => {
             let extension = state.extension(tenant, of).ok_or_else(|| unknown(Cause::UnknownNumber))?;
-            if rejection_cause(state, tenant, extension, from) == Some(Cause::Declined) {
+            if call.rejection(state, tenant, extension) == Some(Cause::Declined) {
                 return Err(unknown(Cause::Declined));
             }
             Some(("Voicemail", FlowPosition::voicemail(of)))
         }
-        Some(FeatureCode::Intercom(to)) => return intercom(state, here, tenant, from, to),
+        Some(FeatureCode::Intercom(to)) => return intercom(state, here, tenant, call, to),
         Some(FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull) | None => None,
     };
     if let Some((name, position)) = own {
@@ -234,34 +231,17 @@ pub fn route(
         None => dialled,
     };
     let extension = state.extension(tenant, number).ok_or_else(|| unknown(Cause::UnknownNumber))?;
-    if let Some(position) = extension.pbx.as_deref().and_then(|pbx| FlowPosition::of_pbx(number, pbx)) {
-        let to = Party { number: dialled.to_owned(), name: extension.name.clone() };
-        return Ok(Route::to_flow(to, Some(position)));
-    }
     let to = Party { number: extension.number.clone(), name: extension.name.clone() };
-    let rejection_cause = rejection_cause(state, tenant, extension, from);
-    if rejection_cause == Some(Cause::Declined) {
-        return Err(NoRoute { to, cause: Cause::Declined });
+    match handling::of(state, here, tenant, extension, call) {
+        Handling { forward: Some(Forward::Flow(position)), .. } => {
+            let to = if position.pbx().is_some() { Party { number: dialled.to_owned(), ..to } } else { to };
+            Ok(Route::to_flow(to, Some(position)))
+        }
+        Handling { phones: Ok(targets), .. } => {
+            Ok(Route { direction: CallDirection::Internal, to, targets, position: None })
+        }
+        Handling { phones: Err(cause), .. } => Err(NoRoute { to, cause }),
     }
-    let is_busy = rejection_cause.is_some();
-    let forwarding = FlowPosition::forwarding(extension, is_busy)
-        .filter(|_| forwarding_applies(state, tenant, extension, from));
-    if let Some(position) = forwarding.and_then(|position| position.within_plans(state, tenant)) {
-        return Ok(Route::to_flow(to, Some(position)));
-    }
-    if is_busy {
-        return Err(NoRoute { to, cause: Cause::Busy });
-    }
-    let targets = targets_of(state, here, (tenant, extension), dialled);
-    if targets.is_empty()
-        && tandem_state::trunks::is_pbx_full(&state.common, &state.calls, tenant, extension, None)
-    {
-        return Err(NoRoute { to, cause: Cause::LimitReached });
-    }
-    if targets.is_empty() {
-        return Err(NoRoute { to, cause: Cause::NotRegistered });
-    }
-    Ok(Route { direction: CallDirection::Internal, to, targets, position: None })
 }
 
 /// Routes an auto-answer call. An extension that is on a call, or whose calls go to a call flow or are forwarded,
@@ -270,10 +250,10 @@ fn intercom(
     state: &State,
     here: &ThisNode,
     tenant: TenantId,
-    from: &str,
+    call: Approach<'_>,
     to: &str,
 ) -> Result<Route, NoRoute> {
-    let mut route = route(state, here, tenant, from, to)?;
+    let mut route = find_route(state, here, tenant, call, to)?;
     let talks = linked_calls::bridged_legs(state, tenant, &route.to.number).next().is_some();
     if route.position.is_some() || talks {
         return Err(NoRoute { to: route.to, cause: Cause::Busy });
@@ -307,7 +287,13 @@ mod tests {
             |state: &State, from| route(state, &here(), TenantId(1), from, "101").err().map(|no| no.cause);
         assert_eq!(["+441", "", "anonymous"].map(|from| why(&state, from)), [Some(Cause::Declined); 3]);
         assert_ne!(why(&state, "+442"), Some(Cause::Declined));
-        let withheld = route_with_privacy(&state, &here(), TenantId(1), ("+442", true), "101");
+        let withheld = route_direct(
+            &state,
+            &here(),
+            TenantId(1),
+            Approach { is_private: true, ..Approach::direct("+442") },
+            "101",
+        );
         assert_eq!(withheld.unwrap_err().cause, Cause::Declined);
         state.calls.edit().legs_per_number.insert((TenantId(1), "101".into()), 1);
         assert_eq!(why(&state, "+442"), Some(Cause::Busy));

@@ -149,6 +149,9 @@ impl Sim {
             Order::Recording(call, what) => {
                 self.input(id, call, tandem_switching::call::Input::RecordingDecision(what))
             }
+            Order::RecordingNotice(call, what) => {
+                self.input(id, call, tandem_switching::call::Input::RecordingNotice(what))
+            }
             Order::Monitoring(call, heard) => {
                 self.input(id, call, tandem_switching::call::Input::Monitoring(heard))
             }

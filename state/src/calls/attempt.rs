@@ -231,6 +231,9 @@ pub struct RefusedCall {
     /// The trunk of an inbound call that STIR/SHAKEN rejected.
     #[n(67, since = 4)]
     pub trunk: String,
+    /// The DID of an inbound call.
+    #[n(81, since = 5)]
+    pub dialled: String,
 }
 
 /// A call detail record (CDR) as it is archived: one attempt from one party to one destination.

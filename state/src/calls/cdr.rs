@@ -9,7 +9,7 @@ use crate::billing::{Billing, nearest_second};
 use crate::bounds::truncate_party;
 use crate::calls::{
     Attempt, AttemptEnd, Call, CallDirection, CallSummary, Calls, Cause, Cdr, LegDirection, Party,
-    RefusedCall,
+    RefusedCall, Timeline,
 };
 use crate::config::{Common, Number};
 use crate::event::{CallInfo, EventKind};
@@ -245,6 +245,10 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
     let end = refused.end.map_or(start, |end| end.clamp(start, step.now));
     let answer = refused.answer.map(|answer| answer.clamp(start, end));
     let billed_s = answer.map_or(0, |answer| nearest_second(end.since_ms(answer)).max(1));
+    let summary = (!refused.dialled.is_empty() && refused.dialled != refused.to.number).then(|| {
+        let timeline = Timeline::of_dialled(&refused.dialled);
+        Box::new(CallSummary { start, direction: refused.direction, from: None, timeline })
+    });
     Cdr {
         id: format!("{}-1", refused.id),
         interaction: InteractionId(refused.id.0),
@@ -271,7 +275,7 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         carriers: Vec::new(),
         carrier_cost: None,
         endpoints: Vec::new(),
-        summary: None,
+        summary,
         verification: refused.verification,
     }
 }
@@ -381,6 +385,15 @@ mod tests {
         let cdrs = ended(20_000, vec![wild]);
         let times = (cdrs[0].start, cdrs[0].answer, cdrs[0].end);
         assert_eq!(times, (ClusterTime(10_000), Some(ClusterTime(20_000)), ClusterTime(20_000)));
+    }
+
+    #[test]
+    fn a_refused_inbound_call_keeps_its_did() {
+        let Command::RefuseCall { node_epoch, mut refused } = refuse_call(5, Cause::Busy) else { panic!() };
+        refused.dialled = "+442079460100".into();
+        let applied =
+            run(&mut started().at_version(5), propose(1, 90, Command::RefuseCall { node_epoch, refused }));
+        assert_eq!(cdrs(&applied)[0].summary.as_ref().unwrap().timeline.dialled(), "+442079460100");
     }
 
     #[test]

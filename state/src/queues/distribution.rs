@@ -299,7 +299,9 @@ impl Queues {
         self.record_rejections(common, step, call, &queued);
         let bridged = call.bridge.keys().filter_map(|leg| calls.legs().get(leg));
         let forwarder = bridged.flat_map(|leg| leg.forwarders()).find(|agent| offered.contains(agent));
-        let forwarder = forwarder.map(String::as_str).filter(|_| !call.is_in_flow());
+        let is_agents_own =
+            call.answered_by(&offered).is_some_and(|by| offered.iter().any(|agent| agent == by));
+        let forwarder = forwarder.map(String::as_str).filter(|_| !call.is_in_flow() && !is_agents_own);
         let Some(by) = forwarder.or_else(|| call.answered_by(&offered)).map(str::to_owned) else {
             return self.emit_queue_event(step, call, &queued, QueueEventKind::Left);
         };

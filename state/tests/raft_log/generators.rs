@@ -335,6 +335,7 @@ pub(super) fn refused() -> impl Strategy<Value = RefusedCall> {
         faults: Vec::new(),
         answer: None,
         end: None,
+        dialled: String::new(),
     })
 }
 

@@ -20,6 +20,7 @@ pub(crate) fn missed_call(id: u128) -> Command {
         faults: Vec::new(),
         answer: None,
         end: None,
+        dialled: String::new(),
     };
     Command::RefuseCall { node_epoch: NodeEpoch(1), refused }
 }

@@ -225,6 +225,7 @@ fn refused() -> Command {
         faults: Vec::new(),
         answer: None,
         end: None,
+        dialled: String::new(),
     };
     Command::RefuseCall { node_epoch: NodeEpoch(1), refused }
 }
@@ -335,6 +336,7 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
             faults: Vec::new(),
             answer: None,
             end: None,
+            dialled: String::new(),
         },
     };
     let correction = Correction { payer: TenantId(1), cdr: "700-1".into(), amount: Money(-5) };

@@ -172,6 +172,24 @@ impl Attempts {
         self.all().map(|attempt| attempt.number).max().unwrap_or(0) + 1
     }
 
+    /// Restores the attempts of a call that was still ringing, and ends those whose legs the lost node had. A mobile
+    /// may have answered without confirming.
+    pub(super) fn restore_ringing(
+        &mut self,
+        now: Now,
+        mut restored: BTreeMap<u32, Attempt>,
+        is_in_flow: bool,
+    ) {
+        let unconfirmed = restored.extract_if(.., |_, one| one.answer.is_some() && one.by.is_some());
+        let mut unconfirmed: Vec<Attempt> = unconfirmed.map(|(_, one)| one).collect();
+        for attempt in &mut unconfirmed {
+            attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause: Cause::NodeLost });
+        }
+        self.restore(restored, is_in_flow);
+        self.end_unanswered(now, Cause::NodeLost);
+        self.others.extend(unconfirmed);
+    }
+
     /// Restores the attempts after a takeover. The last answered one becomes the current attempt.
     pub(super) fn restore(&mut self, mut restored: BTreeMap<u32, Attempt>, is_in_flow: bool) {
         // The state machine keeps the attempts of streams by itself.

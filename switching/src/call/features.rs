@@ -4,6 +4,7 @@ mod caller_name;
 pub(super) mod confirmation;
 pub(super) mod control;
 pub(super) mod emergency;
+pub(super) mod in_call_codes;
 pub(super) mod link;
 pub(super) mod mobile;
 pub(super) mod monitoring;

@@ -3,6 +3,7 @@
 
 mod agent_drop;
 mod answer;
+mod decisions;
 pub(super) mod fax;
 pub(super) mod position;
 pub(super) mod queue;
@@ -105,10 +106,12 @@ struct FlowState {
     message: Option<String>,
     /// The next event for the step.
     event: Option<Event>,
-    /// The party whose phone last redirected the call with a 3xx, and the number of redirects.
-    redirected: (Option<Party>, u32),
-    /// The extensions whose call forwarding the call has passed through.
-    forwarded: Vec<String>,
+    /// A dial that waits for the caller's SDP answer, with its ring time.
+    pending_dial: Option<(Vec<String>, u64)>,
+    /// Since when call control holds the caller, which suspends the step's timer.
+    held_since_ms: Option<u64>,
+    /// The extension for which a message is being recorded, and since when.
+    mailbox: Option<(String, u64)>,
     /// The extensions that have rejected this emergency callback. The DID's normal route finds them busy.
     rejected_by: Vec<String>,
 }
@@ -140,7 +143,7 @@ pub(super) const RINGBACK: &str = "ringing";
 impl FlowState {
     fn new(position: FlowPosition, caller_identity: Identity, domain: String) -> FlowState {
         let recordings_done = position.recordings_done;
-        let forwarded = Vec::from_iter(position.forwarder().map(str::to_owned));
+
         FlowState {
             position,
             caller_identity,
@@ -165,8 +168,9 @@ impl FlowState {
             messages: None,
             message: None,
             event: None,
-            redirected: (None, 0),
-            forwarded,
+            pending_dial: None,
+            held_since_ms: None,
+            mailbox: None,
             rejected_by: Vec::new(),
         }
     }
@@ -178,41 +182,12 @@ impl FlowState {
         FlowState { clips, recordings_done, webhook_requests, has_media, needs_checkpoint: true, ..fresh }
     }
 
-    /// Whether this leg needs answer confirmation. It also does if a phone that the flow rang redirected the call to
-    /// the PSTN.
-    fn requires_confirmation(&self, leg: &Leg) -> bool {
-        let is_sent_on =
-            leg.trunk_line.is_some() && self.redirected.0.is_some() && !self.position.only_dials();
-        self.needs_confirmation || (is_sent_on && self.has_media)
-    }
-
     /// Counts a jump to another call flow. Returns false if the jumps are so frequent that they must be a loop.
     fn count_jump(&mut self, now: Now) -> bool {
         let (first_ms, count) = self.jumps;
         let is_late = now.steady_ms.saturating_sub(first_ms) > JUMP_WINDOW_MS;
         self.jumps = if is_late { (now.steady_ms, 1) } else { (first_ms, count + 1) };
         self.jumps.1 <= JUMPS_MAX
-    }
-
-    fn redirects(&self) -> u32 {
-        self.redirected.1
-    }
-
-    fn redirected_by(&mut self, party: Party) {
-        self.redirected = (Some(party), self.redirected.1 + 1);
-    }
-
-    /// The flow's position as the replicated state stores it.
-    fn to_program(&self) -> state::Program {
-        let FlowPosition { flow, progress, payer, .. } = &self.position;
-        let kind = state::StepKind::Named(progress.step_state().clone());
-        let step = state::ProgramStep { id: progress.step().to_owned(), kind };
-        state::Program {
-            flow: flow.name.clone(),
-            path: vec![step],
-            recordings_done: self.recordings_done,
-            payer: payer.clone().map(Box::new),
-        }
     }
 
     fn next_message(&mut self) {
@@ -275,7 +250,7 @@ impl FlowRunner {
     }
 
     pub(super) fn program(&self) -> Option<state::Program> {
-        self.running.as_deref().map(FlowState::to_program)
+        self.running.as_deref().map(|running| running.position.to_program(running.recordings_done))
     }
 
     pub(super) fn has_media(&self) -> bool {
@@ -392,14 +367,13 @@ impl FlowRunner {
             Action::ReplaceLeg(leg) => return Some(FlowOutput::ReplaceLeg(LegId(leg))),
             Action::ControlConference(order) => legs.emit(Request::ControlConference(order)),
             Action::SendWebhook(question) => self.send_webhook(legs, question),
-            Action::StopRecording => self.stop_voicemail_recording(legs),
+            Action::StopRecording => self.stop_voicemail_recording(legs, now),
             Action::GetLocalTime => running.event = Some(Event::LocalTime(running.position.local_time(now))),
             Action::Checkpoint => running.needs_checkpoint = true,
             Action::Enter { .. } => {
                 (running.wake_ms, running.participant, running.t38_policy, running.needs_checkpoint) =
                     (None, None, None, true);
-                // A phone that redirected the call does not pay for the next step.
-                running.redirected.0 = None;
+                running.pending_dial = None;
                 legs.caller.withdraw_t38();
             }
             // These have already been turned into other actions.
@@ -420,7 +394,18 @@ impl FlowRunner {
 
     pub(super) fn wake_ms(&self, legs: &Legs) -> Option<u64> {
         let is_running = matches!(legs.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
-        self.running.as_ref().filter(|_| is_running)?.wake_ms
+        self.running.as_ref().filter(|running| is_running && running.held_since_ms.is_none())?.wake_ms
+    }
+
+    /// Suspends the step's timer while call control holds the caller.
+    pub(super) fn follow_hold(&mut self, legs: &Legs, now: Now) {
+        let Some(running) = &mut self.running else { return };
+        if legs.caller.control.is_on_hold {
+            running.held_since_ms.get_or_insert(now.steady_ms);
+        } else if let Some(since_ms) = running.held_since_ms.take() {
+            running.wake_ms =
+                running.wake_ms.map(|at_ms| at_ms.saturating_add(now.steady_ms.saturating_sub(since_ms)));
+        }
     }
 
     /// Notes that the proposal being made includes the flow's progress.
@@ -476,7 +461,12 @@ impl Call {
         }) {
             let FlowPosition { flow, progress, .. } = &mut running.position;
             progress.set_language(self.flow.language);
-            for action in progress.handle_event(&flow.steps, event) {
+            let (first, is_start) = (progress.step().to_owned(), event == Event::Started);
+            let actions = progress.handle_event(&flow.steps, event);
+            for decision in running.position.decisions(&first, is_start, &actions) {
+                self.legs.note(now, decision);
+            }
+            for action in actions {
                 self.perform_action(now, action);
                 if matches!(self.legs.phase, Phase::Ending { .. } | Phase::Over) {
                     return;
@@ -516,6 +506,10 @@ impl Call {
             return self.on_confirmation_dtmf(now, confirming, digit);
         }
         if self.legs.is_in_flow() && end == self.legs.caller.media.end {
+            self.flow
+                .running
+                .iter_mut()
+                .for_each(|running| running.position.allow_return(self.legs.info.tenant));
             return self.run_step(now, Event::Digit(digit));
         }
         let mut legs = self.legs.confirmed_legs();

@@ -108,6 +108,8 @@ pub enum Input {
     FlowEvent(Event),
     /// A committed change to the call recording.
     RecordingDecision(RecordingEventKind),
+    /// A committed change to the recording of a linked call.
+    RecordingNotice(RecordingEventKind),
     /// A supervisor monitors the call; `None` when monitoring ends.
     Monitoring(Option<Monitoring>),
     /// The caller's conference is hosted at the given node.

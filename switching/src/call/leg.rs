@@ -93,13 +93,15 @@ pub struct Leg {
     pub(super) replaces: Option<String>,
     pub(super) confirmation: AnswerConfirmation,
     /// DTMF digits collected towards an in-call feature code.
-    pub(super) dtmf: super::features::transfer::DtmfCollector,
+    pub(super) dtmf: super::features::in_call_codes::DtmfCollector,
+    /// The forwards that have led to this phone, and the one that follows if it does not answer.
+    pub(super) forwards: Option<Arc<crate::routing::diversion::Forwards>>,
     pub(super) generated_dtmf: super::media::dtmf::GeneratedDtmf,
     /// The offer in the peer's initial INVITE. A later SDP may list only the codec in use.
     pub(super) first_offer: Option<SdpText>,
     /// The SDP answer that an UPDATE in the early dialog has replaced.
     pub(super) superseded_answer: Option<SdpText>,
-    /// The target has a channel limit, so the INVITE waits until a channel is reserved in the Raft log.
+    /// The peer has a channel limit, so our INVITE waits until a channel is reserved in the Raft log.
     pub(super) has_channel_limit: bool,
     /// The INVITE requests auto-answer.
     pub(super) is_intercom: bool,
@@ -200,6 +202,8 @@ impl Leg {
             silent,
             self.refresh_at(),
             self.confirmation_deadline_ms(),
+            self.forward_at_ms(),
+            self.dtmf.poll_timeout(),
             self.session_timer_ms(),
             self.provisional_timer_ms(),
         ];
@@ -223,6 +227,17 @@ impl Leg {
             self.set_trunk(line);
         }
         true
+    }
+
+    /// Puts the gateways that a carrier's 3xx names before the other routes. Returns false if there are none.
+    pub(super) fn accept_redirect(&mut self, response: &Message) -> bool {
+        let plain = Target::new(self.flow.clone(), self.sent_by.clone(), self.dialog.remote_target.clone());
+        let (srtp, has_channel_limit) = (self.wants_srtp, self.has_channel_limit);
+        let tried = Target { trunk_line: self.trunk_line.clone(), srtp, has_channel_limit, ..plain };
+        let targets = crate::routing::trunks::redirect_targets(&tried, &self.party.number, response);
+        let has_any = !targets.is_empty();
+        targets.into_iter().rev().for_each(|target| self.fallbacks.push_front(target));
+        has_any
     }
 
     pub(super) fn uses_trunk(&self, trunk: &str) -> bool {

@@ -71,6 +71,8 @@ pub(super) struct Legs {
     pub(super) spare_ends: SpareEnds,
     /// The response that the caller gets if the call ends with its cause.
     pub(super) carrier_rejection: Option<CarrierRejection>,
+    /// The dialled DID, and the decisions that the call has met.
+    pub(super) timeline: tandem_state::calls::Timeline,
     pub(super) outputs: VecDeque<Output>,
     /// Each with the number of outputs that were queued before it.
     due: Vec<(usize, Due)>,
@@ -95,6 +97,7 @@ impl Legs {
             discarded_legs: Vec::new(),
             spare_ends,
             carrier_rejection: None,
+            timeline: Default::default(),
             outputs: VecDeque::new(),
             due: Vec::new(),
         }

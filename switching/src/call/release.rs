@@ -2,7 +2,7 @@
 
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_state::{Cause, LegId, NodeEpoch};
+use tandem_state::{CallDirection, Cause, LegId, NodeEpoch};
 
 use super::attempts::Attempts;
 use super::legs::Legs;
@@ -23,10 +23,19 @@ impl Legs {
         let Some(leg) = self.leg_mut(id) else { return };
         match leg.stage.clone() {
             Stage::Invited { key, invite } => {
-                let answer = refusal::response_for_direction(direction, cause);
+                // That a forward's target does not exist must not tell a carrier that the DID does not.
+                let hides_target = direction == CallDirection::Inbound
+                    && matches!(cause, Cause::UnknownNumber | Cause::Unreachable)
+                    && attempts.all().any(|attempt| attempt.by.is_some());
+                let answer = refusal::response_for_direction(
+                    direction,
+                    if hides_target { Cause::Unreachable } else { cause },
+                );
                 let message = leg.response(&invite, answer.status, answer.retry_after_s, None, &product);
-                let rejection =
-                    self.carrier_rejection.as_ref().filter(|rejection| rejection.cause() == cause);
+                let rejection = self
+                    .carrier_rejection
+                    .as_ref()
+                    .filter(|rejection| rejection.cause() == cause && !hides_target);
                 let message =
                     rejection.map_or(message, |rejection| rejection.relayed_response(&invite, id, &product));
                 if let Some(message) = message {

@@ -8,6 +8,7 @@ use tandem_sip::dialog::{Dialog, DialogError};
 use tandem_sip::message::{HEADERS_MAX, LINE_MAX, Message};
 use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
+use tandem_state::calls::Timeline;
 use tandem_state::{
     Attempt, CallDirection, CallEpoch, CallId, Cause, Flow, InteractionId, LegDirection, LegId, LegRecord,
     NodeEpoch, NodeId, Party, StepKind, TenantId,
@@ -140,8 +141,8 @@ impl Call {
         let InterruptedCall { call: record, ringing_legs, is_caller_lost } = lost;
         (call.legs.info.epoch, call.legs.creation, call.legs.info.start) =
             (record.epoch, Creation::Created, record.start);
-        call.attempts.restore(record.attempts, call.flow.is_running());
-        call.attempts.end_unanswered(now, Cause::NodeLost);
+        call.legs.timeline = record.timeline;
+        call.attempts.restore_ringing(now, record.attempts, call.flow.is_running());
         for leg in std::iter::once(&mut call.legs.caller).chain(&mut call.legs.callees) {
             leg.use_epoch_blocks(record.epoch);
         }
@@ -212,6 +213,8 @@ impl Call {
         // The caller's `Expires` limits the ring time (RFC 3261 section 13.3.1).
         let wanted_ms = setup.invite.expires().map_or(u64::MAX, |seconds| u64::from(seconds) * 1_000);
         let settings = Settings { ring_ms: setup.settings.ring_ms.min(wanted_ms), ..setup.settings };
+        let is_inbound = setup.direction == CallDirection::Inbound;
+        let did = is_inbound.then(|| super::dialled_did(setup.trunk_line.as_deref(), &setup.invite));
         let info = CallInfo {
             id: setup.id,
             interaction: setup.interaction,
@@ -227,7 +230,8 @@ impl Call {
             is_emergency: setup.is_emergency,
             replicates_invite: setup.replicates_invite,
         };
-        let legs = Legs::new(info, settings, caller, callees, setup.spare_ends);
+        let mut legs = Legs::new(info, settings, caller, callees, setup.spare_ends);
+        legs.timeline = Timeline::of_dialled(&did.unwrap_or_default());
         let flow = setup.position.map(|position| FlowRunner::at(position, caller_identity, setup.domain));
         let dialling = Dialling::new(max_forwards, setup.originate_to);
         Ok(Call::of_parts(legs, Attempts::new(attempt, inbound), dialling, flow.unwrap_or_default()))
@@ -250,6 +254,7 @@ impl Call {
             diagnosis: Default::default(),
             checkpoint_state: Default::default(),
             node_handover: Default::default(),
+            channel_release: Default::default(),
             monitoring: None,
             deferred_input: None,
         }
@@ -314,6 +319,7 @@ pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, t
     (leg.fallbacks, leg.replaces, leg.wants_srtp, leg.has_channel_limit) =
         (fallbacks.into(), replaces, srtp, has_channel_limit);
     leg.is_intercom = is_intercom;
+    leg.forwards.clone_from(&target.target.forwards);
     leg.push = target.target.push.clone().map(super::signalling::push::PushWait::new);
     target.target.teams.iter().for_each(|line| leg.address_teams(Arc::clone(line), caller_identity));
     leg.connected = ConnectedLine::showing(caller_identity.clone());
@@ -380,6 +386,7 @@ pub(super) fn leg(
         replaces: None,
         confirmation: Default::default(),
         dtmf: Default::default(),
+        forwards: None,
         wants_srtp: false,
         has_channel_limit: false,
         is_intercom: false,

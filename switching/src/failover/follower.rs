@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use tandem_callflow::{Event, QueueDecision};
 use tandem_state::config::{ScheduledCall, ScheduledTarget};
-use tandem_state::event::{AddressMove, ConferenceEvent, ConferenceEventKind, RecordingEventKind};
+use tandem_state::event::{
+    AddressMove, ConferenceEvent, ConferenceEventKind, RecordingEvent, RecordingEventKind,
+};
 use tandem_state::{Binding, CallId, Cause, EventKind, Flow, NodeId, State, TenantId, UnbindReason};
 
 use crate::call::{Input, Monitoring};
@@ -34,6 +36,8 @@ pub enum Order {
     Monitoring(CallId, Option<Monitoring>),
     /// Start or stop the recording of this call.
     Recording(CallId, RecordingEventKind),
+    /// The recording of a call that is linked to this one has started or stopped.
+    RecordingNotice(CallId, RecordingEventKind),
     /// The conference of this call's caller is hosted at this node.
     ConferenceHost(CallId, NodeId),
     /// Take over this call, which this node now owns.
@@ -64,6 +68,7 @@ impl Order {
             Order::FlowEvent(call, event) => Some((call, Input::FlowEvent(event))),
             Order::ConferenceHost(call, at) => Some((call, Input::ConferenceHost { at })),
             Order::Recording(call, what) => Some((call, Input::RecordingDecision(what))),
+            Order::RecordingNotice(call, what) => Some((call, Input::RecordingNotice(what))),
             Order::Monitoring(call, heard) => Some((call, Input::Monitoring(heard))),
             Order::HangUp(call) => Some((call, Input::HangUp(Cause::Cancelled))),
             _ => None,
@@ -134,9 +139,7 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
             let event = crate::features::streams::flow_event(news).filter(|_| news.call.node == ctx.node());
             event.map(|event| Order::FlowEvent(news.call.id, event)).into_iter().collect()
         }
-        EventKind::Recording(news) if news.call.node == ctx.node() => {
-            vec![Order::Recording(news.call.id, news.kind.clone())]
-        }
+        EventKind::Recording(news) => recording_orders(ctx, news),
         EventKind::CallMoved(facts, _) => {
             gather_conference(ctx, facts.id).chain(follow_monitored_call(ctx, facts.id)).collect()
         }
@@ -179,12 +182,21 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         | EventKind::AccountLow(_)
         | EventKind::TrunkDemoted(..)
         | EventKind::TrunkRestored(_)
-        | EventKind::Recording(_)
         | EventKind::Queue(_)
         | EventKind::ScheduledCallDue { .. }
         | EventKind::ScheduledCallMissed(_)
         | EventKind::Agent(..) => Vec::new(),
     }
+}
+
+/// A recording event goes to the recording call. A party in a linked call may have asked for it, and hears the result.
+fn recording_orders(ctx: &NodeContext<'_>, news: &RecordingEvent) -> Vec<Order> {
+    let (id, calls) = (news.call.id, &ctx.view.calls);
+    let linked =
+        calls.active().get(&id).map(|call| calls.conversation(call).calls().to_vec()).unwrap_or_default();
+    let linked = linked.into_iter().filter(|call| call.id != id && call.owner == ctx.node());
+    let own = (news.call.node == ctx.node()).then(|| Order::Recording(id, news.kind.clone()));
+    own.into_iter().chain(linked.map(|call| Order::RecordingNotice(call.id, news.kind.clone()))).collect()
 }
 
 /// A binding has a state machine only on the node that holds its flow.

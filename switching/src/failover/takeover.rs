@@ -133,36 +133,41 @@ fn answered_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<Answered
 
 /// The call's position in the current version of its call flow.
 pub(crate) fn flow_position(ctx: &NodeContext<'_>, record: &state::Call) -> Option<FlowPosition> {
-    Some(step(ctx, record)?.paid_by(record.program.payer.as_deref()))
+    let origin = record.trail.as_ref().and_then(|trail| trail.origin.as_ref());
+    let origin = origin.and_then(|origin| Some(step(ctx, record, origin)?.paid_by(origin.payer.as_deref())));
+    let position = step(ctx, record, &record.program)?.paid_by(record.program.payer.as_deref());
+    Some(position.following(diversions(record)).returning_to(origin))
 }
 
-fn step(ctx: &NodeContext<'_>, record: &state::Call) -> Option<FlowPosition> {
+fn diversions(record: &state::Call) -> &[state::calls::Diversion] {
+    record.trail.as_ref().map(|trail| trail.diversions.as_slice()).unwrap_or_default()
+}
+
+fn step(ctx: &NodeContext<'_>, record: &state::Call, program: &state::Program) -> Option<FlowPosition> {
     let zone = &ctx.view.tenant(record.tenant)?.timezone;
-    if record.program.scheduled_call().is_some() {
+    if program.scheduled_call().is_some() {
         let one = ctx.view.find::<ScheduledCall>(record.tenant, &record.scheduled_call)?;
         return FlowPosition::scheduled_call(&one.id, &one.calls)
-            .map(|flow_position| flow_position.at_step_of(&record.program));
+            .map(|flow_position| flow_position.at_step_of(program));
     }
-    if let Some(flow_position) = FlowPosition::restore_at_pin(ctx.view, record.tenant, &record.program) {
+    if let Some(flow_position) = FlowPosition::restore_at_pin(ctx.view, record.tenant, program) {
         return Some(flow_position);
     }
-    if let Some(did) = FlowPosition::called_back_did(&record.program) {
+    if let Some(did) = FlowPosition::called_back_did(program) {
         let position = routing::emergency::callback(ctx.view, record.tenant, did);
-        return position
-            .map(|position| position.at_step_of(&record.program))
-            .or_else(|| FlowPosition::transfer(did));
+        return position.map(|position| position.at_step_of(program)).or_else(|| FlowPosition::transfer(did));
     }
-    if let Some(number) = FlowPosition::forwarding_extension(&record.program) {
+    if let Some(number) = FlowPosition::forwarding_extension(program) {
         let flow_position =
             ctx.view.extension(record.tenant, number).and_then(|own| FlowPosition::forwarding(own, false));
         let flow_position =
             flow_position.and_then(|flow_position| flow_position.within_plans(ctx.view, record.tenant));
         return flow_position
             .or_else(|| FlowPosition::transfer(number))
-            .map(|flow_position| flow_position.at_step_of(&record.program));
+            .map(|flow_position| flow_position.at_step_of(program));
     }
-    let flow = ctx.view.callflow(record.tenant, &record.program.flow);
-    FlowPosition::restore(flow, zone, &record.program)
+    let flow = ctx.view.callflow(record.tenant, &program.flow);
+    FlowPosition::restore(flow, zone, program)
 }
 
 /// The legs that the lost node was ringing, each with its best path. Legs without a path are left out.
@@ -219,7 +224,13 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
     };
     let is_private = caller_id::requests_privacy(&invite);
     let (own, request) = (Some(&record.from), Some((&invite, &caller.flow)));
-    let calling = caller_id::Caller { own, is_private, invite: request, ..Default::default() };
+    let calling = caller_id::Caller {
+        own,
+        is_private,
+        invite: request,
+        diversions: diversions(record),
+        ..Default::default()
+    };
     let routed = || trunks::route_for_caller(ctx, record.tenant, calling, &record.to.number).ok();
     let targets = if flow_position.is_none() { routed().map(|route| route.targets) } else { None };
     let by = signalling_paths(ctx, record.tenant, &phone(caller)).into_iter().next();

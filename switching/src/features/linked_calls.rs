@@ -65,7 +65,8 @@ pub(crate) fn target(ctx: &NodeContext<'_>, leg: &LegRecord, other: &Party, by: 
 /// The command that gives the two calls of an attended transfer one interaction, so that their CDRs belong together.
 pub fn join_interaction(view: &State, request: &ResolveRequest) -> Option<Command> {
     let (call, leg) = request.replaces_leg.filter(|_| view.joins_interactions())?;
-    Some(Command::JoinInteraction { call, leg })
+    let is_foreign = view.calls.legs().get(&leg).is_some_and(|leg| !routing::may_join(request, leg));
+    (!is_foreign).then_some(Command::JoinInteraction { call, leg })
 }
 
 /// The leg that an INVITE's `Replaces` header names, with its call. This does not authorise the request.

@@ -87,5 +87,6 @@ fn refused_call(ctx: &NodeContext<'_>, user: User, number: String) -> RefusedCal
         end: None,
         verification: None,
         trunk: String::new(),
+        dialled: String::new(),
     }
 }

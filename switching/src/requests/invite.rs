@@ -9,6 +9,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::bounds::EXTENSION_CALLS;
+use tandem_state::calls::Diversion;
 use tandem_state::config::{Extension, Trunk};
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::{
@@ -18,7 +19,7 @@ use tandem_state::{
 
 use super::overload::Verdict;
 use super::{Output, RequestHandler};
-use crate::call::{self, Call, EndId, FlowPosition, Pickup, Setup, SetupTarget};
+use crate::call::{self, Call, EndId, FlowPosition, Pickup, Setup, SetupTarget, dialled_did};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::endpoint::dialog::DialogId;
@@ -31,8 +32,9 @@ use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 use crate::routing::caller_id::{self, Caller};
 use crate::routing::feature_codes::{self, FeatureCode};
+use crate::routing::handling::Approach;
 use crate::routing::trunks::{self, InboundCall, TrunkLine};
-use crate::routing::{self, Route, pbx, rating};
+use crate::routing::{self, Route, diversion, pbx, rating};
 
 /// An admitted call that still needs a media session.
 #[derive(Debug, Clone)]
@@ -83,6 +85,24 @@ fn hot_desk_user(view: &State, user: User) -> User {
         }
         None => user,
     }
+}
+
+/// Routes an inbound call that has passed the limits. `history` is an error if the call has come back in a loop.
+fn route_inbound(
+    ctx: &NodeContext<'_>,
+    user: &User,
+    invite: &Message,
+    history: Result<Vec<Diversion>, Cause>,
+    called: String,
+) -> Result<Route, (Party, Cause)> {
+    let diversions = match history {
+        Ok(diversions) => diversions,
+        Err(cause) => return Err((Party { number: called, name: String::new() }, cause)),
+    };
+    let is_private = caller_id::requests_privacy(invite);
+    let call = Approach { is_private, diversions: &diversions, ..Approach::direct(&user.party.number) };
+    routing::route_direct(ctx.view, ctx.here, user.tenant, call, &called)
+        .map_err(|refused| (refused.to, refused.cause))
 }
 
 /// The number and host of the Request-URI.
@@ -200,7 +220,7 @@ impl RequestHandler {
             Err((to, cause)) => {
                 let is_external = routing::external_number(ctx.view, user.tenant, &to.number).is_some();
                 let direction = if is_external { CallDirection::Outbound } else { CallDirection::Internal };
-                self.reject_invite(ctx, request, &user, (direction, to), cause);
+                self.reject_invite(ctx, request, &user, (direction, to, String::new()), cause);
             }
         }
     }
@@ -295,6 +315,9 @@ impl RequestHandler {
         let trunk = trunk_line
             .as_ref()
             .and_then(|trunk_line| ctx.view.find::<Trunk>(TenantId::PROVIDER, &trunk_line.trunk));
+        let did = dialled_did(trunk_line.as_deref(), &request.message);
+        let reported = diversion::reported(&request.message, trunk);
+        let history = diversion::on_arrival(ctx.view, user.tenant, &did, &user.party.number, reported);
         let is_full = trunk.is_some_and(|trunk| ctx.view.trunks.free_channels(trunk) == Some(0));
         let refused = is_full.then_some(Cause::LimitReached);
         // The emergency service must get through, whatever the tenant's limits and credit are.
@@ -314,21 +337,16 @@ impl RequestHandler {
             None if callback.is_some() => {
                 Ok(Route::to_flow(Party { number: called, name: String::new() }, callback))
             }
-            None => routing::route_with_privacy(
-                ctx.view,
-                ctx.here,
-                user.tenant,
-                (&user.party.number, crate::routing::caller_id::requests_privacy(&request.message)),
-                &called,
-            )
-            .map_err(|refused| (refused.to, refused.cause)),
+            None => route_inbound(ctx, &user, &request.message, history, called),
         };
         match routed {
             Ok(route) => {
                 let route = Route { direction: CallDirection::Inbound, ..route };
                 self.accept_call(ctx, user, route, request, trunk_line);
             }
-            Err((to, cause)) => self.reject_invite(ctx, request, &user, (CallDirection::Inbound, to), cause),
+            Err((to, cause)) => {
+                self.reject_invite(ctx, request, &user, (CallDirection::Inbound, to, did), cause)
+            }
         }
     }
 
@@ -362,13 +380,18 @@ impl RequestHandler {
         let asserted_number = own
             .filter(|own| own.pbx.is_some())
             .and_then(|own| pbx::screened_caller_id(ctx.view, user.tenant, &own.number, invite));
+        let forwarder = own.filter(|own| own.pbx.is_some() && asserted_number.is_none() && !is_emergency);
+        let forwarded = forwarder
+            .map(|own| pbx::forwarded_call(ctx.view, user.tenant, &own.number, invite))
+            .unwrap_or_default();
         let caller = Caller {
             own: Some(&user.party),
+            original: forwarded.original,
+            diversions: &forwarded.diversions,
             is_private,
-            asserted_number: asserted_number.as_deref(),
+            asserted_number: asserted_number.as_deref().or(forwarded.did.as_deref()),
             is_pin_verified: true,
             invite: Some((invite, flow)),
-            ..Caller::default()
         };
         let routed = trunks::route_for_caller(ctx, user.tenant, caller, &dialled.number);
         let route = routed.map_err(|refused| (refused.to, refused.cause))?;
@@ -415,7 +438,7 @@ impl RequestHandler {
     /// has the final say.
     fn is_within_limits(&mut self, ctx: &NodeContext<'_>, tenant: TenantId, phone: Option<&str>) -> bool {
         let Some(config) = ctx.view.tenant(tenant) else { return false };
-        let up = ctx.view.calls.count_of(tenant);
+        let up = ctx.view.calls.slots_of(&ctx.view.common, tenant);
         if config.limits.calls.is_some_and(|max| up >= max) {
             return false;
         }
@@ -426,13 +449,13 @@ impl RequestHandler {
         }
     }
 
-    /// Rejects the INVITE and has one CDR written with the cause.
+    /// Rejects the INVITE and has one CDR written with the cause. `dialled` is the DID of an inbound call.
     fn reject_invite(
         &mut self,
         ctx: &NodeContext<'_>,
         request: Request,
         user: &User,
-        (direction, to): (CallDirection, Party),
+        (direction, to, dialled): (CallDirection, Party, String),
         cause: Cause,
     ) {
         let faults =
@@ -468,6 +491,7 @@ impl RequestHandler {
             end: None,
             verification: None,
             trunk: String::new(),
+            dialled,
         };
         self.emit(Output::Refused(Box::new(refused)));
     }
@@ -503,7 +527,10 @@ impl RequestHandler {
         let NewCall { id, user, route, request, trunk_line, originate } = self.apply_stir_policy(ctx, new)?;
         let interaction = originate.as_ref().and_then(|originate| originate.interaction);
         let [towards_caller, towards_targets @ ..] = media else {
-            self.reject_invite(ctx, request, &user, (route.direction, route.to), Cause::Internal);
+            let is_inbound = route.direction == CallDirection::Inbound;
+            let did =
+                if is_inbound { dialled_did(trunk_line.as_deref(), &request.message) } else { String::new() };
+            self.reject_invite(ctx, request, &user, (route.direction, route.to, did), Cause::Internal);
             return None;
         };
         let (mut targets, spare_ends) = SetupTarget::allocate(ctx, route.targets, towards_targets);
@@ -515,6 +542,8 @@ impl RequestHandler {
             let legs = targets.iter_mut().map(|target| &mut target.leg).chain([&mut leg]);
             legs.for_each(|leg| *leg = mark(DialogId::from(*leg)).into());
         }
+        let pbx = ctx.view.extension(user.tenant, &user.party.number).and_then(|own| own.pbx.as_deref());
+        let has_channel_limit = originate.is_none() && pbx.is_some_and(|pbx| pbx.channels.is_some());
         let setup = Setup {
             id,
             interaction: interaction.unwrap_or_else(|| ctx.generate_interaction_id()),
@@ -541,7 +570,8 @@ impl RequestHandler {
             replicates_invite: true,
             originate_to: originate.map(|originate| originate.flow_position),
         };
-        let call = Call::new(ctx.now, setup).ok();
+        let mut call = Call::new(ctx.now, setup).ok();
+        call.iter_mut().filter(|_| has_channel_limit).for_each(Call::note_callers_channel_limit);
         if call.is_none() {
             self.answer(request, Answer::of(400));
         }

@@ -55,6 +55,7 @@ impl RequestHandler {
             answer: None,
             end: None,
             verification: Some(verification),
+            dialled: new.trunk_line.as_ref().map(|line| line.called.clone()).unwrap_or_default(),
             trunk: new.trunk_line.map(|line| line.trunk.clone()).unwrap_or_default(),
         })));
     }

@@ -19,8 +19,10 @@
 use tandem_sip::message::Message;
 use tandem_sip::uri::{Uri, escape_user};
 use tandem_state::Party;
+use tandem_state::calls::Diversion;
 use tandem_state::config::{Dialect, ForwardedCallerId, FromUser, IdentityHeader, Trunk};
 
+use super::diversion;
 use super::numbering_plan::NumberingPlan;
 
 /// The identity in a `From` header.
@@ -51,7 +53,7 @@ pub(crate) struct OutboundCallerId {
     /// `P-Preferred-Identity`, for a carrier that wants it instead.
     pub(crate) preferred: Option<String>,
     pub(crate) is_private: bool,
-    /// `Diversion` (RFC 5806): the forwarding party.
+    /// `Diversion` (RFC 5806): the forwarding parties.
     pub(crate) diversion: Option<String>,
     /// `History-Info` (RFC 7044), with the same information.
     pub(crate) history: Option<String>,
@@ -71,6 +73,8 @@ pub(crate) struct Caller<'a> {
     pub(crate) is_pin_verified: bool,
     /// The caller's own INVITE and its flow, if the call is routed for that request.
     pub(crate) invite: Option<(&'a Message, &'a tandem_state::Flow)>,
+    /// Oldest first.
+    pub(crate) diversions: &'a [Diversion],
 }
 
 /// Applies the module's table to a call to `called` at a carrier's `host`, in the trunk's dialect.
@@ -81,6 +85,13 @@ pub(crate) fn outbound(host: &str, called: &str, trunk: &Trunk, caller: Caller<'
     let (presented, forwarder) = (first.or(own), own.filter(|_| first.is_some()));
     let number = |party: &Party| NumberingPlan::of(&trunk.country).format(&party.number, format);
     let uri = |party: &Party| format!("<sip:{}@{host}>", number(party));
+    let diverters =
+        forwarder.map(|own| diversion::for_carrier(caller.diversions, &own.number)).unwrap_or_default();
+    let diverter = |one: &Diversion, headers: &str| {
+        format!("<sip:{}@{host}{headers}>", NumberingPlan::of(&trunk.country).format(&one.number, format))
+    };
+    let history =
+        diverters.iter().map(|one| diverter(one, if one.is_private { "?Privacy=history" } else { "" }));
     let shown = presented.filter(|_| !is_private);
     let account = trunk.auth.as_ref().filter(|_| from_user == FromUser::Username);
     let user = account.map(|auth| escape_user(&auth.username).into_owned()).or_else(|| shown.map(number));
@@ -92,8 +103,9 @@ pub(crate) fn outbound(host: &str, called: &str, trunk: &Trunk, caller: Caller<'
         asserted: identity(IdentityHeader::Pai),
         preferred: identity(IdentityHeader::Ppi),
         is_private,
-        diversion: forwarder.map(|own| format!("{};reason=unconditional", uri(own))),
-        history: forwarder.map(|own| format!("{};index=1, <sip:{called}@{host}>;index=1.1;mp=1", uri(own))),
+        diversion: diversion::header(&diverters, |one| diversion::value(&diverter(one, ""), one)),
+        history: forwarder
+            .map(|_| diversion::history_info(history.chain([format!("<sip:{called}@{host}>")]))),
     }
 }
 

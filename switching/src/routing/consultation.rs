@@ -11,7 +11,7 @@ use tandem_state::{Call, CallId, CallPhase, Cause, LegRecord, Party};
 
 use super::targets::{Destination, Resolver};
 use super::{Target, sent_by};
-use crate::call::{Consultation, FlowPosition};
+use crate::call::{Consultation, FlowPosition, ResolveRequest};
 use crate::context::NodeContext;
 use crate::failover::takeover;
 use crate::features::linked_calls;
@@ -24,10 +24,7 @@ pub(super) fn destination(resolver: &Resolver<'_>) -> Option<Destination> {
     let Some((call, leg)) = ctx.view.calls.call_of(leg).zip(ctx.view.calls.legs().get(&leg)) else {
         return request.is_supervisor.then(|| failed(Cause::NotRegistered));
     };
-    // BLF discloses leg IDs. A phone that has consulted from another of its lines proves that with its tag.
-    let has_tag = tag(&leg.dialog.remote).is_some_and(|tag| tag == request.consultation_tag);
-    let is_own_leg = leg.trunk.is_empty() && (leg.party.number == request.from.number || has_tag);
-    if call.tenant != *tenant || call.id == by || !(is_own_leg || request.is_supervisor) {
+    if call.tenant != *tenant || call.id == by || !may_join(request, leg) {
         return Some(failed(Cause::Forbidden));
     }
     let found = match call.phase {
@@ -36,6 +33,13 @@ pub(super) fn destination(resolver: &Resolver<'_>) -> Option<Destination> {
         CallPhase::Answered | CallPhase::Held => connected(ctx, call, leg, by),
     };
     Some(found.unwrap_or_else(|| failed(Cause::NotRegistered)))
+}
+
+/// Whether the requester may take the place of this leg. BLF discloses leg IDs, so a phone that has consulted from
+/// another of its lines proves that with its tag.
+pub(crate) fn may_join(request: &ResolveRequest, leg: &LegRecord) -> bool {
+    let has_tag = tag(&leg.dialog.remote).is_some_and(|tag| tag == request.consultation_tag);
+    request.is_supervisor || (leg.trunk.is_empty() && (leg.party.number == request.from.number || has_tag))
 }
 
 fn ringing(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) -> Option<Destination> {
@@ -47,7 +51,9 @@ fn ringing(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) -> O
 
 /// A step that belongs to the transferor alone, such as a PIN prompt, is not handed on: its number is dialled again.
 fn in_flow(resolver: &Resolver<'_>, call: &Call) -> Destination {
-    let position = takeover::flow_position(resolver.ctx, call).and_then(FlowPosition::for_transferee);
+    let position = takeover::flow_position(resolver.ctx, call)
+        .and_then(FlowPosition::for_transferee)
+        .map(|position| position.following(&[]));
     let mut destination = match position {
         Some(position) => {
             let (_, to) = resolver.ctx.view.calls.present_parties(call);

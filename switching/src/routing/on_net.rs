@@ -13,7 +13,7 @@ use crate::routing::caller_id::{self, Caller};
 use crate::routing::trunks::TrunkLine;
 use crate::routing::{self, Target};
 
-/// Limits forwarding loops between tenants.
+/// Limits loops between tenants that the diversion history does not show.
 pub(crate) const HOPS_MAX: u8 = 8;
 
 /// The target for an on-net call to this number.
@@ -21,12 +21,15 @@ pub(crate) fn target(ctx: &NodeContext<'_>, to: &Party, caller: Caller<'_>) -> O
     let flow = linked_calls::loopback_flow(ctx.here)?;
     let sent_by = routing::sent_by(ctx.view, &flow);
     let contact = format!("sip:{}@{sent_by}", to.number);
-    let presented = caller_id::outbound(
+    let mut presented = caller_id::outbound(
         &sent_by,
         &to.number,
         &Trunk { shows: ForwardedCallerId::Caller, ..Trunk::default() },
         caller,
     );
+    presented.diversion =
+        routing::diversion::between_tenants(caller.diversions, &sent_by).or(presented.diversion.take());
+    presented.history = None;
     let trunk_line = TrunkLine { caller_id: presented, called: contact.clone(), ..TrunkLine::empty() };
     Some(Target { trunk_line: Some(Arc::new(trunk_line)), ..Target::new(flow, sent_by, contact) })
 }

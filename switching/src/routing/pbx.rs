@@ -4,11 +4,12 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
-use tandem_state::config::{Extension, Kind, Number, NumberTarget, Pbx};
-use tandem_state::{Flow, Party, State, TenantId, Transport};
+use tandem_state::calls::Diversion;
+use tandem_state::config::{Extension, Kind, Number, NumberTarget, Pbx, Trunk};
+use tandem_state::{Call, Flow, Party, State, TenantId, Transport};
 
 use crate::requests::authentication::User;
-use crate::routing::{self, Target, ThisNode};
+use crate::routing::{self, Target, ThisNode, diversion};
 
 /// Authenticates a PBX by its UDP source address and port.
 pub(crate) fn caller(view: &State, flow: &Flow) -> Option<User> {
@@ -27,15 +28,72 @@ pub(crate) fn screened_caller_id(
     invite: &Message,
 ) -> Option<String> {
     view.extension(tenant, extension)?.pbx.as_ref()?;
-    let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
-    let uri = asserted.map_or_else(|| invite.from().uri.to_owned(), |value| value.uri.to_owned());
-    let number = Uri::parse(&uri).ok()?.number()?.into_owned();
-    let rules = view.tenant(tenant)?.dial_rules.as_ref();
-    let spellings = [routing::e164(rules, &number), Some(format!("+{number}")), Some(number)];
-    spellings.into_iter().flatten().find(|number| routes_to(view, tenant, number, extension))
+    asserted_spellings(view, tenant, invite).find(|number| routes_to(view, tenant, number, extension))
 }
 
-fn routes_to(view: &State, tenant: TenantId, number: &str, extension: &str) -> bool {
+/// The ways to read the caller ID in a PBX's INVITE.
+fn asserted_spellings(
+    view: &State,
+    tenant: TenantId,
+    invite: &Message,
+) -> impl Iterator<Item = String> + use<> {
+    let asserted = invite.values(Header::PAssertedIdentity).find_map(|value| NameAddr::parse(value).ok());
+    let uri = asserted.map_or_else(|| invite.from().uri.to_owned(), |value| value.uri.to_owned());
+    let number = Uri::parse(&uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
+    number.map(|number| spellings(view, tenant, &number)).unwrap_or_default().into_iter()
+}
+
+fn spellings(view: &State, tenant: TenantId, number: &str) -> Vec<String> {
+    let rules = view.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
+    [routing::e164(rules, number), Some(format!("+{number}")), Some(number.to_owned())]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
+/// A call that a PBX forwards with its original caller ID.
+#[derive(Debug, Default)]
+pub(crate) struct ForwardedCall<'a> {
+    /// Set only while that caller is in a call to the PBX, so that a PBX cannot present any number that it likes.
+    pub(crate) original: Option<&'a Party>,
+    /// The PBX's DID that forwards the call.
+    pub(crate) did: Option<String>,
+    pub(crate) diversions: Vec<Diversion>,
+}
+
+/// Reads the INVITE of a PBX whose caller ID is none of its own numbers.
+pub(crate) fn forwarded_call<'a>(
+    view: &'a State,
+    tenant: TenantId,
+    extension: &str,
+    invite: &Message,
+) -> ForwardedCall<'a> {
+    let callers: Vec<String> = asserted_spellings(view, tenant, invite).collect();
+    let is_original = |call: &&Call| {
+        let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
+        call.tenant == tenant
+            && callers.contains(&call.from.number)
+            && open.any(|attempt| attempt.to.number == extension)
+    };
+    let call = view.calls.active().values().find(is_original);
+    let history = call
+        .and_then(|call| call.trail.as_deref())
+        .map(|trail| trail.diversions.as_slice())
+        .unwrap_or_default();
+    let reported = diversion::reported(invite, Some(&Trunk::default())).pop();
+    let mut dids = reported.iter().chain(history.last()).flat_map(|one| spellings(view, tenant, &one.number));
+    let did = dids.find(|number| routes_to(view, tenant, number, extension));
+    let reason = reported.as_ref().map(|one| one.reason).unwrap_or_default();
+    let is_forwarded = call.is_some() || reported.is_some();
+    let diversions = if is_forwarded {
+        diversion::forwarded(view, tenant, history, extension, reason)
+    } else {
+        Vec::new()
+    };
+    ForwardedCall { original: call.map(|call| &call.from), did, diversions }
+}
+
+pub(super) fn routes_to(view: &State, tenant: TenantId, number: &str, extension: &str) -> bool {
     let number = view.find::<Number>(tenant, number);
     number.is_some_and(|number| matches!(&number.to, NumberTarget::Extension(to) if to == extension))
 }
@@ -139,6 +197,39 @@ mod tests {
             [Some("102".to_owned()), None]
         );
         assert_eq!(with_user("sip:x@a;line=1", "7"), "sip:7@a;line=1");
+    }
+
+    #[test]
+    fn a_pbx_with_a_fallback_number_follows_its_forward_too() {
+        let mut state = state(Pbx { when_down: "+447700900123".into(), ..at_an_address() });
+        let forward = Some(serde_json::from_str(r#"{"always": "101"}"#).unwrap());
+        let pbx = Extension { forward, ..state.extension(ACME, "102").unwrap().clone() };
+        fixture::apply(
+            &mut state,
+            2_000,
+            Command::Configure { changes: vec![ConfigChange::put("acme", pbx.clone())] },
+        );
+        let route = route(&state, &fixture::Node::default().here, ACME, "", "+442075866660").unwrap();
+        assert_eq!(route.position.unwrap().forwards_to(&pbx, true), Some("101"));
+    }
+
+    #[test]
+    fn a_pbx_presents_an_outside_caller_only_while_that_caller_is_in_a_call_to_it() {
+        use tandem_state::{Attempt, CallEpoch, CallId, ClusterTime, LegId, NodeId};
+        let mut state = state(at_an_address());
+        let text = "INVITE sip:1@h SIP/2.0\r\nVia: SIP/2.0/UDP h;branch=z9hG4bK1\r\nFrom: <sip:+4930123@h>;tag=1\r\n\
+                    To: <sip:1@h>\r\nCall-ID: 1\r\nCSeq: 1 INVITE\r\nDiversion: <sip:442075866660@h>\r\n\r\n";
+        let invite = Message::parse(text.to_owned().into()).unwrap();
+        let unproven = forwarded_call(&state, ACME, "102", &invite);
+        assert_eq!((unproven.original, unproven.did.as_deref()), (None, Some("+442075866660")));
+        fixture::add_call(&mut state, CallId(1), LegId(1), NodeId(1), CallEpoch(1));
+        let call = state.calls.edit().active.get_mut(&CallId(1)).unwrap();
+        call.from.number = "+4930123".into();
+        let (answer, end, quality, trunk, by, charge, carriers) = Default::default();
+        let (to, start) = (Party { number: "102".into(), name: String::new() }, ClusterTime(0));
+        call.attempts
+            .insert(1, Attempt { number: 1, to, start, answer, end, quality, trunk, by, charge, carriers });
+        assert_eq!(forwarded_call(&state, ACME, "102", &invite).original.unwrap().number, "+4930123");
     }
 
     #[test]

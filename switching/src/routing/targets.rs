@@ -1,18 +1,20 @@
-//! Resolves the numbers that a call in progress dials, for a call flow, a redirect or a transfer. An extension's
-//! blocked callers, DND and call forwarding apply here as they do to a direct call.
+//! Resolves the numbers that a call in progress dials, for a call flow, a redirect or a transfer. It follows the
+//! forwards that [`handling`] finds for each extension.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
-use tandem_callflow::Forwarding;
+use tandem_callflow::{Forwarding, Span};
 use tandem_media::plan::EndId;
+use tandem_state::calls::{DIVERSIONS_MAX, Decision, DecisionKind, Diversion, DiversionReason};
 use tandem_state::config::{Extension, NumberTarget, VOICEMAIL};
 use tandem_state::{Cause, Party, TenantId};
 
 use super::caller_id::Caller;
 use super::dial_plan::own_number;
 use super::feature_codes::{self, FeatureCode};
-use super::phones::targets_of;
-use super::{Target, consultation, e164, external_number, forwarding_applies, rejection_cause, trunks};
+use super::handling::{self, Approach, Forward, Handling, Path};
+use super::{Target, consultation, diversion, e164, external_number, is_tenant_host, trunks};
 use crate::call::{FlowPosition, ResolveRequest, ResolvedTarget, SetupTarget};
 use crate::context::NodeContext;
 
@@ -108,119 +110,181 @@ impl Resolver<'_> {
     }
 
     pub(super) fn resolve(&self, number: &str) -> Destination {
-        let named = super::named_targets::destination(self.ctx.view, self.tenant, number);
-        if let Some(destination) =
-            named.or_else(|| super::emergency::called_back(self.ctx, self.tenant, number))
-        {
+        let (view, tenant, request) = (self.ctx.view, self.tenant, self.request);
+        let unknown = || Party { number: number.to_owned(), name: String::new() };
+        if !is_tenant_host(view, tenant, &request.host) && !view.is_emergency(tenant, number) {
+            return Destination::failed(unknown(), Cause::UnknownNumber);
+        }
+        let named = super::named_targets::destination(view, tenant, number);
+        if let Some(destination) = named.or_else(|| super::emergency::called_back(self.ctx, tenant, number)) {
             return destination;
         }
-        self.resolve_for(&self.request.from, number, &self.request.forwarded)
+        let Some((extension, reason)) = &request.diverter else {
+            return self.resolve_for(&request.from, number, &request.diversions);
+        };
+        let onward = self.forward(&request.from, (extension.as_str(), *reason), number, &request.diversions);
+        // One member's voicemail or call flow must not take a group's call.
+        if onward.resolved.position.is_some() && request.forwarding == Forwarding::Group {
+            return Destination::failed(onward.resolved.to, Cause::Busy);
+        }
+        onward
     }
 
-    /// Resolves a number that `from` dials. The extensions in `forwarded` have forwarded this call before, so their
-    /// phones ring, which ends a forwarding loop.
-    fn resolve_for(&self, from: &Party, number: &str, forwarded: &[String]) -> Destination {
-        let number =
-            feature_codes::speed_dial(self.ctx.view, self.tenant, &from.number, number).unwrap_or(number);
-        match self.extension(number) {
-            Some(extension) => self.resolve_extension(from, extension, forwarded),
-            None => self.resolve_other(from, number),
+    /// Resolves the number to which an extension forwards the call, at the expense of `payer`.
+    fn forward(
+        &self,
+        payer: &Party,
+        (extension, reason): (&str, DiversionReason),
+        number: &str,
+        diversions: &[Diversion],
+    ) -> Destination {
+        if diversions.len() >= DIVERSIONS_MAX {
+            return Destination::failed(
+                Party { number: number.to_owned(), name: String::new() },
+                Cause::Unreachable,
+            );
+        }
+        let diversions = diversion::forwarded(self.ctx.view, self.tenant, diversions, extension, reason);
+        let mut onward = self.resolve_for(payer, number, &diversions);
+        let decision =
+            Decision::by(DecisionKind::Forward, extension).with_target(number).with_result(reason.rule());
+        onward.resolved.decisions.insert(0, decision);
+        onward.resolved.forwarded_by.get_or_insert_with(|| payer.clone());
+        if onward.resolved.diversions.is_empty() {
+            onward.resolved.diversions = diversions;
+        }
+        onward
+    }
+
+    /// Resolves a number that `from` dials for a call with this history.
+    fn resolve_for(&self, from: &Party, number: &str, diversions: &[Diversion]) -> Destination {
+        let (view, tenant) = (self.ctx.view, self.tenant);
+        let number = feature_codes::speed_dial(view, tenant, &from.number, number).unwrap_or(number);
+        if let Some(extension) = view.extension(tenant, number) {
+            return self.resolve_extension(from, extension, diversions);
+        }
+        match self.extension_behind(number) {
+            Some((did, extension)) if did.starts_with('+') => {
+                self.resolve_extension(from, extension, &diversion::entering(diversions, tenant, did))
+            }
+            Some((_, extension)) => self.resolve_extension(from, extension, diversions),
+            None => self.resolve_other(from, number, diversions),
         }
     }
 
-    /// The extension with this number or DID. A PBX needs the DID, so it is routed like any other number.
-    fn extension(&self, number: &str) -> Option<&Extension> {
+    /// The tenant's DID or internal number with these digits, if it leads to an extension.
+    fn extension_behind(&self, number: &str) -> Option<(&str, &Extension)> {
         let (view, tenant) = (self.ctx.view, self.tenant);
-        let by_did = || {
-            let did = e164(view.tenant(tenant)?.dial_rules.as_ref(), number);
-            let NumberTarget::Extension(extension) =
-                &own_number(view, tenant, did.as_deref().unwrap_or(number))?.to
-            else {
-                return None;
-            };
-            view.extension(tenant, extension).filter(|extension| extension.pbx.is_none())
-        };
-        view.extension(tenant, number).or_else(by_did)
+        let did = e164(view.tenant(tenant)?.dial_rules.as_ref(), number);
+        let own = own_number(view, tenant, did.as_deref().unwrap_or(number))?;
+        let NumberTarget::Extension(extension) = &own.to else { return None };
+        Some((own.number.as_str(), view.extension(tenant, extension)?))
     }
 
     fn caller(&self) -> &Party {
         self.request.original_caller.as_ref().unwrap_or(&self.request.from)
     }
 
-    fn rejection_cause(&self, extension: &Extension) -> Option<Cause> {
-        let cause = |caller: &str| rejection_cause(self.ctx.view, self.tenant, extension, caller);
-        let as_anonymous = cause("").filter(|cause| self.request.is_private && *cause == Cause::Declined);
-        let earlier = self.request.rejected_by.contains(&extension.number).then_some(Cause::Busy);
-        as_anonymous
-            .or_else(|| cause(&self.caller().number))
-            .or(earlier)
-            .filter(|_| !self.request.is_handover)
-    }
-
-    fn resolve_extension(&self, from: &Party, extension: &Extension, forwarded: &[String]) -> Destination {
-        let to = Party { number: extension.number.clone(), name: extension.name.clone() };
-        let phones = match self.rejection_cause(extension) {
-            Some(Cause::Declined) => return Destination::failed(to, Cause::Declined),
-            Some(cause) => Destination::failed(to, cause),
-            None => {
-                let targets =
-                    targets_of(self.ctx.view, self.ctx.here, (self.tenant, extension), &from.number);
-                Destination::new(to, targets, None)
-            }
+    fn resolve_extension(
+        &self,
+        from: &Party,
+        extension: &Extension,
+        diversions: &[Diversion],
+    ) -> Destination {
+        let request = self.request;
+        let call = Approach {
+            path: if request.is_handover { Path::Handover } else { Path::Step(request.forwarding) },
+            caller: &self.caller().number,
+            is_private: request.is_private,
+            sender: &from.number,
+            diversions,
+            rejected_by: &request.rejected_by,
         };
-        match self.forwarding(extension, phones.resolved.cause == Cause::Busy, forwarded) {
-            Some(position) if self.request.forwarding == Forwarding::Full => {
-                Destination::new(phones.resolved.to, Vec::new(), Some(position))
+        let Handling { phones, forward } =
+            handling::of(self.ctx.view, self.ctx.here, self.tenant, extension, call);
+        let to = Party { number: extension.number.clone(), name: extension.name.clone() };
+        let own = match phones {
+            Ok(targets) => Destination::new(to, targets, None),
+            Err(cause) => self.skipped(extension, to, cause),
+        };
+        match forward {
+            None => own,
+            Some(Forward::Flow(flow)) => Destination::new(own.resolved.to, Vec::new(), Some(flow)),
+            Some(Forward::AtOnce { to, reason, flow }) => {
+                self.forward_at_once(own, &to, reason, flow, diversions)
             }
-            Some(position) => self.forward_at_once(extension, position, phones, forwarded),
-            None => phones,
+            Some(Forward::NoAnswer { to, after }) => self.forward_later(own, to, after, diversions),
         }
     }
 
-    /// The extension's call forwarding flow, if it applies to this call.
-    fn forwarding(&self, extension: &Extension, is_busy: bool, forwarded: &[String]) -> Option<FlowPosition> {
-        let (view, tenant) = (self.ctx.view, self.tenant);
-        let applies = self.request.forwarding != Forwarding::Ignored
-            && !forwarded.contains(&extension.number)
-            && forwarding_applies(view, tenant, extension, &self.caller().number);
-        FlowPosition::forwarding(extension, is_busy).filter(|_| applies)?.within_plans(view, tenant)
+    /// An extension whose phones do not ring.
+    fn skipped(&self, extension: &Extension, to: Party, cause: Cause) -> Destination {
+        let reason = match cause {
+            Cause::Declined => "blocked",
+            Cause::Busy if extension.is_dnd(self.ctx.view.time, &self.caller().number) => "dnd",
+            Cause::Busy | Cause::LimitReached => "busy",
+            _ => "unreachable",
+        };
+        let mut skipped = Destination::failed(to, cause);
+        skipped
+            .resolved
+            .decisions
+            .push(Decision::by(DecisionKind::Skipped, &extension.number).with_result(reason));
+        skipped
     }
 
     /// Follows a forward that applies before any phone rings, while the dialling step stays in charge.
     fn forward_at_once(
         &self,
-        extension: &Extension,
-        position: FlowPosition,
-        phones: Destination,
-        forwarded: &[String],
+        own: Destination,
+        number: &str,
+        reason: DiversionReason,
+        flow: FlowPosition,
+        diversions: &[Diversion],
     ) -> Destination {
-        let Some(number) = position.forwards_to(extension, !phones.targets.is_empty()) else { return phones };
-        let to = phones.resolved.to.clone();
-        let forwarded = [forwarded, std::slice::from_ref(&extension.number)].concat();
-        let onward = (number != VOICEMAIL).then(|| self.resolve_for(&to, number, &forwarded));
-        let is_unconditional = extension.forward.as_ref().is_some_and(|forward| !forward.always.is_empty());
+        let to = own.resolved.to.clone();
+        let onward = (number != VOICEMAIL)
+            .then(|| self.forward(&to, (to.number.as_str(), reason), number, diversions));
         match onward {
-            Some(mut onward) if onward.resolved.position.is_none() => {
-                onward.resolved.forwarded_by.get_or_insert(to);
-                onward
-            }
+            Some(onward) if onward.resolved.position.is_none() => onward,
             // The extension forwards to the call flow that is ringing it, as for follow-me.
             Some(Destination { resolved: ResolvedTarget { position: Some(flow), .. }, .. })
                 if flow.name() == self.request.flow =>
             {
-                phones
+                own
             }
-            _ if !is_unconditional => phones,
+            _ if reason != DiversionReason::Unconditional => own,
             _ if self.request.forwarding == Forwarding::Single => {
-                Destination::new(to, Vec::new(), Some(position))
+                Destination::new(to, Vec::new(), Some(flow))
             }
             // One member's voicemail must not take a group's call.
             _ => Destination::failed(to, Cause::Busy),
         }
     }
 
+    /// Lets a member's phones stop ringing after a while, if the forward leads to anything that can ring.
+    fn forward_later(
+        &self,
+        mut own: Destination,
+        number: String,
+        Span(after_ms): Span,
+        diversions: &[Diversion],
+    ) -> Destination {
+        let to = &own.resolved.to;
+        let onward =
+            || self.forward(to, (to.number.as_str(), DiversionReason::NoAnswer), &number, diversions);
+        if own.targets.is_empty() || number == VOICEMAIL || onward().targets.is_empty() {
+            return own;
+        }
+        for target in &mut own.targets {
+            Arc::make_mut(target.forwards.get_or_insert_default()).no_answer =
+                Some((number.clone(), after_ms));
+        }
+        own
+    }
+
     /// Resolves a feature code, a call flow's number or an external number.
-    fn resolve_other(&self, from: &Party, number: &str) -> Destination {
+    fn resolve_other(&self, from: &Party, number: &str, diversions: &[Diversion]) -> Destination {
         let (view, tenant, request) = (self.ctx.view, self.tenant, self.request);
         let unknown = || Party { number: number.to_owned(), name: String::new() };
         // These feature codes act on the caller's own extension, so another party must not send the caller to them.
@@ -241,13 +305,10 @@ impl Resolver<'_> {
             own: Some(from),
             original: original.filter(|_| !request.is_private),
             is_pin_verified: request.is_pin_verified && is_requester,
+            diversions,
             ..Caller::default()
         };
         match trunks::route_for_caller(self.ctx, tenant, caller, number) {
-            // A PBX.
-            Ok(route) if request.rejected_by.contains(&route.to.number) => {
-                Destination::failed(route.to, Cause::Busy)
-            }
             Ok(route) => Destination::new(route.to, route.targets, route.position),
             Err(refused)
                 if external_number(view, tenant, number).is_some() || refused.cause == Cause::Busy =>

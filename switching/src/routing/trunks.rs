@@ -3,11 +3,13 @@
 
 mod inbound;
 mod lcr;
+mod redirect;
 mod registration;
 
 pub use inbound::{InboundCall, identify_inbound};
 pub(crate) use inbound::{called_did, inbound_parties};
 pub(crate) use lcr::{SkipReason, TrunkCandidate, candidates};
+pub(crate) use redirect::redirect_targets;
 pub use registration::{NO_RESPONSE, RegistrationStatus, TrunkRegistration};
 
 use std::collections::BTreeMap;
@@ -28,6 +30,7 @@ use crate::endpoint::nat::DEFAULT_PORT;
 use crate::endpoint::transport::to_sip;
 use crate::routing::caller_id::{self, Caller};
 use crate::routing::feature_codes::{self, FeatureCode};
+use crate::routing::handling::Approach;
 use crate::routing::numbering_plan::NumberingPlan;
 use crate::routing::teams::TeamsLine;
 use crate::routing::{self, NoRoute, Route, TARGETS_MAX, Target, on_net, rating};
@@ -61,6 +64,8 @@ pub struct TrunkLine {
     pub(crate) networks: Vec<Network>,
     /// How long the caller's audio passes before the answer.
     pub(crate) early_media_ms: Option<u64>,
+    /// How many more of the carrier's redirects are followed.
+    pub(crate) redirects_left: u8,
     pub stir: routing::stir::StirLine,
     pub(crate) emergency: Option<routing::emergency::EmergencyLine>,
 }
@@ -100,13 +105,11 @@ pub(crate) fn route_for_caller(
     }
     match routing::external_number(ctx.view, tenant, dialled) {
         Some(number) => route_outbound(ctx, tenant, caller, number),
-        None => routing::route_with_privacy(
-            ctx.view,
-            ctx.here,
-            tenant,
-            (&from.number, caller.is_private),
-            dialled,
-        ),
+        None => {
+            let Caller { is_private, diversions, .. } = caller;
+            let call = Approach { is_private, diversions, ..Approach::direct(&from.number) };
+            routing::route_direct(ctx.view, ctx.here, tenant, call, dialled)
+        }
     }
 }
 
@@ -332,9 +335,11 @@ pub(super) fn reconnect_to_host(
     flow(ctx, hop, trunk.proxies().next()?.host)
 }
 
+/// Only an extension's own name is presented. That of a call flow or a scheduled call is internal.
 fn outbound_caller_id(view: &State, tenant: TenantId, from: &Party) -> Option<Party> {
     let number = tandem_state::numbers::caller_id::presented(view, tenant, &from.number)?;
-    Some(Party { number: number.to_owned(), name: from.name.clone() })
+    let name = view.extension(tenant, &from.number).map(|own| own.name.clone()).unwrap_or_default();
+    Some(Party { number: number.to_owned(), name })
 }
 
 /// The trunk settings for a leg that was taken over.
@@ -349,6 +354,7 @@ fn trunk_line(trunk: &Trunk) -> TrunkLine {
         codecs: trunk.codecs.clone(),
         headers: trunk.headers.clone(),
         networks: trunk.from.clone(),
+        redirects_left: if trunk.follow_redirects == Some(false) { 0 } else { redirect::REDIRECTS_MAX },
         early_media_ms: Some(trunk.early_media.map_or(EARLY_MEDIA_MS, |limit| limit.0)),
         ..TrunkLine::empty()
     }
@@ -369,6 +375,7 @@ impl TrunkLine {
             headers: BTreeMap::new(),
             networks: Vec::new(),
             early_media_ms: None,
+            redirects_left: 0,
             stir: Default::default(),
             emergency: None,
         }

@@ -61,6 +61,7 @@ fn new_call(view: View<'_>, random: &mut Random) -> Command {
             faults: Vec::new(),
             verification: None,
             trunk: String::new(),
+            dialled: String::new(),
         };
         return Command::RefuseCall { node_epoch: view.epoch(), refused };
     }

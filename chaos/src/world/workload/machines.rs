@@ -232,6 +232,7 @@ fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Comm
                 faults: Vec::new(),
                 answer: None,
                 end: None,
+                dialled: String::new(),
             };
             vec![Command::RefuseCall { node_epoch: view.epoch(), refused }]
         }

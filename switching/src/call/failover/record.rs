@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use tandem_state::bounds::INVITE_MAX;
+use tandem_state::calls::Trail;
 use tandem_state::{
     BridgeRole, CallChange, CallEvent, CallPhase, Cause, Command, DialogRecord, Invite, LegDirection, LegId,
     LegRecord, MediaRecord, NewCall, Program, ProgramStep, RefusedCall, StepKind,
@@ -53,6 +54,7 @@ impl CallRecord<'_> {
             end: self.attempts.current.end.as_ref().map(|end| end.at).filter(|_| self.legs.info.is_emergency),
             verification: self.legs.caller.verification(),
             trunk: String::new(),
+            dialled: self.legs.timeline.dialled().to_owned(),
         }
     }
 
@@ -88,6 +90,8 @@ impl CallRecord<'_> {
             legs: std::iter::once(&self.legs.caller).chain(ringing).map(|leg| self.leg_record(leg)).collect(),
             legs_removed: self.legs.discarded_legs.clone(),
             attempts: self.attempts.all().cloned().collect(),
+            timeline: self.legs.timeline.for_change(),
+            trail: self.trail(),
             ..CallChange::default()
         }
     }
@@ -113,9 +117,24 @@ impl CallRecord<'_> {
             // The call flow ends when a phone answers.
             program: (self.flow.is_running() || !self.attempts.others.is_empty()).then(|| self.program()),
             bridge: self.bridge(),
+            timeline: self.legs.timeline.for_change(),
+            trail: self.trail(),
             event,
             ..CallChange::default()
         }
+    }
+
+    /// How the caller came to the call flow, or else to the phone that rings or talks.
+    fn trail(&self) -> Option<Box<Trail>> {
+        let diversions = match (self.legs.winner(), self.flow.position()) {
+            (Some(winner), _) => winner.diversions(),
+            (None, Some(position)) => position.diversions.as_slice(),
+            (None, None) => self.legs.callees.first().map(Leg::diversions).unwrap_or_default(),
+        };
+        let origin = self.transfers.origin().filter(|_| self.legs.winner().is_none());
+        let origin = origin.map(|origin| origin.to_program(origin.recordings_done));
+        (!diversions.is_empty() || origin.is_some())
+            .then(|| Box::new(Trail { diversions: diversions.to_vec(), origin }))
     }
 
     fn bridge(&self) -> Option<BTreeMap<LegId, BridgeRole>> {
@@ -151,7 +170,7 @@ impl CallRecord<'_> {
     pub(in crate::call) fn final_change(&self) -> CallChange {
         let (attempts, faults) =
             (self.attempts.all().cloned().collect(), self.diagnosis.media_faults(self.legs, self.attempts));
-        CallChange { attempts, faults, ..CallChange::default() }
+        CallChange { attempts, faults, timeline: self.legs.timeline.for_change(), ..CallChange::default() }
     }
 
     fn replicated_phase(&self) -> CallPhase {

@@ -194,6 +194,8 @@ impl Call {
         let flow = flow.map(|(position, domain)| FlowRunner::at(position, caller.identity(&domain), domain));
         let elapsed_ms = now.cluster.since_ms(record.answer.unwrap_or(record.start));
         let until_ms = now.steady_ms + settings.duration_max_ms.saturating_sub(elapsed_ms);
+        let is_recorded = record.recording.as_ref().is_some_and(|recording| recording.since.is_some());
+        let recorded_queue = is_recorded.then(|| record.recorded_queue().to_owned());
         let info = CallInfo {
             id: record.id,
             interaction: record.interaction,
@@ -222,12 +224,10 @@ impl Call {
         );
         (call.legs.phase, call.legs.creation, call.monitoring) = (phase, Creation::Created, monitoring);
         call.attempts.outage_ms = record.owner_lost_at.map_or(0, |lost| now.cluster.since_ms(lost));
-        if record.recording.is_some_and(|recording| recording.since.is_some()) {
-            call.recorder.enable(
-                record.queued.map(|queued| queued.queue).unwrap_or_default(),
-                call.legs.info.interaction,
-            );
+        if let Some(queue) = recorded_queue {
+            call.recorder.enable(queue, call.legs.info.interaction);
         }
+        call.legs.timeline = record.timeline;
         let mut attempts = record.attempts;
         for (leg, _) in
             ringing_legs.iter().filter(|(leg, _)| call.flow.is_running() && leg.answered.is_some())

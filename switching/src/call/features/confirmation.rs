@@ -1,7 +1,7 @@
 //! Answer confirmation, as for follow-me: the callee hears who is calling and presses 1 to accept. Until then the leg
 //! is not bridged to the caller. A mobile's voicemail sends no DTMF, so it never gets the call.
 
-use tandem_media::plan::{AudioSegment, Clip, EndId, EndPlan, ProcessorPlan};
+use tandem_media::plan::{AudioSegment, Clip, EndId, EndPlan, MediaPlan, ProcessorPlan};
 use tandem_state::{CallId, Cause, LegId};
 
 use crate::call::attempts::Attempts;
@@ -98,6 +98,17 @@ impl Legs {
 }
 
 impl MediaPlanner<'_> {
+    /// The plan while a callee confirms and the caller, who is not answered, hears its own ringback.
+    pub(in crate::call) fn unanswered_confirmation_plan(&self) -> Option<MediaPlan> {
+        let has_answered = |leg: &Leg| matches!(leg.confirmation, AnswerConfirmation::PendingUntil(_));
+        if !matches!(self.legs.phase, Phase::Dialling { .. }) || !self.legs.callees.iter().any(has_answered) {
+            return None;
+        }
+        let (confirming, processors) = self.confirmation_plans();
+        let ends = [self.legs.caller.end_plan()].into_iter().chain(confirming).collect();
+        Some(MediaPlan { ends, processors, ..MediaPlan::default() })
+    }
+
     /// The media ends, prompt players and DTMF detectors of the legs that have yet to confirm.
     pub(in crate::call) fn confirmation_plans(&self) -> (Vec<EndPlan>, Vec<ProcessorPlan>) {
         let confirming = self.legs.callees.iter().filter(|leg| leg.awaits_confirmation());

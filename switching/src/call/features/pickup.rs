@@ -5,8 +5,10 @@ use std::net::SocketAddr;
 use tandem_media::plan::EndId;
 use tandem_sip::dialog::Dialog;
 use tandem_sip::message::Message;
+use tandem_sip::sdp::own::Preference;
 use tandem_sip::sdp::{Direction, Sdp, relay};
 use tandem_sip::transaction::ServerKey;
+use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::{Attempt, Cause, Flow, LegDirection, LegId, Party};
 
 use crate::call::attempts::Attempts;
@@ -57,7 +59,14 @@ impl Legs {
         // On a leg that Tandem called, the remote SDP lists the party's codecs.
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
         let caller_sdp = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
-        let Some(caller_sdp) = caller_sdp.clone() else { return false };
+        let Some(caller_sdp) = caller_sdp.clone() else {
+            // A caller that has made no offer gets Tandem's own.
+            let answers =
+                |leg: &mut Leg| leg.media.remote.is_some() && leg.own_sdp(Preference::Narrowband).is_some();
+            return !is_answered
+                && self.leg_mut(id).is_some_and(answers)
+                && self.caller.own_sdp(Preference::Narrowband).is_some();
+        };
         let (preference, may_transcode) =
             (self.caller.preference_for_peer(), !self.caller.has_only_relayed_codecs());
         let Some(leg) = self.leg_mut(id) else { return false };
@@ -142,6 +151,10 @@ impl Call {
         if !self.legs.negotiate_pickup(id) {
             return self.legs.release_leg(&mut self.attempts, now, id, Cause::MediaNotAcceptable);
         }
+        let rung = self.legs.callees.iter().find(|leg| leg.is_open_attempt()).map(|leg| &leg.party);
+        let rung = &rung.unwrap_or(&self.attempts.current.to).number;
+        let decision = Decision::by(DecisionKind::Pickup, &to.number).with_target(rung);
+        self.legs.note(now, decision);
         let (answer, end, quality, by) = (None, None, None, None);
         self.attempts.others.push(Attempt {
             number,

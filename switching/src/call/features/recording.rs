@@ -30,7 +30,7 @@ impl MediaPlanner<'_> {
 
     /// Adds the recorder and a pending announcement to the plan of a two-party call.
     pub(in crate::call) fn add_recording_to(&self, plan: &mut MediaPlan, peer: LegId) {
-        let ends = [self.legs.caller.id, peer].map(|id| self.legs.find_leg(id).map(|leg| leg.media.end));
+        let ends = self.legs.channels(peer).map(|id| self.legs.find_leg(id).map(|leg| leg.media.end));
         if let (Some((recording, _)), [Some(left), Some(right)]) = (self.recorder.part(), ends) {
             plan.processors.push(ProcessorPlan::CallRecorder { of: [left, right], recording });
         }
@@ -42,7 +42,28 @@ impl MediaPlanner<'_> {
     }
 }
 
+impl Legs {
+    /// The legs in the left and the right channel. The original caller and callee keep theirs, although a call pull or
+    /// a transfer swaps the roles of the legs.
+    fn channels(&self, peer: LegId) -> [LegId; 2] {
+        let (own, from, to) = (&self.caller.party.number, &self.info.from.number, &self.info.to.number);
+        let is_peer_first = own == to || self.find_leg(peer).is_some_and(|peer| peer.party.number == *from);
+        if own != from && is_peer_first { [peer, self.caller.id] } else { [self.caller.id, peer] }
+    }
+
+    fn party_numbers(&self, peer: LegId) -> [&str; 2] {
+        [self.caller.id, peer].map(|id| self.find_leg(id).map_or("", |leg| leg.party.number.as_str()))
+    }
+}
+
 impl Recorder {
+    /// The recording of a linked call has changed, which one of this call's parties may have asked for.
+    pub(in crate::call) fn on_notice(&mut self, legs: &mut Legs, decision: &RecordingEventKind) {
+        if self.tell_requester(decision) {
+            legs.request(Due::Media);
+        }
+    }
+
     pub(in crate::call) fn on_decision(&mut self, legs: &mut Legs, decision: RecordingEventKind) {
         if self.apply_decision(decision) {
             legs.request(Due::Media);
@@ -66,7 +87,8 @@ impl Recorder {
             Phase::Bridged { winner, .. } => Some(winner),
             _ => flow.conference(legs).map(|_| legs.caller.id),
         };
-        if self.is_current(now, peer) {
+        // The party behind a link changes with a transfer in the other call.
+        if self.is_current(now, peer) && peer.is_none_or(|peer| self.has_parties(legs.party_numbers(peer))) {
             return;
         }
         self.finish_part(legs);
@@ -82,16 +104,18 @@ impl Recorder {
         let conference = flow
             .conference(legs)
             .map(|conference| conference.0.split_once('/').map_or("", |(_, name)| name).to_owned());
-        let callee = match conference {
-            Some(name) => Party { number: String::new(), name },
-            None => legs.leg_mut(peer).map(|leg| leg.party.clone()).unwrap_or_default(),
+        let party = |id: LegId| legs.find_leg(id).map(|leg| leg.party.clone()).unwrap_or_default();
+        let parties = match conference {
+            Some(name) => [legs.caller.party.clone(), Party { number: String::new(), name }],
+            None => legs.channels(peer).map(party),
         };
+        self.set_parties(legs.party_numbers(peer));
         let metadata = StoredAudio::Call(Recording {
             id: Recording::id_of(now.cluster, legs.info.id, legs.info.epoch, number),
             call: legs.info.id,
             interaction,
             start: now.cluster,
-            parties: [&legs.caller.party, &callee].map(truncate_party).into(),
+            parties: parties.each_ref().map(truncate_party).into(),
             queue,
             ..Recording::default()
         });

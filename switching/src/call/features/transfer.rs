@@ -13,9 +13,10 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_sip::status::reason_phrase;
 use tandem_sip::transaction::ServerKey;
 use tandem_sip::uri::{Uri, unescape};
-use tandem_state::calls::{MoveKind, MoveOutcome};
-use tandem_state::{CallId, Cause, LegId, LegRecord, Party};
+use tandem_state::calls::{Decision, DecisionKind, MoveKind, MoveOutcome};
+use tandem_state::{CallDirection, CallId, Cause, LegId, LegRecord, Party};
 
+use super::in_call_codes::InCallCode;
 use crate::call::attempts::Attempts;
 use crate::call::failover::retarget::SignallingPath;
 use crate::call::flow::position::FlowPosition;
@@ -38,6 +39,8 @@ struct Transfer {
     replaces: Option<LegId>,
     /// The phone's own tag in the consultation call, which only that phone knows.
     consultation_tag: String,
+    /// The host in `Refer-To`, until the number is resolved. Empty if it is the one in the transferor's dialog.
+    host: String,
     /// The target did not answer, and the transferor is being recalled.
     is_recall: bool,
     /// Semi-attended transfer: the number to dial if the consultation call cannot be joined. Some phones cancel that
@@ -57,6 +60,7 @@ impl Transfer {
             refer_cseq: None,
             replaces: None,
             consultation_tag: String::new(),
+            host: String::new(),
             is_recall: false,
             fallback: None,
             payer: None,
@@ -109,6 +113,11 @@ impl Transfers {
         self.current.as_ref().map(Transfer::payer)
     }
 
+    /// The step that the transferee has left, and returns to if the transfer fails.
+    pub(in crate::call) fn origin(&self) -> Option<&FlowPosition> {
+        self.current.as_ref()?.origin.as_deref()
+    }
+
     /// Begins a transfer in which the caller replaces `leg` in another call. If it fails, the caller's own call ends.
     pub(in crate::call) fn begin_replacing(&mut self, leg: LegId, transferor: Party) {
         self.current =
@@ -116,9 +125,14 @@ impl Transfers {
     }
 
     /// Adds the consultation call of an attended transfer to a request of the call `id`.
-    pub(in crate::call) fn with_consultation(&self, id: CallId, request: ResolveRequest) -> ResolveRequest {
-        let Some(transfer) = &self.current else { return request };
+    pub(in crate::call) fn with_consultation(
+        &mut self,
+        id: CallId,
+        request: ResolveRequest,
+    ) -> ResolveRequest {
+        let Some(transfer) = &mut self.current else { return request };
         ResolveRequest {
+            host: std::mem::take(&mut transfer.host),
             replaces_leg: transfer.replaces.map(|leg| (id, leg)),
             consultation_tag: transfer.consultation_tag.clone(),
             is_supervisor: transfer.is_by_supervisor(),
@@ -145,61 +159,10 @@ impl Transfers {
     }
 }
 
-/// The DTMF transfer code, which is followed by the number and `#`.
-const TRANSFER_CODE: &str = "*2";
-/// The DTMF code that starts or pauses call recording.
-const RECORDING_CODE: &str = "*1";
-/// The DTMF code that moves the call between an extension's phones and its mobile.
-const HANDOVER_CODE: &str = "*40";
-/// The inter-digit timeout of a code.
-const INTER_DIGIT_TIMEOUT_MS: u64 = 5_000;
-/// The most digits of a transfer target.
-const NUMBER_MAX: usize = 32;
-
-/// An in-call DTMF feature code.
-enum InCallCode {
-    /// Transfers the other party to this number.
-    Transfer(String),
-    ToggleRecording,
-    Handover,
-}
-
-/// Collects a connected party's DTMF digits until they form a feature code.
-#[derive(Debug, Clone, Default)]
-pub(in crate::call) struct DtmfCollector {
-    digits: String,
-    last_ms: u64,
-}
-
-impl DtmfCollector {
-    /// Adds a digit, and returns the code once it is complete.
-    fn push_digit(&mut self, now: Now, key: char) -> Option<InCallCode> {
-        if now.steady_ms.saturating_sub(self.last_ms) > INTER_DIGIT_TIMEOUT_MS || key == '*' {
-            self.digits.clear();
-        }
-        self.last_ms = now.steady_ms;
-        if key == '#' {
-            let digits = std::mem::take(&mut self.digits);
-            let number = digits.strip_prefix(TRANSFER_CODE).filter(|number| !number.is_empty());
-            return number.map(|number| InCallCode::Transfer(number.to_owned()));
-        }
-        self.digits.push(key);
-        let code = match self.digits.as_str() {
-            RECORDING_CODE => Some(InCallCode::ToggleRecording),
-            HANDOVER_CODE => Some(InCallCode::Handover),
-            _ => None,
-        };
-        let is_code = self.digits.starts_with(TRANSFER_CODE) || HANDOVER_CODE.starts_with(&self.digits);
-        if code.is_some() || !is_code || self.digits.len() > TRANSFER_CODE.len() + NUMBER_MAX {
-            self.digits.clear();
-        }
-        code
-    }
-}
-
 /// The transfer target that a REFER names.
 struct ReferTarget {
     number: String,
+    host: String,
     replaces: Option<LegId>,
     consultation_tag: String,
 }
@@ -224,6 +187,9 @@ impl Transfers {
             legs.respond_without_body(id, key, request, 403, None);
             return None;
         }
+        // Teams names its own proxy.
+        let is_local = refer_target.replaces.is_some() || leg.is_teams() || refer_target.host == leg.domain();
+        let host = if is_local { String::new() } else { refer_target.host.clone() };
         let transferor = leg.party.clone();
         let Phase::Bridged { .. } = legs.phase else {
             // A caller in a call flow has no peer to transfer.
@@ -239,9 +205,17 @@ impl Transfers {
         let (refer_cseq, ReferTarget { replaces, consultation_tag, .. }) =
             (Some(request.cseq().number), refer_target);
         self.current =
-            Some(Transfer { refer_cseq, replaces, consultation_tag, ..Transfer::by(id, transferor) });
+            Some(Transfer { refer_cseq, replaces, consultation_tag, host, ..Transfer::by(id, transferor) });
         self.notify(legs, "100 Trying", false);
         Some(position)
+    }
+
+    /// Adds the transfer that has just begun to the timeline.
+    fn note_start(&self, legs: &mut Legs, now: Now, to: &str) {
+        let Some(transfer) = &self.current else { return };
+        let kind = if transfer.replaces.is_some() { "attended" } else { "blind" };
+        let decision = Decision::by(DecisionKind::Transfer, &transfer.transferor.number);
+        legs.note(now, decision.with_target(to).with_result(kind));
     }
 
     /// Whether this leg is the transferor of a transfer in progress.
@@ -283,7 +257,10 @@ impl Transfers {
             transfer.replaces = None;
             return Some(AfterFailure::Dial(Box::new(position)));
         }
-        let status = refusal::response_for_direction(legs.info.direction, cause).status;
+        // The transferor is one of the tenant's phones, also in an inbound call.
+        let direction = Some(legs.info.direction).filter(|direction| *direction != CallDirection::Inbound);
+        let status =
+            refusal::response_for_direction(direction.unwrap_or(CallDirection::Internal), cause).status;
         self.notify(legs, &format!("{status} {}", reason_phrase(status)), true);
         let mut transfer = self.current.take()?;
         legs.caller.settle_move(MoveKind::Transfer, MoveOutcome::Failed(cause));
@@ -319,6 +296,13 @@ impl Transfers {
         position: Option<&FlowPosition>,
         ringing_legs: &[(LegRecord, SignallingPath)],
     ) {
+        if let Some(FlowPosition { origin: origin @ Some(_), payer, .. }) = position {
+            let flow = Some(legs.info.to.clone()).filter(|to| to.number != legs.caller.party.number);
+            let transfer =
+                Transfer { origin: origin.clone(), ..Transfer::by(LegId(0), flow.unwrap_or_default()) };
+            self.current = Some(transfer.paid_by(payer.clone().unwrap_or_default()));
+            return;
+        }
         let Some(position) = position.filter(|position| position.only_dials()) else { return };
         let present = ringing_legs.iter().find(|(leg, _)| leg.answered.is_some());
         let present = present.map(|(leg, _)| Transfer::by(leg.id, leg.party.clone()));
@@ -368,23 +352,39 @@ impl Call {
 
     /// Handles DTMF from a connected party.
     pub(in crate::call) fn on_in_call_dtmf(&mut self, now: Now, id: LegId, digit: char) {
-        let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) else { return };
-        let number = match leg.dtmf.push_digit(now, digit) {
-            Some(InCallCode::Transfer(number)) => number,
-            Some(InCallCode::ToggleRecording) => return self.recorder.toggle(&mut self.legs, id),
-            Some(InCallCode::Handover) => return self.on_handover_code(now, id),
-            None => return,
-        };
-        let transferor = leg.party.clone();
-        let Phase::Bridged { .. } = self.legs.phase else { return };
-        if let Some(position) = FlowPosition::transfer(&number).filter(|_| !self.is_unsettled()) {
-            self.transfers.current = Some(Transfer::by(id, transferor));
-            self.start_transfer(now, id, position);
+        let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
+        let is_peer_outside = peer.is_some_and(|peer| peer.trunk_line.is_some() || peer.is_link());
+        if let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) {
+            leg.dtmf.push_digit(now.steady_ms, digit, is_peer_outside);
+            self.run_in_call_codes(now);
+        }
+    }
+
+    /// Carries out the in-call codes that are due.
+    pub(in crate::call) fn run_in_call_codes(&mut self, now: Now) {
+        let legs = std::iter::once(&mut self.legs.caller).chain(&mut self.legs.callees);
+        let due =
+            legs.filter_map(|leg| Some((leg.dtmf.take_code(now.steady_ms)?, leg.id, leg.party.clone())));
+        for (code, id, party) in due.collect::<Vec<_>>() {
+            let is_bridged =
+                matches!(self.legs.phase, Phase::Bridged { .. }) && self.legs.peer_of(id).is_some();
+            match code {
+                _ if !is_bridged => {}
+                InCallCode::ToggleRecording => self.recorder.toggle(&mut self.legs, id),
+                InCallCode::Handover => self.on_handover_code(now, id),
+                InCallCode::Transfer(number) => {
+                    if let Some(position) = FlowPosition::transfer(&number).filter(|_| !self.is_unsettled()) {
+                        self.transfers.current = Some(Transfer::by(id, party));
+                        self.start_transfer(now, id, position);
+                    }
+                }
+            }
         }
     }
 
     /// Starts the transfer of the peer of leg `id`.
     fn start_transfer(&mut self, now: Now, id: LegId, position: FlowPosition) {
+        self.transfers.note_start(&mut self.legs, now, position.progress.step());
         let domain = self.legs.find_leg(id).map(Leg::domain).unwrap_or_default();
         if let Some(winner) = self.legs.peer_of(id).filter(|_| id == self.legs.caller.id) {
             self.legs.swap_with_caller(winner);
@@ -477,7 +477,12 @@ fn refer_target(refer: &Message) -> Option<ReferTarget> {
         None => None,
     };
     let consultation_tag = tag("from-tag=").unwrap_or_default().to_owned();
-    Some(ReferTarget { number: uri.number()?.into_owned(), replaces: leg, consultation_tag })
+    Some(ReferTarget {
+        number: uri.number()?.into_owned(),
+        host: uri.host.to_owned(),
+        replaces: leg,
+        consultation_tag,
+    })
 }
 
 #[cfg(test)]

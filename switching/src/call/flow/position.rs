@@ -1,7 +1,8 @@
 //! A call's position in a call flow, and the built-in flows: transfer, call forwarding, parking, queues, conferences,
 //! voicemail, PIN checks, hot desking, fax, and scheduled calls.
 
-use std::collections::BTreeMap;
+mod forwarding;
+
 use std::sync::Arc;
 
 use jiff::Timestamp;
@@ -13,7 +14,8 @@ use tandem_callflow::{
     ResourceRef, Setting, Span, Step, Supervise, Voicemail,
 };
 use tandem_state as state;
-use tandem_state::config::{Callflow, Extension, Pbx, VOICEMAIL};
+use tandem_state::calls::Diversion;
+use tandem_state::config::{Callflow, Pbx};
 use tandem_state::{ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, State, StepKind, TenantId};
 
 use crate::machine::Now;
@@ -29,6 +31,10 @@ pub struct FlowPosition {
     pub(in crate::call) recordings_done: u32,
     /// See [`state::Program::payer`].
     pub(in crate::call) payer: Option<Party>,
+    /// The diversions that have led the caller into this flow, oldest first.
+    pub(in crate::call) diversions: Vec<Diversion>,
+    /// After a takeover: the step to which the caller returns if the transfer in progress fails.
+    pub(in crate::call) origin: Option<Box<FlowPosition>>,
 }
 
 /// Transfer. The step ID is the target number.
@@ -76,7 +82,15 @@ impl FlowPosition {
     /// The start of a flow, with the tenant's time zone.
     pub fn first(flow: Arc<Callflow>, zone: &str) -> Option<FlowPosition> {
         let progress = Progress::at(&flow.steps, &flow.start, None)?;
-        Some(FlowPosition { flow, progress, zone: zone.to_owned(), recordings_done: 0, payer: None })
+        Some(FlowPosition {
+            flow,
+            progress,
+            zone: zone.to_owned(),
+            recordings_done: 0,
+            payer: None,
+            diversions: Vec::new(),
+            origin: None,
+        })
     }
 
     /// A flow that only rings this number, for a transfer.
@@ -210,47 +224,6 @@ impl FlowPosition {
         FlowPosition::built_in(SET, SET, setting.into())
     }
 
-    /// The call forwarding flow of an extension. `None` if it has no forwarding, or is busy and has no forwarding for
-    /// that case.
-    pub(crate) fn forwarding(extension: &Extension, is_busy: bool) -> Option<FlowPosition> {
-        let forward = extension.forward.as_deref().filter(|forward| !forward.is_none())?;
-        let number = &extension.number;
-        let named = |what: &str| format!("{what}/{number}");
-        let leads = |to: &str| match to {
-            VOICEMAIL => Step::from(Voicemail { of: number.clone(), ..Voicemail::default() }),
-            to => Step::from(Dial { to: vec![to.to_owned()], ..Dial::default() }),
-        };
-        let rules = [
-            ("always", &forward.always),
-            ("busy", &forward.busy),
-            ("no_answer", &forward.no_answer),
-            ("unreachable", &forward.unreachable),
-        ];
-        let rules = rules.into_iter().filter(|(_, to)| !to.is_empty());
-        let mut steps: BTreeMap<String, Step> = rules.map(|(what, to)| (named(what), leads(to))).collect();
-        let start = match is_busy {
-            _ if steps.contains_key(&named("always")) => named("always"),
-            true if steps.contains_key(&named("busy")) => named("busy"),
-            true => return None,
-            false => named("rings"),
-        };
-        let after = forward.after.unwrap_or(Span::seconds(20));
-        let ring = Some(after).filter(|_| !forward.no_answer.is_empty());
-        let mut rings =
-            Step::from(Dial { to: vec![number.clone()], ring, ignore_forwarding: true, ..Dial::default() });
-        // A declined call is treated as busy.
-        let outcomes = [
-            ("busy", "busy"),
-            ("declined", "busy"),
-            ("no_answer", "no_answer"),
-            ("unreachable", "unreachable"),
-        ];
-        let outcomes = outcomes.into_iter().filter(|(_, what)| steps.contains_key(&named(what)));
-        rings.then = outcomes.map(|(outcome, what)| (outcome.to_owned(), named(what))).collect();
-        steps.insert(named("rings"), rings);
-        FlowPosition::first(Arc::new(Callflow { name: FORWARDED.to_owned(), start, steps }), "UTC")
-    }
-
     /// The extension whose call forwarding flow the call is in.
     pub(crate) fn forwarding_extension(program: &state::Program) -> Option<&str> {
         let step = program.path.last().filter(|_| program.flow == FORWARDED)?;
@@ -281,17 +254,24 @@ impl FlowPosition {
         FlowPosition { payer: payer.map(state::bounds::truncate_party), ..self }
     }
 
-    /// The number to which an extension forwards this call before any of its phones rings.
-    pub(crate) fn forwards_to<'a>(&self, extension: &'a Extension, is_reachable: bool) -> Option<&'a str> {
-        let forward = extension.forward.as_deref().filter(|_| self.flow.name == FORWARDED)?;
-        match self.flow.start.split_once('/')?.0 {
-            "always" => Some(&forward.always),
-            "busy" => Some(&forward.busy),
-            _ => {
-                let has_step = self.flow.steps.keys().any(|step| step.starts_with("unreachable/"));
-                (has_step && !is_reachable).then_some(&forward.unreachable)
-            }
+    pub(crate) fn returning_to(self, origin: Option<FlowPosition>) -> FlowPosition {
+        FlowPosition { origin: origin.map(Box::new), ..self }
+    }
+
+    /// The position as the replicated state stores it.
+    pub(in crate::call) fn to_program(&self, recordings_done: u32) -> state::Program {
+        let kind = StepKind::Named(self.progress.step_state().clone());
+        let path = vec![state::ProgramStep { id: self.progress.step().to_owned(), kind }];
+        state::Program {
+            flow: self.flow.name.clone(),
+            path,
+            recordings_done,
+            payer: self.payer.clone().map(Box::new),
         }
+    }
+
+    pub(in crate::call) fn is_built_in(&self) -> bool {
+        self.flow.name.starts_with('(')
     }
 
     /// Whether the callee configured this forwarding, and so pays for it.

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use tandem_callflow::{Event, Forwarding};
 use tandem_media::plan::EndId;
 use tandem_state::bounds::ATTEMPTS_MAX;
+use tandem_state::calls::{Decision, Diversion, DiversionReason};
 use tandem_state::{Attempt, AttemptEnd, CallDirection, CallId, Cause, LegDirection, LegId, Party};
 
 use super::RINGBACK;
@@ -34,8 +35,12 @@ pub struct ResolveRequest {
     pub to: Vec<String>,
     /// How far the call forwarding of the dialled extensions applies.
     pub forwarding: Forwarding,
-    /// The extensions that have already forwarded this call.
-    pub forwarded: Vec<String>,
+    /// The call's diversion history, oldest first.
+    pub diversions: Vec<Diversion>,
+    /// The extension that forwards the call to `to`, and why. It is not in `diversions` yet.
+    pub diverter: Option<(String, DiversionReason)>,
+    /// The host that a transferor has named with the number; otherwise empty.
+    pub host: String,
     /// The extensions that have rejected this call, and must not ring again.
     pub rejected_by: Vec<String>,
     /// The name of the call flow that dials.
@@ -71,6 +76,10 @@ pub struct ResolvedTarget {
     pub cause: Cause,
     /// The extension whose call forwarding leads to `to`, and which pays for it.
     pub forwarded_by: Option<Party>,
+    /// The diversion history at `to`, if a forward leads there.
+    pub diversions: Vec<Diversion>,
+    /// The forwards and skipped extensions on the way to `to`, for the timeline.
+    pub decisions: Vec<Decision>,
     /// Set if this is the target of a consultation call that has reached no person yet.
     pub consultation: Option<Consultation>,
 }
@@ -88,7 +97,32 @@ impl ResolvedTarget {
     /// A party without any phone.
     pub(crate) fn unreachable(to: Party) -> ResolvedTarget {
         let (phones, cause) = (Vec::new(), Cause::NotRegistered);
-        ResolvedTarget { to, phones, position: None, cause, forwarded_by: None, consultation: None }
+        let (diversions, decisions) = (Vec::new(), Vec::new());
+        ResolvedTarget {
+            to,
+            phones,
+            position: None,
+            cause,
+            forwarded_by: None,
+            diversions,
+            decisions,
+            consultation: None,
+        }
+    }
+}
+
+/// The extensions that count as on a call while a leg with this history is up: the one whose mobile it is, and in a
+/// queue also the agent, whose next caller would ring the same target.
+fn forwarders(position: &FlowPosition, diversions: &[Diversion], leg: &Leg) -> Vec<String> {
+    let added = diversions.iter().skip(position.diversions.len()).filter(|one| !one.extension.is_empty());
+    let count = if position.is_at_queue() { usize::MAX } else { usize::from(leg.trunk_line.is_some()) };
+    added.rev().take(count).map(|one| one.extension.clone()).collect()
+}
+
+impl Leg {
+    /// Whether Tandem has made an offer in its 2xx, and waits for the answer in the ACK.
+    fn owes_sdp_answer(&self) -> bool {
+        self.stage == Stage::Confirmed && self.media.remote.is_none()
     }
 }
 
@@ -102,7 +136,7 @@ impl FlowRunner {
             to,
             ends,
             is_private: legs.caller.is_private,
-            forwarded: running.map(|running| running.forwarded.clone()).unwrap_or_default(),
+            diversions: running.map(|running| running.position.diversions.clone()).unwrap_or_default(),
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
             flow: running.map(|running| running.position.name().to_owned()).unwrap_or_default(),
             ringing: ringing.map(|leg| leg.party.number.clone()).collect(),
@@ -118,7 +152,6 @@ impl FlowRunner {
         attempts: &Attempts,
         transfers: &Transfers,
     ) -> Option<Party> {
-        let redirected = self.running.as_ref().and_then(|running| running.redirected.0.clone());
         let forwarded = || {
             let position = &self.running.as_deref()?.position;
             position.forwarder().and(position.payer.clone())
@@ -129,17 +162,20 @@ impl FlowRunner {
             let is_paid_by_callee =
                 position.is_paid_by_callee() || legs.info.direction == CallDirection::Inbound;
             let first = if is_paid_by_callee { &legs.info.to } else { &legs.info.from };
-            (!position.only_dials()).then(|| position.payer.as_ref().unwrap_or(first).clone())
+            position.payer.as_ref().or((!position.only_dials()).then_some(first)).cloned()
         };
         // After a takeover, the payer is known only from earlier attempts.
         let before = || attempts.others.iter().rev().find_map(|attempt| attempt.by.clone());
-        redirected.or_else(forwarded).or_else(transferred).or_else(by_flow).or_else(before)
+        forwarded().or_else(transferred).or_else(by_flow).or_else(before)
     }
 }
 
 impl Call {
     /// Asks the node to resolve these numbers, so that their phones can be rung.
     pub(in crate::call) fn resolve_targets(&mut self, now: Now, to: Vec<String>, ring_ms: u64) {
+        if let Some(running) = self.flow.running.as_mut().filter(|_| self.legs.caller.owes_sdp_answer()) {
+            return running.pending_dial.get_or_insert((Vec::new(), ring_ms)).0.extend(to);
+        }
         let until_ms = now.steady_ms.saturating_add(ring_ms);
         match &mut self.legs.phase {
             // Other targets are already ringing.
@@ -169,10 +205,26 @@ impl Call {
             from,
             original_caller,
             forwarding: position.map(FlowPosition::step_forwarding).unwrap_or_default(),
+            diverter: position
+                .and_then(FlowPosition::diverter)
+                .map(|(number, reason)| (number.to_owned(), reason)),
             is_pin_verified: position.is_some_and(FlowPosition::is_pin_protected),
             ..self.transfers.with_consultation(self.legs.info.id, common)
         };
         self.legs.emit(Effect::ResolveTargets(Box::new(request)));
+    }
+
+    /// Dials the targets that have waited for the caller's SDP answer, from which their offer is made.
+    pub(in crate::call) fn resume_dial(&mut self, now: Now) {
+        let running = self
+            .flow
+            .running
+            .as_mut()
+            .filter(|_| self.legs.is_in_flow() && !self.legs.caller.owes_sdp_answer());
+        if let Some((to, ring_ms)) = running.and_then(|running| running.pending_dial.take()) {
+            self.resolve_targets(now, to, ring_ms);
+            self.set_media();
+        }
     }
 
     pub(in crate::call) fn on_targets_resolved(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
@@ -203,19 +255,26 @@ impl Call {
         let (Some(running), Phase::Dialling { .. }) = (self.flow.running.clone(), &self.legs.phase) else {
             return;
         };
-        if let [ResolvedTarget { to, position: Some(position), .. }] = &resolved[..] {
+        for decision in resolved.iter().flat_map(|target| &target.decisions) {
+            self.legs.note(now, decision.clone());
+        }
+        if let [ResolvedTarget { to, position: Some(position), forwarded_by, .. }] = &resolved[..] {
             // If a tenant's flow is ringing other targets too, they keep ringing.
             let is_alone = running.position.only_dials();
             if is_alone || !self.legs.callees.iter().any(Leg::is_open_attempt) {
-                return self.jump_to_flow(now, to.clone(), position.clone());
+                return self.jump_to_flow(now, to.clone(), position.clone(), forwarded_by.clone());
             }
         }
         let first = self.legs.callees.len();
         let others = self.legs.callees.iter().filter(|leg| leg.is_open_attempt()).count();
         let rung = resolved.iter().filter(|target| !target.phones.is_empty()).count();
         // A mobile's voicemail must not take a call that somebody else could answer.
-        let confirms_forwards = running.has_media && (others + rung > 1 || running.position.is_at_queue());
-        for ResolvedTarget { to, phones, position, cause, forwarded_by, .. } in resolved {
+        let is_shared = others + rung > 1 && running.position.redirect_forwarding() != Forwarding::Full;
+        let is_contested = is_shared || running.position.has_later_takers(resolved.len());
+        let may_confirm = || self.legs.caller.media.remote.is_none() || self.legs.supports_caller_codec();
+        let has_forwards = resolved.iter().any(|target| target.forwarded_by.is_some());
+        let confirms_forwards = has_forwards && is_contested && may_confirm();
+        for ResolvedTarget { to, phones, position, cause, forwarded_by, diversions, .. } in resolved {
             let is_confirmed = confirms_forwards && forwarded_by.is_some();
             let number = self.attempts.next_number();
             // Leave one attempt for a later local answer.
@@ -244,7 +303,8 @@ impl Call {
                 let mut leg = callee_leg(&running.caller_identity, &running.domain, &to, &phone);
                 leg.use_epoch_blocks(self.legs.info.epoch);
                 let is_confirmed = is_confirmed && leg.trunk_line.is_some();
-                if is_confirmed || running.requires_confirmation(&leg) || self.dialling.is_originating() {
+                leg.control.forwarders = forwarders(&running.position, &diversions, &leg);
+                if is_confirmed || running.needs_confirmation || self.dialling.is_originating() {
                     // The leg is first connected to Tandem, so it is offered Tandem's codecs.
                     (leg.confirmation, leg.offers_own_codecs) = (AnswerConfirmation::Required, true);
                 }
@@ -267,14 +327,14 @@ impl Call {
     }
 
     /// Sends the caller into another call flow. No phone has to answer for that.
-    fn jump_to_flow(&mut self, now: Now, to: Party, position: FlowPosition) {
+    fn jump_to_flow(&mut self, now: Now, to: Party, position: FlowPosition, forwarded_by: Option<Party>) {
         if !self.flow.running.as_mut().is_some_and(|running| running.count_jump(now)) {
             return self.finish(now, Cause::Unreachable);
         }
         let payer = if position.is_paid_by_callee() {
             Some(to.clone())
         } else {
-            self.flow.payer(&self.legs, &self.attempts, &self.transfers)
+            forwarded_by.or_else(|| self.flow.payer(&self.legs, &self.attempts, &self.transfers))
         };
         let position = position.paid_by(payer.as_ref());
         self.transfers.forget_consultation();
@@ -301,8 +361,7 @@ impl Call {
             false => self.legs.wait_for_targets(now, self.legs.settings.ring_ms),
         }
         if let Some(running) = &mut self.flow.running {
-            running.forwarded.extend(position.forwarder().map(str::to_owned));
-            (running.position, running.redirected.0, running.needs_checkpoint) = (position, None, true);
+            (running.position, running.needs_checkpoint) = (position, true);
         }
         if !only_rings {
             self.complete_transfer(now);

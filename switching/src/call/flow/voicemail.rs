@@ -1,6 +1,11 @@
 //! Performs a call flow's mailbox actions, and records voicemail.
 
+use tandem_state::calls::{Decision, DecisionKind};
+
 use super::*;
+
+/// A shorter message is discarded.
+const MESSAGE_MIN_MS: u64 = 1_000;
 
 impl FlowRunner {
     pub(super) fn perform_mailbox_action(&mut self, legs: &mut Legs, mail: MailboxAction) {
@@ -26,7 +31,7 @@ impl FlowRunner {
         let Some(running) = &mut self.running else { return };
         let (recording, number) =
             (legs.info.id.0.wrapping_add(running.recordings_done.into()), running.recordings_done);
-        running.recording = Some(recording);
+        (running.recording, running.mailbox) = (Some(recording), Some((extension.clone(), now.steady_ms)));
         let Party { number: from, name } = truncate_party(&legs.caller.party);
         let message = VoiceMessage {
             id: VoiceMessage::id_of(legs.info.start, legs.info.id, number),
@@ -42,9 +47,14 @@ impl FlowRunner {
     }
 
     /// Ends the recording. Its last second arrives after the media session has applied the new plan.
-    pub(in crate::call) fn stop_voicemail_recording(&mut self, legs: &mut Legs) {
+    pub(in crate::call) fn stop_voicemail_recording(&mut self, legs: &mut Legs, now: Now) {
         let Some(running) = &mut self.running else { return };
         let Some(recording) = running.recording.take() else { return };
+        if let Some((extension, since_ms)) = running.mailbox.take()
+            && now.steady_ms.saturating_sub(since_ms) >= MESSAGE_MIN_MS
+        {
+            legs.note(now, Decision::by(DecisionKind::Message, &extension));
+        }
         if recording != name_recording_id(legs.info.id) {
             running.recordings_done += 1;
             legs.emit(Effect::RecordingEnded(recording));

@@ -162,7 +162,7 @@ impl MediaPlanner<'_> {
             plan.unlink(callee.media.end);
             callee.media.extra_streams.iter().for_each(|stream| plan.unlink(stream.end));
         }
-        if self.mobility.is_active() {
+        if self.mobility.is_active() || matches!(self.legs.phase, Phase::Dialling { .. }) {
             let (ends, processors) = self.confirmation_plans();
             plan.ends.extend(ends);
             plan.processors.extend(processors);
@@ -221,7 +221,8 @@ impl Call {
     /// early media, or to Tandem itself.
     pub(in crate::call) fn set_media(&mut self) {
         let planner = self.planner();
-        let Some(mut plan) = planner.flow_media_plan().or_else(|| planner.bridge_plan()) else { return };
+        let plan = planner.flow_media_plan().or_else(|| planner.bridge_plan());
+        let Some(mut plan) = plan.or_else(|| planner.unanswered_confirmation_plan()) else { return };
         planner.apply_controls(&mut plan);
         self.node_handover.mute(&mut plan);
         self.legs.emit(Effect::SetMedia(plan));

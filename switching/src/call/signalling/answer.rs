@@ -91,6 +91,19 @@ impl Legs {
         self.request(Due::Checkpoint(note));
     }
 
+    /// Takes the SDP answer in an ACK, if the 2xx had Tandem's own offer and no other leg waits for that answer.
+    fn take_answer_to_own_offer(&mut self, id: LegId, ack: &Message) {
+        let Some(leg) = self.leg_mut(id).filter(|leg| leg.media.remote.is_none()) else { return };
+        let Some(answer) = super::messages::sdp_body(ack) else { return };
+        leg.media.remote = Some(answer);
+        leg.store_negotiated_codec();
+        let note = self.update_hold();
+        self.request(Due::Media);
+        if matches!(self.phase, Phase::Bridged { .. }) {
+            self.request(Due::Checkpoint(note));
+        }
+    }
+
     /// Retransmits each 2xx that is due. One that never gets its ACK ends the call (section 13.3.1.4).
     pub(in crate::call) fn retransmit_2xx(&mut self, attempts: &mut Attempts, now: Now) {
         let ids: Vec<LegId> = self.leg_ids().collect();
@@ -310,11 +323,11 @@ impl Call {
         if matches!(self.legs.phase, Phase::Answering { .. }) {
             // Another party picked up the caller while our 200 was in flight, so this ACK answers no offer of that
             // party.
-            return;
+            return self.legs.take_answer_to_own_offer(id, message);
         }
         let Some(peer) = peer else { return };
         if self.legs.leg_mut(peer).is_none_or(|leg| leg.ack_due.is_none()) {
-            return;
+            return self.legs.take_answer_to_own_offer(id, message);
         }
         self.legs.relay_answer_in_ack(id, peer, super::messages::sdp_body(message));
     }

@@ -10,6 +10,7 @@ use tandem_state::{CallEvent, Cause, Command, LegId, Refusal, Reply};
 
 use crate::call::attempts::Attempts;
 use crate::call::failover::retarget::SignallingPath;
+use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::features::transfer::Transfers;
 use crate::call::leg::Stage;
 use crate::call::legs::{Due, Legs};
@@ -314,7 +315,10 @@ impl Dialling {
             // Tandem discards its early media, but its 200 need not repeat the SDP.
             leg.media.remote = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
         }
-        let status = message.status().unwrap_or(100);
+        // The caller gets no early media from a leg that must confirm, and so needs its own ringback.
+        let is_screened = leg.confirmation != AnswerConfirmation::NotRequired;
+        let status =
+            message.status().map_or(100, |status| if is_screened { status.min(180) } else { status });
         if status > 100 && self.start_ringing(legs, now) {
             let sdp = self.relay_early_media(legs, now, id, message);
             legs.send_provisional(now, status, sdp);

@@ -53,6 +53,9 @@ impl Call {
             415 | 488 | 606
                 if self.dialling.retry_with_own_codecs(&mut self.legs, &mut self.attempts, now, id) => {}
             488 | 606 if self.dialling.retry_with_srtp(&mut self.legs, &mut self.attempts, now, id) => {}
+            300..=302
+                if self.legs.leg_mut(id).is_some_and(|leg| leg.accept_redirect(&message))
+                    && self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
             // An emergency call tries the next route after any failure.
             300..=699
                 if (self.legs.info.is_emergency || self.legs.is_emergency_leg(id))

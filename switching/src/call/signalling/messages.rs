@@ -137,6 +137,8 @@ impl Leg {
         let request =
             request.optional_header(Header::AlertInfo, alert).optional_header(Header::CallInfo, info);
         let caller_id = self.trunk_line.as_deref().map(|line| &line.caller_id);
+        let diverted =
+            self.forwards.as_ref().filter(|_| !self.is_teams()).and_then(|one| one.header.as_deref());
         let asserted = caller_id.and_then(|caller_id| caller_id.asserted.as_deref());
         let request = request
             .optional_header(Header::PAssertedIdentity, asserted)
@@ -150,7 +152,7 @@ impl Leg {
             )
             .optional_header(
                 Header::Diversion,
-                caller_id.and_then(|caller_id| caller_id.diversion.as_deref()),
+                caller_id.and_then(|caller_id| caller_id.diversion.as_deref()).or(diverted),
             )
             .optional_header(
                 Header::HistoryInfo,

@@ -91,7 +91,8 @@ fn a_forwarding_loop_rings_the_extension_that_it_returns_to() {
         ("102", json!({"forward": {"always": "101"}})),
     ]);
     assert_eq!(resolved(&state, &request(&["101"], Forwarding::Group)), ["101 for 102"]);
-    let again = ResolveRequest { forwarded: vec!["101".into()], ..request(&["101"], Forwarding::Full) };
+    let diversions = diversion::forwarded(&state, TenantId(1), &[], "101", DiversionReason::Unconditional);
+    let again = ResolveRequest { diversions, ..request(&["101"], Forwarding::Full) };
     assert_eq!(resolved(&state, &again), ["101"]);
 }
 
@@ -171,4 +172,61 @@ fn an_emergency_callback_rings_the_caller_beside_the_people_behind_a_queue_or_a_
         let to = position.dry_run(Default::default(), &|_| None).remove(0).dialled;
         assert_eq!(resolved(&state, &ResolveRequest { to, ..request(&[], Forwarding::Group) }), expected);
     }
+}
+
+#[test]
+fn a_group_member_forwards_on_no_answer_only_to_something_that_rings() {
+    let state = office(&[
+        ("101", json!({"forward": {"no_answer": "103", "after": "8s"}})),
+        ("102", json!({"forward": {"no_answer": "104"}})),
+        ("103", json!({"forward": {"no_answer": "voicemail"}})),
+    ]);
+    let node = fixture::Node::default();
+    let later = |number: &str, forwarding| {
+        let open = || Some((EndId(1), SocketAddr::from(([127, 0, 0, 1], 4000))));
+        let resolved =
+            resolve_targets(&node.context(&state, 2_000), TenantId(1), &request(&[number], forwarding), open);
+        resolved[0].phones[0].target.forwards.as_ref().and_then(|forwards| forwards.no_answer.clone())
+    };
+    assert_eq!(later("101", Forwarding::Group), Some(("103".to_owned(), 8_000)));
+    assert_eq!([later("102", Forwarding::Group), later("103", Forwarding::Group)], [None, None]);
+    assert_eq!([later("101", Forwarding::Single), later("101", Forwarding::Ignored)], [None, None]);
+}
+
+#[test]
+fn a_phones_redirect_to_voicemail_does_not_take_a_groups_call() {
+    let state = office(&[]);
+    let redirected = |forwarding| {
+        let (from, diverter) = (
+            Party { number: "101".into(), name: String::new() },
+            Some(("101".to_owned(), DiversionReason::Redirect)),
+        );
+        resolved(&state, &ResolveRequest { from, diverter, ..request(&["*99101"], forwarding) })
+    };
+    assert_eq!(redirected(Forwarding::Group), ["*99101: Busy"]);
+    assert_eq!(redirected(Forwarding::Full), ["forwarding of *99101"]);
+}
+
+#[test]
+fn the_target_of_a_forward_can_transfer_a_caller_to_the_forwarder() {
+    let state = office(&[("101", json!({"forward": {"always": "102"}}))]);
+    let transferred_by = |number: &str| {
+        let from = Party { number: number.into(), name: String::new() };
+        resolved(&state, &ResolveRequest { from, ..request(&["101"], Forwarding::Full) })
+    };
+    assert_eq!(transferred_by("102"), ["101"]);
+    assert_eq!(transferred_by("103"), ["forwarding of 101"]);
+}
+
+#[test]
+fn a_number_in_a_foreign_domain_is_not_a_local_extension() {
+    let state = office(&[]);
+    let at = |host: &str| {
+        resolved(&state, &ResolveRequest { host: host.into(), ..request(&["101"], Forwarding::Full) })
+    };
+    assert_eq!([at("acme.example"), at("192.0.2.9")], [["101"], ["101"]]);
+    assert_eq!(
+        [at("globex.example"), at("elsewhere.example")],
+        [["101: UnknownNumber"], ["101: UnknownNumber"]]
+    );
 }

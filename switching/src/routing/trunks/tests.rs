@@ -387,3 +387,15 @@ fn a_trunk_that_fails_to_register_is_tried_last_until_it_is_changed() {
     fixture::apply(&mut state, 2_000, put(Trunk { proxy: "192.0.2.9".into(), ..world }));
     assert_eq!(first(&state), "world");
 }
+
+#[test]
+fn only_an_extensions_own_name_goes_to_the_carrier() {
+    let (state, node) = (state(), Node::default());
+    let name = |number: &str| {
+        let from = Party { number: number.into(), name: "night-menu".into() };
+        let route =
+            route_call(&node.context(&state, 3_000), TenantId(1), &from, "02071234567", false).unwrap();
+        route.targets[0].trunk_line.as_ref().unwrap().caller_id.caller.name.clone()
+    };
+    assert_eq!([name("600"), name("101")], ["", "Phone 101"]);
+}

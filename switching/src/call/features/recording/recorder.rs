@@ -16,6 +16,8 @@ pub(in crate::call) struct Recorder {
     /// Set while the replicated state says that the call is recorded: its queue, if any, and its interaction.
     enabled: Option<(String, InteractionId)>,
     part: Option<Part>,
+    /// The numbers of the current part's parties.
+    parties: [String; 2],
     /// Parts that began at this node.
     parts: u32,
     /// The leg that pressed `*1` and waits for the result.
@@ -45,18 +47,31 @@ pub(super) struct NewPart {
 impl Recorder {
     /// Applies the state machine's decision. True if an announcement begins, which changes the media plan.
     pub(super) fn apply_decision(&mut self, decision: RecordingEventKind) -> bool {
+        let is_told = self.tell_requester(&decision);
+        match decision {
+            RecordingEventKind::Started { queue, interaction } => self.enable(queue, interaction),
+            RecordingEventKind::Stopped => self.enabled = None,
+            RecordingEventKind::Refused(_) => {}
+        }
+        is_told
+    }
+
+    /// Announces a decision to the leg that pressed `*1`. False if no leg waits for one.
+    pub(super) fn tell_requester(&mut self, decision: &RecordingEventKind) -> bool {
         let prompt = match decision {
-            RecordingEventKind::Started { queue, interaction } => {
-                self.enable(queue, interaction);
-                "recording-on"
-            }
-            RecordingEventKind::Stopped => {
-                self.enabled = None;
-                "recording-off"
-            }
+            RecordingEventKind::Started { .. } => "recording-on",
+            RecordingEventKind::Stopped => "recording-off",
             RecordingEventKind::Refused(_) => "recording-refused",
         };
         self.requester.take().map(|leg| self.announce(leg, prompt)).is_some()
+    }
+
+    pub(super) fn has_parties(&self, numbers: [&str; 2]) -> bool {
+        self.parties == numbers
+    }
+
+    pub(super) fn set_parties(&mut self, numbers: [&str; 2]) {
+        self.parties = numbers.map(str::to_owned);
     }
 
     pub(in crate::call) fn enable(&mut self, queue: String, interaction: InteractionId) {

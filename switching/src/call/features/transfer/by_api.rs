@@ -54,6 +54,7 @@ impl Call {
             |leg| leg.party.clone(),
         );
         self.transfers.current = Some(Transfer::by(peer, transferor).paid_by(payer));
+        self.transfers.note_start(&mut self.legs, now, to);
         if peer == self.legs.caller.id {
             self.legs.swap_with_caller(id);
         }
@@ -66,7 +67,7 @@ impl Call {
     /// The call flow takes the transferor's place: it gets the caller back if the target does not answer.
     fn transfer_out_of_flow(&mut self, now: Now, position: FlowPosition) {
         let payer = self.flow.responsible_party(&self.legs, &self.attempts, &self.transfers);
-        self.flow.stop_voicemail_recording(&mut self.legs);
+        self.flow.stop_voicemail_recording(&mut self.legs, now);
         self.transfers.release_callees(&mut self.legs, &mut self.attempts, now, None, Cause::Cancelled);
         self.attempts.end_unanswered(now, Cause::Cancelled);
         // In an originated call, the current attempt is the caller's own, and must not end with the flow.
@@ -75,6 +76,7 @@ impl Call {
         let origin = self.flow.position().cloned().map(Box::new);
         let transfer = Transfer { origin, ..Transfer::by(LegId(0), flow.unwrap_or_default()) };
         self.transfers.current = Some(transfer.paid_by(payer.clone()));
+        self.transfers.note_start(&mut self.legs, now, position.progress.step());
         self.restart_flow_at(now, position.paid_by(Some(&payer)));
         self.legs.end_transferee_hold();
     }

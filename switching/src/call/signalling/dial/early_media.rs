@@ -6,6 +6,7 @@ use tandem_state::LegId;
 
 use super::Dialling;
 use crate::call::Phase;
+use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::leg::Stage;
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
@@ -70,7 +71,11 @@ impl Dialling {
         let (sdp, has_own_codecs) = (leg.sdp_of_response(message)?, leg.offers_own_codecs);
         let is_known = has_responded && leg.media.remote.as_ref() == Some(&sdp);
         leg.media.remote = Some(sdp.clone());
-        if !offered || *self.early_media_leg.get_or_insert(id) != id {
+        // The caller must not hear the voicemail of a mobile that has yet to confirm.
+        if !offered
+            || leg.confirmation != AnswerConfirmation::NotRequired
+            || *self.early_media_leg.get_or_insert(id) != id
+        {
             return None;
         }
         if is_known {

@@ -1,0 +1,65 @@
+//! The entries that a call flow's steps add to the call's timeline.
+
+use tandem_callflow::{Action, ResourceRef, Step, StepState};
+use tandem_state::calls::{Decision, DecisionKind};
+use tandem_state::config::VOICEMAIL;
+
+use super::position::FlowPosition;
+
+impl FlowPosition {
+    /// The decisions behind the `actions` with which the step `first` has answered an event. The position is already
+    /// that after the event.
+    pub(super) fn decisions(&self, first: &str, is_start: bool, actions: &[Action]) -> Vec<Decision> {
+        let mut decisions = Vec::new();
+        if is_start && first == self.flow.start && !self.is_built_in() {
+            decisions.push(Decision::at(DecisionKind::Flow, self.name()));
+        }
+        let (mut current, mut is_entered) = (first, is_start);
+        for action in actions {
+            let (Action::Enter { outcome, .. } | Action::End(outcome)) = action else { continue };
+            let step = self.flow.steps.get(current).filter(|_| !self.is_built_in());
+            decisions.extend(step.and_then(|step| exit(current, step, outcome)));
+            if let Action::Enter { step, .. } = action {
+                (current, is_entered) = (step.as_str(), true);
+            }
+        }
+        if let Some(extension) = self.mailbox_owner().filter(|_| is_entered) {
+            let forward = |(_, reason): (&str, tandem_state::calls::DiversionReason)| {
+                Decision::by(DecisionKind::Forward, extension)
+                    .with_target(VOICEMAIL)
+                    .with_result(reason.rule())
+            };
+            decisions.extend(self.diverter().map(forward));
+            decisions.push(Decision::by(DecisionKind::Mailbox, extension));
+        }
+        if let StepState::QueueStep(queued) = self.progress.step_state()
+            && queued.wants_callback
+        {
+            decisions.push(Decision::at(DecisionKind::Callback, &queued.queue));
+        }
+        decisions
+    }
+
+    /// The extension whose mailbox the current step records for.
+    fn mailbox_owner(&self) -> Option<&str> {
+        let step = self.flow.steps.get(self.progress.step()).filter(|step| step.kind() == "voicemail")?;
+        step.references().into_iter().find_map(|named| match named {
+            ResourceRef::Extension(number) => Some(number),
+            _ => None,
+        })
+    }
+}
+
+/// The exit that a branching step has taken. Several digits may be a PIN, and an exit that is not configured may be
+/// the data of a webhook, so neither is named.
+fn exit(name: &str, step: &Step, outcome: &str) -> Option<Decision> {
+    let kind = match step.kind() {
+        "schedule" => DecisionKind::Schedule,
+        "menu" => DecisionKind::Menu,
+        _ if step.then.len() > 1 => DecisionKind::Step,
+        _ => return None,
+    };
+    let is_harmless = outcome.len() == 1 || !outcome.contains(|c: char| c.is_ascii_digit());
+    let is_known = kind != DecisionKind::Step || step.then.contains_key(outcome);
+    Some(Decision::at(kind, name).with_result(if is_harmless && is_known { outcome } else { "" }))
+}

@@ -1,0 +1,183 @@
+//! Call handling: how an extension takes a call now. Every path to an extension asks [`of`], so its blocklist, DND,
+//! call waiting, forwards and PBX failover hold on all of them (decision 0089).
+
+use tandem_callflow::{Forwarding, Span};
+use tandem_state::calls::{Diversion, DiversionReason};
+use tandem_state::config::Extension;
+use tandem_state::{Cause, State, TenantId};
+
+use super::phones::targets_of;
+use super::{Target, ThisNode, diversion, e164, pbx};
+use crate::call::FlowPosition;
+
+/// The path by which a call comes to an extension.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Path {
+    /// A new call dials the extension or its DID.
+    Direct,
+    /// A call in progress rings it: for a call flow, a queue, a transfer, a forward or a phone's 302.
+    Step(Forwarding),
+    /// The extension moves its own call, so none of its settings applies.
+    Handover,
+}
+
+/// A call on its way to an extension.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Approach<'a> {
+    pub(crate) path: Path,
+    /// The number of the party that will talk with the extension.
+    pub(crate) caller: &'a str,
+    pub(crate) is_private: bool,
+    /// The party that sends the call here, such as a transferor or a call flow's DID.
+    pub(crate) sender: &'a str,
+    pub(crate) diversions: &'a [Diversion],
+    /// The extensions that have rejected this call, and must not ring again.
+    pub(crate) rejected_by: &'a [String],
+}
+
+/// What an extension does with a call.
+#[derive(Debug)]
+pub(super) struct Handling {
+    /// The extension's own phones, or why none rings.
+    pub(super) phones: Result<Vec<Target>, Cause>,
+    pub(super) forward: Option<Forward>,
+}
+
+#[derive(Debug)]
+pub(super) enum Forward {
+    /// This flow takes the call. It rings the phones and follows each of the forwards.
+    Flow(FlowPosition),
+    /// `to` rings in place of the phones, while the dialling step stays in charge. Only `flow` could lead to voicemail
+    /// or to another call flow.
+    AtOnce { to: String, reason: DiversionReason, flow: FlowPosition },
+    /// `to` rings in place of the phones once they have rung for this long.
+    NoAnswer { to: String, after: Span },
+}
+
+/// Decides what `extension` does with the call.
+pub(super) fn of(
+    state: &State,
+    here: &ThisNode,
+    tenant: TenantId,
+    extension: &Extension,
+    call: Approach<'_>,
+) -> Handling {
+    let rejection = call.rejection(state, tenant, extension);
+    let phones = rejection.map_or_else(|| call.phones(state, here, tenant, extension), Err);
+    let may_forward = rejection != Some(Cause::Declined) && call.may_be_forwarded(state, tenant, extension);
+    let forward = may_forward.then(|| call.forward(state, tenant, extension, &phones)).flatten();
+    Handling { phones, forward }
+}
+
+impl<'a> Approach<'a> {
+    pub(crate) fn direct(caller: &'a str) -> Approach<'a> {
+        Approach {
+            path: Path::Direct,
+            caller,
+            is_private: false,
+            sender: caller,
+            diversions: &[],
+            rejected_by: &[],
+        }
+    }
+
+    /// The cause, if the extension rejects this caller: blocked caller, DND, or busy with call waiting off.
+    pub(super) fn rejection(&self, state: &State, tenant: TenantId, extension: &Extension) -> Option<Cause> {
+        if self.path == Path::Handover {
+            return None;
+        }
+        // Users enter blocked numbers as they would dial them.
+        let is_written = |blocked: &String| is_spelling(state, tenant, blocked, self.caller);
+        let is_anonymous = self.is_private && extension.refuses("");
+        if is_anonymous || extension.refuses(self.caller) || extension.refuses.iter().any(is_written) {
+            return Some(Cause::Declined);
+        }
+        let talks =
+            || state.calls.legs_per_number().contains_key(&(tenant, extension.number.as_str().into()));
+        // A call that Tandem originates for the extension itself was requested, so it overrides DND.
+        let is_dnd = self.caller != extension.number && extension.is_dnd(state.time, self.caller);
+        let has_rejected = self.rejected_by.contains(&extension.number);
+        (is_dnd || has_rejected || (extension.one_call && talks())).then_some(Cause::Busy)
+    }
+
+    fn phones(
+        &self,
+        state: &State,
+        here: &ThisNode,
+        tenant: TenantId,
+        extension: &Extension,
+    ) -> Result<Vec<Target>, Cause> {
+        // A PBX needs the DID that was dialled.
+        let mut dids = self
+            .diversions
+            .iter()
+            .rev()
+            .filter(|one| extension.pbx.is_some() && diversion::is_did_of(one, tenant));
+        let did = dids.find(|did| pbx::routes_to(state, tenant, &did.number, &extension.number));
+        let called = did.map_or(self.sender, |did| did.number.as_str());
+        let mut targets = targets_of(state, here, (tenant, extension), called);
+        if targets.is_empty() {
+            let is_full =
+                tandem_state::trunks::is_pbx_full(&state.common, &state.calls, tenant, extension, None);
+            return Err(if is_full { Cause::LimitReached } else { Cause::NotRegistered });
+        }
+        let forwards = diversion::Forwards::towards(state, tenant, extension, self.diversions);
+        targets.iter_mut().for_each(|target| target.forwards.clone_from(&forwards));
+        Ok(targets)
+    }
+
+    /// An extension forwards a call only once, which ends a loop. Nor does it forward a call that one of its forwarding
+    /// targets has placed, transferred or diverted, or any call if a target is an emergency number.
+    fn may_be_forwarded(&self, state: &State, tenant: TenantId, extension: &Extension) -> bool {
+        let has_forwarded = |number: &str| diversion::has_forwarded(self.diversions, tenant, number);
+        let is_transferor = || state.extension(tenant, self.sender).is_some() && !has_forwarded(self.sender);
+        let is_source = |to: &str| {
+            let mut reported = self.diversions.iter().filter(|one| one.tenant == TenantId::PROVIDER);
+            is_spelling(state, tenant, to, self.caller)
+                || (to == self.sender && is_transferor())
+                || reported.any(|one| is_spelling(state, tenant, to, &one.number))
+        };
+        let mut targets = extension.forward.iter().flat_map(|forward| forward.targets());
+        !has_forwarded(&extension.number)
+            && targets.all(|to| !is_source(to) && !state.is_emergency(tenant, to))
+    }
+
+    fn forward(
+        &self,
+        state: &State,
+        tenant: TenantId,
+        extension: &Extension,
+        phones: &Result<Vec<Target>, Cause>,
+    ) -> Option<Forward> {
+        let is_busy = matches!(phones, Err(Cause::Busy));
+        let rules = extension.forward.as_deref().filter(|rules| !rules.is_none());
+        let flow = || {
+            let flow = FlowPosition::forwarding(extension, is_busy)?.within_plans(state, tenant)?;
+            Some(flow.following(self.diversions))
+        };
+        let failover = || FlowPosition::of_pbx(&extension.number, extension.pbx.as_deref()?);
+        let step = match self.path {
+            Path::Handover | Path::Step(Forwarding::Ignored) => return None,
+            Path::Direct => return rules.and_then(|_| flow()).or_else(failover).map(Forward::Flow),
+            Path::Step(Forwarding::Full) => return flow().map(Forward::Flow),
+            Path::Step(step) => step,
+        };
+        let flow = flow()?;
+        if let Some(to) = flow.forwards_to(extension, phones.is_ok()) {
+            let reason = flow.diverter().map_or(DiversionReason::Unreachable, |(_, reason)| reason);
+            return Some(Forward::AtOnce { to: to.to_owned(), reason, flow });
+        }
+        // A step that rings one extension has its own exit for no answer.
+        let rules = rules.filter(|rules| step == Forwarding::Group && !rules.no_answer.is_empty())?;
+        Some(Forward::NoAnswer {
+            to: rules.no_answer.clone(),
+            after: FlowPosition::no_answer_time(extension),
+        })
+    }
+}
+
+/// Whether `written`, as a user of the tenant would dial it, is `number`.
+fn is_spelling(state: &State, tenant: TenantId, written: &str, number: &str) -> bool {
+    let rules = state.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
+    written == number || e164(rules, written).is_some_and(|public| public == number)
+}
