@@ -3,6 +3,7 @@
 mod control;
 mod events;
 mod harness;
+mod interaction;
 mod interop;
 mod media_faults;
 mod phone;

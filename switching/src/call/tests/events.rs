@@ -1,5 +1,7 @@
 //! Transcript events other than the phones' SIP messages: takeovers, resolved targets, pickup, DTMF and webhooks.
 
+use std::sync::Arc;
+
 use tandem_callflow::WebhookReply;
 use tandem_media::plan::EndId;
 use tandem_sip::transaction::ServerKey;
@@ -8,10 +10,11 @@ use tandem_state::{CallEpoch, Flow, LegDirection, LegId, NodeEpoch, NodeId, Part
 use super::harness::{Harness, first, restored_position, signalling_path};
 use super::phone::Words;
 use super::record::Record;
-use super::trunks::charged_trunk_line;
+use super::trunks::{charged_trunk_line, trunk_line};
 use crate::call::{
     Call, Consultation, FlowPosition, Input, InterruptedCall, Pickup, ResolvedTarget, Takeover, TakeoverLeg,
 };
+use crate::routing::diversion::Forwards;
 
 fn forwarding_to_voicemail(number: &str) -> Option<FlowPosition> {
     let extension = serde_json::json!({"number": number, "forward": {"busy": "voicemail"}});
@@ -86,12 +89,14 @@ impl Harness {
 
     /// `found 102=102a,102b 103=`: resolves the extensions that a call flow rings to phones, each on a new leg. With
     /// `paid`, they are charged PSTN targets; with `ringing`, a consultation call rings them. `103=flow` is a call
-    /// flow, and `103=forwarding` an extension that forwards to voicemail when it is busy.
+    /// flow, and `103=forwarding` an extension that forwards to voicemail when it is busy. With `forwarded`, 102
+    /// has forwarded the call to the first target, a mobile; with `impatient`, that target forwards to 104 after 5 s.
     pub(super) fn resolve_targets(&mut self, words: &[&str]) {
         self.dial_count += 1;
-        let mut resolved = Vec::new();
+        let mut resolved: Vec<ResolvedTarget> = Vec::new();
         for (number, names) in words.iter().filter_map(|word| word.split_once('=')) {
             let mut phones = Vec::new();
+            let is_mobile = resolved.is_empty() && words.contains(&"forwarded");
             let (is_flow, is_forwarded) = (names == "flow", names == "forwarding");
             for name in names.split(',').filter(|name| !name.is_empty() && !is_flow && !is_forwarded) {
                 let at = self.phone_at(name);
@@ -103,7 +108,10 @@ impl Harness {
                 let line = words.contains(&"paid").then(charged_trunk_line);
                 let mut phone =
                     targets.into_iter().find(|target| target.leg == leg).expect("the phone is a target");
-                phone.target.trunk_line = line;
+                phone.target.trunk_line = line.or_else(|| is_mobile.then(|| trunk_line("first")));
+                let no_answer = Some(("104".to_owned(), 5_000));
+                phone.target.forwards = (resolved.is_empty() && words.contains(&"impatient"))
+                    .then(|| Arc::new(Forwards { no_answer, ..Forwards::default() }));
                 phones.push(phone);
             }
             let to = Party { number: number.into(), name: String::new() };
@@ -111,7 +119,9 @@ impl Harness {
                 .filter(|_| is_flow)
                 .or_else(|| forwarding_to_voicemail(number).filter(|_| is_forwarded));
             let consultation = words.contains(&"ringing").then_some(Consultation::Ringing);
+            let forwarded_by = is_mobile.then(|| Party { number: "102".into(), name: String::new() });
             resolved.push(ResolvedTarget {
+                forwarded_by,
                 phones,
                 position,
                 consultation,

@@ -177,7 +177,8 @@ impl Harness {
 
     /// Executes a `start` line. Its options:
     /// - `targets=102a,102b`: the phones to call; `beside=103a,104a`: phones that are not called
-    /// - `flow`: calls [`FLOW`]
+    /// - `flow`: calls [`FLOW`]; with `step=desk`, it begins at that step
+    /// - `pbx`: the caller has a channel limit
     /// - `summons`: Tandem originates a queue callback
     /// - `joined`: the targets are behind a link to another Tandem call
     /// - `carrier`: the targets are on a trunk, and further flows are those of a second trunk; `paid` charges the call,
@@ -232,8 +233,9 @@ impl Harness {
         setup.is_emergency = words.has("help");
         if ["flow", "mailbox", "parked"].iter().any(|kind| words.has(kind)) {
             let parked = words.has("parked").then(|| FlowPosition::parked("*51", "102"));
+            let begin = || words.value("step").map_or_else(first, starting_at);
             let position =
-                if words.has("flow") { first() } else { parked.unwrap_or_else(FlowPosition::mailbox) };
+                if words.has("flow") { begin() } else { parked.unwrap_or_else(FlowPosition::mailbox) };
             (setup.position, setup.targets) = (position, Vec::new());
             setup.to = Party { number: "600".into(), name: "reception".into() };
         }
@@ -278,6 +280,7 @@ impl Harness {
             self.phones.push(Phone::new(name, LegId(0xc0 + u128::from(nth)), 9 + nth, false));
         }
         self.call = Call::new(self.now(), setup).ok();
+        self.call.iter_mut().filter(|_| words.has("pbx")).for_each(Call::note_callers_channel_limit);
         self.collect();
         self.call.is_some()
     }
@@ -475,6 +478,7 @@ const FLOW: &str = r#"{"name": "reception", "start": "greet", "steps": {
     "turns": {"dial": {"to": ["102", "103"], "ring": "5s", "in_turn": true}, "then": {"no_answer": "bye"}},
     "slowly": {"dial": {"to": ["102", "103"], "ring": "20s", "delay": "5s"}, "then": {"no_answer": "bye"}},
     "desk": {"dial": {"to": ["102", "103"], "ring": "20s"}, "then": {"busy": "greet", "no_answer": "bye"}},
+    "direct": {"dial": {"to": ["102"], "ignore_forwarding": true}},
     "hours": {"schedule": {"open": ["Thu 01:00-01:01"]}, "then": {"open": "desk", "closed": "bye"}},
     "fax": {"fax": {"of": "102"}, "then": {"failed": "bye"}},
     "box": {"voicemail": {"of": "102"}},
@@ -488,8 +492,18 @@ pub(super) fn first() -> Option<FlowPosition> {
     FlowPosition::first(flow(), "Europe/London")
 }
 
+fn starting_at(step: &str) -> Option<FlowPosition> {
+    FlowPosition::first(
+        Arc::new(Callflow { start: step.into(), ..Callflow::clone(&flow()) }),
+        "Europe/London",
+    )
+}
+
 pub(super) fn restored_position(call: &tandem_state::Call) -> FlowPosition {
-    FlowPosition::restore(Some(flow()), "Europe/London", &call.program).unwrap()
+    let restore =
+        |program: &tandem_state::Program| FlowPosition::restore(Some(flow()), "Europe/London", program);
+    let origin = call.trail.as_ref().and_then(|trail| trail.origin.as_ref());
+    restore(&call.program).unwrap().returning_to(origin.and_then(restore))
 }
 
 fn clip_of(plan: &MediaPlan) -> Option<u32> {

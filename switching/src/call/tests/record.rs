@@ -67,6 +67,10 @@ pub(super) fn apply_to_record(record: &mut Option<Record>, command: &Command) {
         charge.into_iter().for_each(|charge| charge.paid_s = *paid_s);
     }
     call.program = change.program.clone().unwrap_or_else(|| call.program.clone());
+    if change.program.is_some() || change.trail.is_some() {
+        call.trail.clone_from(&change.trail);
+    }
+    change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
     call.bridge = change.bridge.clone().unwrap_or_else(|| call.bridge.clone());
     call.answer = call.attempts.values().find_map(|attempt| attempt.answer);
 }

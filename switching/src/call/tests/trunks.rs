@@ -20,6 +20,7 @@ pub(super) fn trunk_line(trunk: &str) -> Arc<TrunkLine> {
         caller_id: caller_id::outbound(&format!("{trunk}.example"), "+44102", &Trunk::default(), caller),
         called: format!("sip:+44102@{trunk}.example"),
         early_media_ms: Some(30_000),
+        redirects_left: 2,
         ..TrunkLine::empty()
     })
 }
