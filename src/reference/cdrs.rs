@@ -17,7 +17,7 @@ const CAUSES: &str = "\
 The SIP status is the final response to the caller's INVITE, so it applies only if the caller has not been answered \
 yet. An answered call ends with a BYE instead. The Q.850 code is in the `Reason` header. An \
 outbound call that no carrier accepts gets 503 for `unreachable`. A PSTN caller whose call cannot be forwarded for \
-lack of credit or permission gets 480, which does not reveal the reason.";
+lack of credit or permission gets 480, which does not reveal the reason. An inbound call gets 486 for `limit_reached`.";
 
 pub(super) fn page() -> Page {
     let schemas = Schemas::of_api();
