@@ -214,3 +214,47 @@ impl HistoryReader<'_> {
 fn cursor_at((start, seq): Position) -> String {
     format!("{}.{}", start.0, seq.saturating_add(1))
 }
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::archive::ArchivePayload;
+
+    use super::*;
+    use crate::storage::archive::cleanup::tests::{CDRS, OTHER, Replica, cdr};
+
+    const ACME: TenantId = TenantId(1);
+
+    /// The number of CDRs of each interaction, through walks that have no time.
+    fn sizes(node: &Replica, candidates: Candidates<'_>) -> Vec<usize> {
+        let (archive, mut sizes, mut next) = (node.archive(), Vec::new(), None::<String>);
+        loop {
+            let (period, cursor) = (ClusterTime(0)..ClusterTime(u64::MAX), next.as_deref());
+            let query = HistoryQuery { tenant: ACME, period, candidates, cursor, reads_min: 0, budget: Duration::ZERO };
+            let mut visit = |cdrs: Vec<Cdr>| {
+                sizes.push(cdrs.len());
+                Ok(true)
+            };
+            let rest = archive.history().unwrap().walk(&query, &mut visit).unwrap();
+            if rest.is_none() {
+                return sizes;
+            }
+            next = rest;
+        }
+    }
+
+    #[test]
+    fn walks_that_end_early_list_each_interaction_once_and_without_its_expired_cdrs() {
+        let mut node = Replica::filled();
+        for (seq, tenant) in [(CDRS, 1), (CDRS + 1, 2)] {
+            let ArchivePayload::Cdr(mut later) = cdr(seq, tenant, OTHER) else { panic!() };
+            later.interaction = InteractionId(2);
+            node.add(ArchivePayload::Cdr(later), Stream::Cdrs);
+        }
+        let all = [Candidates::All, Candidates::Number(OTHER), Candidates::UnansweredInbound];
+        assert_eq!(all.map(|candidates| sizes(&node, candidates)), [[1, 30]; 3]);
+        node.expire(20);
+        assert_eq!(all.map(|candidates| sizes(&node, candidates)), [[1, 10]; 3]);
+        node.archive().remove_expired(&node.state).unwrap();
+        assert_eq!(all.map(|candidates| sizes(&node, candidates)), [[1, 10]; 3]);
+    }
+}

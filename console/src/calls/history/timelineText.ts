@@ -19,7 +19,8 @@ const RULES: Record<string, string> = {
   loop: "forwarding loop",
 };
 
-const lower = (name: string) => humanize(name).toLowerCase();
+/** An exit that could be a PIN or data has no name. */
+const lower = (name: string) => (name ? humanize(name).toLowerCase() : "other input");
 
 /** `party` names a number. A newer node may report a kind that is missing here. */
 export function describe(entry: Entry, party: (number?: string | null) => string): { text: string; tone: Tone } {
