@@ -261,6 +261,8 @@ async fn a_user_sees_only_own_calls_and_not_where_a_colleague_forwards_to() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_erased_number_is_in_no_item_and_no_timeline() {
     let node = with_calls().await;
+    let held = node.get(&format!("/v1/tenants/acme/personal-data?number=%2B{}", &MOBILE[1..])).await;
+    assert_eq!(held.body["cdrs"], 2, "one CDR has the number only in its timeline: {}", held.text);
     let erased =
         node.send("POST", "/v1/tenants/acme/erasures", &node.operator, json!({"number": MOBILE})).await;
     assert!(erased.status < 300, "{}", erased.text);

@@ -29,6 +29,7 @@ use crate::routes::nodes::backup::ChunkWriter;
 use crate::session::Session;
 use crate::time::rfc3339;
 use crate::views::messaging::sms::SmsView;
+use crate::views::reporting::timeline::entries_naming;
 use crate::views::{AuditView, CdrView, EventView, RecordingView, VoicemailView};
 
 /// The size of the response's chunks, and the number of them that are buffered for a slow client.
@@ -154,7 +155,7 @@ impl Export<'_> {
         let Export { cluster, view, person, zip, is_abandoned } = self;
         let (mut separator, mut written) = ("", Ok(()));
         let searched = cluster.archive().records_of(person, stream, &mut |records| {
-            let mut items = records.iter().filter_map(|record| item(view, &record.payload));
+            let mut items = records.iter().filter_map(|record| item(view, person, &record.payload));
             written =
                 items.try_for_each(|item| write!(zip, "{}\n{item}", std::mem::replace(&mut separator, ",")));
             written.is_ok() && !is_abandoned()
@@ -196,9 +197,15 @@ fn summary(view: &State, person: &Person, held: &Holdings<'_>, deleted: &[&Exten
     })
 }
 
-fn item(view: &State, payload: &ArchivePayload) -> Option<Value> {
+fn item(view: &State, person: &Person, payload: &ArchivePayload) -> Option<Value> {
     match payload {
-        ArchivePayload::Cdr(cdr) => Some(json!(CdrView::of(view, cdr))),
+        ArchivePayload::Cdr(cdr) => {
+            let (mut item, own) = (json!(CdrView::of(view, cdr)), entries_naming(person, cdr));
+            if !own.is_empty() {
+                item.as_object_mut()?.insert("timeline".to_owned(), json!(own));
+            }
+            Some(item)
+        }
         ArchivePayload::Event(event) => Some(json!(EventView::of(view, event))),
         ArchivePayload::Audit(record) => Some(json!(AuditView::of(view, record))),
         ArchivePayload::Chat(record) => match &**record {

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tandem_cluster::archive::decisions;
 use tandem_state::calls::Decision;
+use tandem_state::privacy::Person;
 use tandem_state::{CarrierResponse, Cdr, ClusterTime};
 use utoipa::ToSchema;
 
@@ -42,13 +43,7 @@ pub(crate) fn timeline(visible: Visible<'_>, is_operator: bool) -> Vec<TimelineE
     let call = visible.call;
     let mut entries = vec![entry(call.start, "dialled", ["", &call.from.number, &call.dialled.number, ""])];
     let noted = call.cdrs.iter().flat_map(decisions).filter(|(_, decision)| is_shown(visible, decision));
-    entries.extend(noted.map(|(at, Decision { kind, name, party, to, result })| {
-        entry(
-            at.min(call.end).max(call.start),
-            &variant_name(kind),
-            [name, party, to, result].map(String::as_str),
-        )
-    }));
+    entries.extend(noted.map(|(at, decision)| decided(at.min(call.end).max(call.start), decision)));
     for cdr in visible.cdrs().filter(|cdr| !cdr.is_stream()) {
         let result = if cdr.answer.is_some() { "answered".to_owned() } else { variant_name(cdr.cause) };
         entries.push(entry(cdr.start, "attempt", ["", "", &cdr.to.number, &result]));
@@ -58,6 +53,24 @@ pub(crate) fn timeline(visible: Visible<'_>, is_operator: bool) -> Vec<TimelineE
     entries.push(entry(call.end, "ended", [""; 4]));
     entries.sort_by_key(|(at, _)| *at);
     entries.into_iter().map(|(_, view)| view).collect()
+}
+
+/// The entries of a CDR's timeline that name a person, for the export of personal data.
+pub(crate) fn entries_naming(person: &Person, cdr: &Cdr) -> Vec<TimelineEntryView> {
+    let dialled = cdr.summary.as_ref().map(|summary| {
+        let from = &summary.from.as_ref().unwrap_or(&cdr.from).number;
+        let to = Some(summary.timeline.dialled()).filter(|number| !number.is_empty());
+        entry(summary.start, "dialled", ["", from, to.unwrap_or(&cdr.to.number), ""])
+    });
+    let all = dialled.into_iter().chain(decisions(cdr).map(|(at, decision)| decided(at, decision)));
+    let names_person = |view: &TimelineEntryView| {
+        [&view.name, &view.party, &view.to].into_iter().flatten().any(|text| person.is_in(text))
+    };
+    all.map(|(_, view)| view).filter(names_person).collect()
+}
+
+fn decided(at: ClusterTime, Decision { kind, name, party, to, result }: &Decision) -> Timed {
+    entry(at, &variant_name(kind), [name, party, to, result].map(String::as_str))
 }
 
 /// A user sees the decisions of call flows and queues, and those about the own extension.

@@ -229,7 +229,14 @@ mod tests {
         let (archive, mut sizes, mut next) = (node.archive(), Vec::new(), None::<String>);
         loop {
             let (period, cursor) = (ClusterTime(0)..ClusterTime(u64::MAX), next.as_deref());
-            let query = HistoryQuery { tenant: ACME, period, candidates, cursor, reads_min: 0, budget: Duration::ZERO };
+            let query = HistoryQuery {
+                tenant: ACME,
+                period,
+                candidates,
+                cursor,
+                reads_min: 0,
+                budget: Duration::ZERO,
+            };
             let mut visit = |cdrs: Vec<Cdr>| {
                 sizes.push(cdrs.len());
                 Ok(true)
