@@ -5,11 +5,13 @@
 //! - [`moves`] adds calls to that: the real call machine and SIP transactions, with simulated phones.
 //! - [`oracle`] checks histories of operations for linearizability.
 //! - [`queues`] fills call queues and checks how calls are offered to agents.
+//! - [`calls`] generates calls in which features meet, and compares them with a model.
 //!
 //! `make sim SEED=n` reproduces a failing seed exactly, and prints a trace for [`world`].
 //!
 //! `tests/nodes` runs the real cluster on simulated machines. There a seed reproduces the faults, but not every step.
 
+pub mod calls;
 pub mod leases;
 pub mod model_leader;
 pub mod moves;

@@ -1,0 +1,237 @@
+//! A device's transaction layer over UDP (RFC 3261 section 17): it retransmits, and absorbs retransmissions.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
+use tandem_sip::status::reason_phrase;
+
+const T1_MS: u64 = 500;
+const T2_MS: u64 = 4_000;
+const TIMEOUT_MS: u64 = 64 * T1_MS;
+
+/// A SIP message between two addresses.
+#[derive(Debug, Clone)]
+pub struct Datagram {
+    pub from: SocketAddr,
+    pub to: SocketAddr,
+    pub message: Message,
+}
+
+/// The optional parts of a message.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Content {
+    /// Whole lines.
+    pub(super) headers: String,
+    body: String,
+}
+
+impl Content {
+    pub(super) fn header(mut self, name: &str, value: &str) -> Content {
+        self.headers += &format!("{name}: {value}\r\n");
+        self
+    }
+
+    pub(super) fn body(self, media_type: &str, body: String) -> Content {
+        Content { body, ..self.header("Content-Type", media_type) }
+    }
+
+    pub(super) fn sdp(self, sdp: Option<String>) -> Content {
+        sdp.into_iter().fold(self, |content, sdp| content.body("application/sdp", sdp))
+    }
+
+    fn after(&self, head: &str) -> Message {
+        let text = format!("{head}{}Content-Length: {}\r\n\r\n{}", self.headers, self.body.len(), self.body);
+        Message::parse(text.into()).expect("a device writes valid SIP")
+    }
+}
+
+/// The identifiers and addresses of a dialog, or of the request that begins one.
+#[derive(Debug, Clone)]
+pub(super) struct Dialog {
+    pub(super) call_id: String,
+    /// Our address, with its tag.
+    pub(super) local: String,
+    pub(super) remote: String,
+    pub(super) target: String,
+    pub(super) cseq: u32,
+    pub(super) here: SocketAddr,
+    pub(super) peer: SocketAddr,
+}
+
+#[derive(Debug)]
+struct Retransmission {
+    datagram: Datagram,
+    next_ms: u64,
+    interval_ms: u64,
+    until_ms: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct Wire {
+    pub(super) now_ms: u64,
+    /// The user part of the device's Contact.
+    user: String,
+    /// Makes the device's IDs differ from those of all others.
+    name: String,
+    ids: u32,
+    /// Requests without a response, and final responses to INVITE without an ACK.
+    unconfirmed: Vec<Retransmission>,
+    /// The last response to each request, by its key.
+    responses: BTreeMap<String, Datagram>,
+    /// The ACK for each final response, by its INVITE's key.
+    acks: BTreeMap<String, Datagram>,
+    pub(super) outbox: Vec<Datagram>,
+}
+
+fn key(message: &Message) -> String {
+    format!("{} {}", message.via_top().branch.unwrap_or_default(), message.method().as_str())
+}
+
+impl Wire {
+    pub(super) fn new(user: String, name: String) -> Wire {
+        let (responses, acks) = Default::default();
+        Wire { now_ms: 0, user, name, ids: 0, unconfirmed: Vec::new(), responses, acks, outbox: Vec::new() }
+    }
+
+    /// A new Call-ID, tag or branch.
+    pub(super) fn new_id(&mut self) -> String {
+        self.ids += 1;
+        format!("{}-{}", self.name, self.ids)
+    }
+
+    fn build(&mut self, dialog: &Dialog, (method, cseq): (&str, u32), content: &Content) -> Datagram {
+        let (Dialog { call_id, local, remote, target, here, peer, .. }, branch) = (dialog, self.new_id());
+        let message = content.after(&format!(
+            "{method} {target} SIP/2.0\r\nVia: SIP/2.0/UDP {here};branch=z9hG4bK{branch}\r\nMax-Forwards: 70\r\n\
+             From: {local}\r\nTo: {remote}\r\nCall-ID: {call_id}\r\nCSeq: {cseq} {method}\r\n\
+             Contact: <sip:{}@{here}>\r\n",
+            self.user
+        ));
+        Datagram { from: *here, to: *peer, message }
+    }
+
+    pub(super) fn request(&mut self, dialog: &mut Dialog, method: &str, content: &Content) -> Datagram {
+        dialog.cseq += 1;
+        let request = self.build(dialog, (method, dialog.cseq), content);
+        self.send_reliably(request.clone());
+        request
+    }
+
+    pub(super) fn cancel(&mut self, invite: &Datagram) {
+        self.send_reliably(sibling(invite, "CANCEL", &invite.message));
+    }
+
+    /// Acknowledges a 2xx.
+    pub(super) fn ack(&mut self, dialog: &Dialog, response: &Message, content: &Content) {
+        let ack = self.build(dialog, ("ACK", response.cseq().number), content);
+        self.acks.insert(key(response), ack.clone());
+        self.outbox.push(ack);
+    }
+
+    /// `tag` is for a request whose To header has none.
+    pub(super) fn respond(&mut self, request: &Datagram, status: u16, tag: &str, content: Content) {
+        let message = &request.message;
+        let header = |name| message.header(name).unwrap_or_default();
+        let tag = if message.to().tag().is_some() { String::new() } else { format!(";tag={tag}") };
+        let content = match status {
+            101..300 => content.header("Contact", &format!("<sip:{}@{}>", self.user, request.to)),
+            _ => content,
+        };
+        let response = content.after(&format!(
+            "SIP/2.0 {status} {}\r\nVia: {}\r\nFrom: {}\r\nTo: {}{tag}\r\nCall-ID: {}\r\nCSeq: {}\r\n",
+            reason_phrase(status),
+            message.via_top_text(),
+            header(Header::From),
+            header(Header::To),
+            message.call_id(),
+            header(Header::CSeq),
+        ));
+        let response = Datagram { from: request.to, to: request.from, message: response };
+        self.responses.insert(key(message), response.clone());
+        match status >= 200 && *message.method() == Method::Invite {
+            true => self.send_reliably(response),
+            false => self.outbox.push(response),
+        }
+    }
+
+    fn send_reliably(&mut self, datagram: Datagram) {
+        self.outbox.push(datagram.clone());
+        let (next_ms, until_ms) = (self.now_ms + T1_MS, self.now_ms + TIMEOUT_MS);
+        self.unconfirmed.push(Retransmission { datagram, next_ms, interval_ms: T1_MS, until_ms });
+    }
+
+    /// Whether a request is new. A retransmission gets the last response again.
+    pub(super) fn on_request(&mut self, request: &Message) -> bool {
+        if *request.method() == Method::Ack {
+            let is_acknowledged = |sent: &Message| {
+                sent.is_response()
+                    && sent.call_id() == request.call_id()
+                    && sent.cseq().number == request.cseq().number
+            };
+            return self.unconfirmed.extract_if(.., |sent| is_acknowledged(&sent.datagram.message)).count()
+                > 0;
+        }
+        let repeated = self.responses.get(&key(request)).cloned();
+        let is_new = repeated.is_none();
+        self.outbox.extend(repeated);
+        is_new
+    }
+
+    /// Whether a response is new. It acknowledges a failure of an INVITE.
+    pub(super) fn on_response(&mut self, response: &Message) -> bool {
+        let (own, status) = (key(response), response.status().unwrap_or_default());
+        let is_its =
+            |sent: &Retransmission| sent.datagram.message.is_request() && key(&sent.datagram.message) == own;
+        let is_invite = *response.method() == Method::Invite;
+        if status < 200 {
+            let invite = self.unconfirmed.iter_mut().find(|sent| is_its(sent)).filter(|_| is_invite);
+            return invite.map(|sent| (sent.next_ms, sent.until_ms) = (u64::MAX, u64::MAX)).is_some();
+        }
+        let Some(sent) = self.unconfirmed.extract_if(.., |sent| is_its(sent)).next() else {
+            self.outbox.extend(self.acks.get(&own).cloned());
+            return false;
+        };
+        if is_invite && status >= 300 {
+            let ack = sibling(&sent.datagram, "ACK", response);
+            self.acks.insert(own, ack.clone());
+            self.outbox.push(ack);
+        }
+        true
+    }
+
+    pub(super) fn poll_timeout(&self) -> Option<u64> {
+        self.unconfirmed.iter().map(|sent| sent.next_ms.min(sent.until_ms)).filter(|at| *at < u64::MAX).min()
+    }
+
+    /// Retransmits, and returns the messages that have timed out.
+    pub(super) fn handle_timeout(&mut self) -> Vec<Message> {
+        let now_ms = self.now_ms;
+        let late = self.unconfirmed.extract_if(.., |sent| sent.until_ms <= now_ms);
+        let late = late.map(|sent| sent.datagram.message).collect();
+        for sent in self.unconfirmed.iter_mut().filter(|sent| sent.next_ms <= now_ms) {
+            sent.interval_ms = (2 * sent.interval_ms).min(T2_MS);
+            sent.next_ms = now_ms + sent.interval_ms;
+            self.outbox.push(sent.datagram.clone());
+        }
+        late
+    }
+}
+
+/// The CANCEL or ACK in an INVITE's own transaction, with the To header of `to`.
+fn sibling(invite: &Datagram, method: &str, to: &Message) -> Datagram {
+    let sent = &invite.message;
+    let message = Content::default().after(&format!(
+        "{method} {} SIP/2.0\r\nVia: {}\r\nMax-Forwards: 70\r\nFrom: {}\r\nTo: {}\r\nCall-ID: {}\r\n\
+         CSeq: {} {method}\r\n",
+        sent.request_uri(),
+        sent.via_top_text(),
+        sent.header(Header::From).unwrap_or_default(),
+        to.header(Header::To).unwrap_or_default(),
+        sent.call_id(),
+        sent.cseq().number,
+    ));
+    Datagram { message, ..*invite }
+}

@@ -1,0 +1,403 @@
+//! What users expect of a call, according to the manual. The model shares no code with Tandem, and knows neither SIP
+//! nor nodes.
+//!
+//! Where the manual leaves something open, such as which idle agent is offered a call or the exact moment of a timeout,
+//! the model calls [`Model::choose`]. [`Model::successors`] tries each combination of choices, and a run keeps those
+//! that agree with what it observes.
+//!
+//! A [`Call`] belongs to one tenant. A call to the other tenant, and one that a carrier forwards back, is a second call
+//! at the other end of a link.
+
+mod actions;
+mod call;
+mod expectation;
+mod queues;
+mod routing;
+mod time;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
+
+pub(super) use expectation::{Expectation, ExpectedLine};
+
+use self::call::*;
+use self::routing::History;
+use self::time::Timer;
+use super::coverage::Features;
+use super::scenario::*;
+
+/// The most combinations of choices that one step tries.
+const SUCCESSORS_MAX: usize = 600;
+
+#[derive(Debug, Clone)]
+enum Event {
+    /// A new call dials this target.
+    Begins(Box<Call>, Target),
+    Answers(Id),
+    Redirects(Id, Target),
+    /// The leg hangs up, or refuses the call.
+    Leaves(Id, Failure),
+}
+
+/// The choices of one run through a step, each with the number of its alternatives.
+#[derive(Debug, Clone, Default)]
+struct Choices {
+    made: Vec<(usize, usize)>,
+    next: usize,
+}
+
+/// What has happened in the last step.
+#[derive(Debug, Clone, Default)]
+struct Notes {
+    refusals: Vec<(Party, Failure)>,
+    diversions: BTreeMap<Party, usize>,
+    calls_begun: usize,
+    /// The extensions that have left a call.
+    released: Vec<Number>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Model {
+    setup: Rc<Setup>,
+    /// What happens in a step does so between these two times.
+    since_ms: u64,
+    now_ms: u64,
+    calls: BTreeMap<Id, Call>,
+    /// The agents in wrap-up, or skipped after a missed call.
+    rests: BTreeMap<Number, Timer>,
+    /// How many calls in a row each agent has missed, at most.
+    misses: BTreeMap<Number, u32>,
+    /// Each outside party that has answered, with the tenant and the extension that pay.
+    pub(super) payers: BTreeSet<(Party, Tenant, Option<Number>)>,
+    /// The features of each call that has ended.
+    pub(super) combinations: Vec<Features>,
+    last_id: Id,
+    notes: Notes,
+    events: VecDeque<Event>,
+    choices: Choices,
+}
+
+impl Model {
+    pub(super) fn new(setup: &Setup, now_ms: u64) -> Model {
+        Model { setup: Rc::new(setup.clone()), now_ms, ..Model::default() }
+    }
+
+    pub(super) fn is_like(&self, other: &Model) -> bool {
+        self.calls == other.calls && self.rests == other.rests && self.payers == other.payers
+    }
+
+    pub(super) fn call_count(&self) -> usize {
+        self.calls.len()
+    }
+
+    /// Each state that may follow this one by `now_ms`.
+    pub(super) fn successors(&self, step: &Step, now_ms: u64) -> Vec<Model> {
+        let (mut successors, mut made) = (Vec::new(), Vec::new());
+        while successors.len() < SUCCESSORS_MAX {
+            let mut next = self.clone();
+            (next.since_ms, next.now_ms, next.notes) = (self.now_ms, now_ms, Notes::default());
+            next.choices = Choices { made, next: 0 };
+            next.take_step(step);
+            made = std::mem::take(&mut next.choices.made);
+            successors.push(next);
+            while made.pop_if(|(chosen, of)| *chosen + 1 == *of).is_some() {}
+            match made.last_mut() {
+                Some((chosen, _)) => *chosen += 1,
+                None => break,
+            }
+        }
+        successors
+    }
+
+    fn take_step(&mut self, step: &Step) {
+        let is_kill = matches!(step.fault, Some(Fault::Kill { .. }));
+        let may_be_lost = !matches!(
+            step.action,
+            Action::Dial { .. }
+                | Action::HangUp { .. }
+                | Action::Hold { .. }
+                | Action::Resume { .. }
+                | Action::Wait { .. }
+        );
+        if !(is_kill && may_be_lost && self.may()) {
+            self.act(&step.action);
+            self.settle();
+        }
+        if let Some(fault) = &step.fault {
+            self.survive(fault);
+        }
+        self.run_timers();
+        self.lose_monitors();
+    }
+
+    /// One of `0..count`.
+    fn choose(&mut self, count: usize) -> usize {
+        if count < 2 {
+            return 0;
+        }
+        let Choices { made, next, .. } = &mut self.choices;
+        if *next == made.len() {
+            made.push((0, count));
+        }
+        *next += 1;
+        made.get(*next - 1).map_or(0, |(chosen, _)| *chosen)
+    }
+
+    /// Something that may or may not happen.
+    fn may(&mut self) -> bool {
+        self.choose(2) == 1
+    }
+
+    fn one_of<T: Copy>(&mut self, all: &[T]) -> Option<T> {
+        all.get(self.choose(all.len())).copied()
+    }
+
+    fn new_id(&mut self) -> Id {
+        self.last_id += 1;
+        self.last_id
+    }
+
+    fn new_leg(&mut self, end: End, numbers: Vec<Target>) -> Leg {
+        Leg {
+            id: self.new_id(),
+            end,
+            numbers,
+            caller_ids: Vec::new(),
+            holds: false,
+            is_held: false,
+            is_muted: false,
+            forwarders: Vec::new(),
+            agent: None,
+        }
+    }
+
+    fn leg_of(&mut self, party: Party) -> Leg {
+        let numbers = match party.extension() {
+            Some(own) if party.is_pbx() => vec![Target::Internal(own), Target::Did(own)],
+            Some(own) => vec![Target::Internal(own)],
+            None => vec![Target::Outside(party)],
+        };
+        self.new_leg(End::Party(party), numbers)
+    }
+
+    fn new_call(&mut self, tenant: Tenant, caller: Leg) -> Call {
+        Call {
+            id: self.new_id(),
+            tenant,
+            payer: caller.extension().map_or(Payer::Tenant, Payer::Caller),
+            caller,
+            is_answered: false,
+            stage: Stage::Over,
+            rings: Vec::new(),
+            timer: None,
+            failure: Failure::Unreachable,
+            history: History::default(),
+            redirector: None,
+            transfer: None,
+            recording: Recording::default(),
+            features: Features::default(),
+        }
+    }
+
+    fn call_of(&self, leg: Id) -> Option<&Call> {
+        self.calls.values().find(|call| call.legs().any(|own| own.id == leg))
+    }
+
+    /// Changes a call, which is not in the table meanwhile.
+    fn change(&mut self, id: Id, change: impl FnOnce(&mut Model, &mut Call)) {
+        if let Some(mut call) = self.calls.remove(&id) {
+            change(self, &mut call);
+            self.put(call);
+        }
+    }
+
+    fn change_at(&mut self, leg: Id, change: impl FnOnce(&mut Model, &mut Call)) {
+        if let Some(id) = self.call_of(leg).map(|call| call.id) {
+            self.change(id, change);
+        }
+    }
+
+    fn put(&mut self, mut call: Call) {
+        let parties: Vec<Party> = call.parties().filter_map(Leg::party).collect();
+        parties.into_iter().for_each(|party| call.features.add_device(&self.setup, party));
+        match call.stage {
+            Stage::Over => self.combinations.push(call.features),
+            _ => drop(self.calls.insert(call.id, call)),
+        }
+    }
+
+    fn is_full(&self, tenant: Tenant) -> bool {
+        self.setup.limit(tenant).is_some_and(|limit| self.slots(tenant) >= usize::from(limit))
+    }
+
+    fn slots(&self, tenant: Tenant) -> usize {
+        self.calls.values().filter(|call| call.tenant == tenant).count()
+    }
+
+    /// Whether the tenant's limit lets a new call begin.
+    fn admit(&mut self, call: &mut Call) -> bool {
+        if self.setup.limit(call.tenant).is_some() {
+            call.features.add("limit");
+        }
+        let is_full = self.is_full(call.tenant);
+        match is_full {
+            true => self.end(call, Failure::Limit),
+            false => self.notes.calls_begun += 1,
+        }
+        !is_full
+    }
+
+    /// Works off all that follows at once from what has happened.
+    fn settle(&mut self) {
+        loop {
+            match self.events.pop_front() {
+                Some(Event::Begins(mut call, to)) => {
+                    if self.admit(&mut call) {
+                        self.dial(&mut call, to);
+                    }
+                    self.put(*call);
+                }
+                Some(Event::Answers(leg)) => self.change_at(leg, |model, call| model.on_answer(call, leg)),
+                Some(Event::Redirects(leg, to)) => {
+                    self.change_at(leg, |model, call| model.on_redirect(call, leg, to))
+                }
+                Some(Event::Leaves(leg, why)) => {
+                    self.change_at(leg, |model, call| model.on_leave(call, leg, why))
+                }
+                None if self.end_a_monitor() || self.make_an_offer() => {}
+                None => return,
+            }
+        }
+    }
+
+    fn on_answer(&mut self, call: &mut Call, leg: Id) {
+        let timer = self.timer(time::CONFIRMATION_S);
+        let Some(ring) = call.rings.iter_mut().find(|ring| ring.leg.id == leg) else { return };
+        let carried = match ring.leg.end {
+            End::Party(party) | End::Link { via: Some(party), .. } => party.carrier().map(|_| party),
+            End::Link { via: None, .. } | End::Nobody => None,
+        };
+        self.payers.extend(carried.map(|party| (party, call.tenant, ring.payer.extension())));
+        if ring.confirmation == Confirmation::None {
+            return self.accept(call, leg);
+        }
+        ring.confirmation = Confirmation::Pending(timer);
+        // The others may ring on until the party has decided.
+        call.timer = call.timer.map(|own| own.or(timer));
+        if !call.is_answered && self.may() {
+            self.answer_caller(call);
+        }
+    }
+
+    /// The ringing leg takes the call.
+    fn accept(&mut self, call: &mut Call, leg: Id) {
+        let Some(Ring { leg, .. }) = call.take_ring(leg) else { return };
+        if let Stage::Originating { from, to } = call.stage {
+            self.stop_ringing(call);
+            (call.caller, call.is_answered, call.payer) = (leg, true, Payer::Caller(from));
+            return self.dial(call, to);
+        }
+        self.connect(call, leg);
+    }
+
+    fn connect(&mut self, call: &mut Call, peer: Leg) {
+        self.close_offer(call, Some(&peer));
+        if let Stage::Queue { number, .. } = call.stage {
+            call.recording.is_by_rule |= self.setup.has(&Setting::Record { of: number });
+        }
+        self.stop_ringing(call);
+        self.answer_caller(call);
+        self.complete_transfer(call);
+        call.stage = Stage::Talking(peer);
+        let records = |of: Number| self.setup.has(&Setting::Record { of });
+        let is_due = call.recording.is_by_rule || call.parties().filter_map(Leg::extension).any(records);
+        // The manual does not say whether a call is an extension's own if it has forwarded it.
+        let is_open = call.parties().flat_map(|leg| &leg.forwarders).copied().any(records);
+        call.recording.is_by_rule = is_due || (is_open && self.may());
+        call.recording.is_on = call.recording.requested.unwrap_or(call.recording.is_by_rule);
+        if is_due {
+            call.features.add("record");
+        }
+    }
+
+    fn answer_caller(&mut self, call: &mut Call) {
+        if let (false, End::Link { other, .. }) = (call.is_answered, call.caller.end) {
+            self.events.push_back(Event::Answers(other));
+        }
+        call.is_answered = true;
+    }
+
+    fn complete_transfer(&mut self, call: &mut Call) {
+        if let Some(leg) = call.transfer.take().and_then(|transfer| transfer.leg) {
+            self.release(&leg, Failure::Unreachable);
+        }
+    }
+
+    fn stop_ringing(&mut self, call: &mut Call) {
+        (call.timer, call.failure) = (None, Failure::Unreachable);
+        for Ring { leg, .. } in std::mem::take(&mut call.rings) {
+            self.release(&Leg { agent: None, ..leg }, Failure::Unreachable);
+        }
+    }
+
+    /// A leg leaves its call.
+    fn release(&mut self, leg: &Leg, why: Failure) {
+        if let End::Link { other, .. } = leg.end {
+            self.events.push_back(Event::Leaves(other, why));
+        }
+        self.notes.released.extend(leg.extension());
+        self.start_wrap_up(leg);
+    }
+
+    fn on_leave(&mut self, call: &mut Call, leg: Id, why: Failure) {
+        if call.parties().any(|party| party.id == leg) {
+            // A caller who gives up is not refused.
+            call.is_answered = true;
+            self.end(call, why);
+        } else if call.take_ring(leg).is_some() {
+            self.on_ring_failed(call, why);
+        } else if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
+            self.release(&transferor, why);
+        }
+    }
+
+    fn end(&mut self, call: &mut Call, why: Failure) {
+        self.close_offer(call, None);
+        self.stop_ringing(call);
+        call.legs().for_each(|leg| self.release(leg, why));
+        self.notes
+            .refusals
+            .extend(call.caller.party().filter(|_| !call.is_answered).map(|party| (party, why)));
+        call.stage = Stage::Over;
+    }
+
+    /// Ends a supervisor's call with the call that it monitors. Returns whether there was one.
+    fn end_a_monitor(&mut self) -> bool {
+        let is_over = |call: &&Call| match call.stage {
+            Stage::Monitor { call: Some(monitored), .. } => !self.calls.contains_key(&monitored),
+            _ => false,
+        };
+        let over = self.calls.values().find(is_over).map(|call| call.id);
+        over.map(|id| self.change(id, |model, call| model.end(call, Failure::Unreachable))).is_some()
+    }
+
+    /// From here on, nothing is promised to the supervisors of this call.
+    fn detach_monitors(&mut self, of: Id) {
+        for other in self.calls.values_mut() {
+            if let Stage::Monitor { call, .. } = &mut other.stage {
+                call.take_if(|monitored| *monitored == of);
+            }
+        }
+    }
+
+    fn lose_monitors(&mut self) {
+        let detached =
+            self.calls.values().filter(|call| matches!(call.stage, Stage::Monitor { call: None, .. }));
+        for id in detached.map(|call| call.id).collect::<Vec<Id>>() {
+            if self.may() {
+                self.change(id, |model, call| model.end(call, Failure::Unreachable));
+                self.settle();
+            }
+        }
+    }
+}

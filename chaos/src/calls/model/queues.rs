@@ -1,0 +1,123 @@
+//! Queues and their agents (`docs/guide/queues.md`).
+
+use super::routing::Branch;
+use super::*;
+use crate::calls::system::AgentState;
+
+/// How long an agent is skipped after a first missed call. The time doubles with each further one.
+const MISSED_S: u64 = 10;
+
+impl Model {
+    pub(super) fn agents(&self) -> BTreeSet<Number> {
+        let queues = TENANTS.into_iter().flat_map(|tenant| numbers(tenant, Kind::Queue));
+        queues.flat_map(|queue| self.setup.members(queue)).collect()
+    }
+
+    /// The states that the agent may be in.
+    pub(super) fn agent_states(&self, agent: Number) -> Vec<AgentState> {
+        let legs = || self.calls.values().flat_map(Call::legs);
+        let is_offered =
+            |call: &Call| matches!(&call.stage, Stage::Queue { offered, .. } if offered.contains(&agent));
+        let is_own = |leg: &Leg| leg.extension().or(leg.agent) == Some(agent);
+        if legs().any(is_own) {
+            return vec![AgentState::OnCall];
+        }
+        let is_away =
+            self.setup.has(&Setting::Dnd { of: agent }) || self.setup.has(&Setting::Offline { of: agent });
+        let own = if is_away || self.rests.contains_key(&agent) {
+            AgentState::Unavailable
+        } else {
+            AgentState::Idle
+        };
+        // The agent has declined a call that still rings elsewhere, or somebody else may be taking the agent's call.
+        let is_open =
+            self.calls.values().any(is_offered) || legs().any(|leg| leg.forwarders.contains(&agent));
+        is_open.then_some(AgentState::OnCall).into_iter().chain([own]).collect()
+    }
+
+    pub(super) fn join_queue(&mut self, call: &mut Call, number: Number) {
+        call.features.add("queue");
+        call.stage = Stage::Queue { number, position: self.new_id(), offered: Vec::new() };
+    }
+
+    /// Offers the caller who has waited longest to an idle agent. Returns whether there was one.
+    pub(super) fn make_an_offer(&mut self) -> bool {
+        let waiting = self.calls.values().filter_map(|call| match &call.stage {
+            Stage::Queue { number, position, offered } if offered.is_empty() => {
+                Some((*position, *number, call.id))
+            }
+            _ => None,
+        });
+        for (_, queue, id) in waiting.collect::<BTreeSet<_>>() {
+            let mut idle = self.setup.members(queue);
+            idle.retain(|agent| {
+                let states = self.agent_states(*agent);
+                states.contains(&AgentState::Idle) && (states.len() == 1 || self.may())
+            });
+            let rings_all = self.setup.has(&Setting::RingAll { queue });
+            let agents = if rings_all { idle } else { Vec::from_iter(self.one_of(&idle)) };
+            if !agents.is_empty() {
+                self.change(id, |model, call| model.offer(call, agents));
+                return true;
+            }
+        }
+        false
+    }
+
+    fn offer(&mut self, call: &mut Call, agents: Vec<Number>) {
+        if let Stage::Queue { number, offered, .. } = &mut call.stage {
+            offered.clone_from(&agents);
+            call.features.add_any(&self.setup, &[Setting::RingAll { queue: *number }]);
+            call.features.add_members(&self.setup, *number);
+        }
+        for agent in agents {
+            let branch = Branch { agent: Some(agent), ..Branch::of(call) };
+            self.ring_member(call, agent, branch);
+        }
+        self.await_answer(call, AGENT_RING_S);
+    }
+
+    /// No agent has answered. The caller keeps the position.
+    pub(super) fn withdraw_offer(&mut self, call: &mut Call) {
+        let Stage::Queue { offered, .. } = &mut call.stage else { return };
+        for agent in std::mem::take(offered) {
+            let timer = self.count_miss(agent);
+            self.rest(agent, timer);
+        }
+    }
+
+    /// The caller leaves the queue while agents ring. Those who have stopped ringing may have rejected the call.
+    pub(super) fn close_offer(&mut self, call: &Call, taker: Option<&Leg>) {
+        let Stage::Queue { offered, .. } = &call.stage else { return };
+        for agent in offered {
+            let legs = call.rings.iter().map(|ring| &ring.leg).chain(taker);
+            if !legs.into_iter().any(|leg| leg.agent == Some(*agent)) {
+                let timer = self.count_miss(*agent);
+                self.rest(*agent, timer.or_never());
+            }
+        }
+    }
+
+    fn count_miss(&mut self, agent: Number) -> Timer {
+        let misses = *self.misses.entry(agent).and_modify(|misses| *misses += 1).or_insert(0);
+        self.timer(MISSED_S).or(self.timer(MISSED_S << misses.min(5)))
+    }
+
+    /// The party that took a queue's call leaves it.
+    pub(super) fn start_wrap_up(&mut self, leg: &Leg) {
+        let (Some(agent), timer) = (leg.agent, self.timer(WRAP_UP_S)) else { return };
+        match leg.extension().filter(|own| *own != agent) {
+            None => self.rest(agent, timer),
+            // A colleague has taken the call, by a forward or a pickup.
+            Some(colleague) => {
+                [agent, colleague].into_iter().for_each(|one| self.rest(one, timer.or_never()))
+            }
+        }
+    }
+
+    fn rest(&mut self, agent: Number, timer: Timer) {
+        if self.agents().contains(&agent) {
+            self.rests.entry(agent).and_modify(|own| *own = own.and(timer)).or_insert(timer);
+        }
+    }
+}

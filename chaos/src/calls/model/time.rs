@@ -1,0 +1,159 @@
+//! Timeouts, and what the loss of a node may do to a call.
+
+use super::*;
+
+pub(super) const RING_S: u64 = 60;
+pub(super) const CONFIRMATION_S: u64 = 20;
+pub(super) const ORIGINATE_RING_S: u64 = 30;
+pub(super) const PARKED_S: u64 = 120;
+pub(super) const PARK_RECALL_S: u64 = 20;
+
+/// A timeout may come this much late. Queues work by the second.
+const LATE_MS: u64 = 1_200;
+
+/// The times between which something is due.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Timer {
+    earliest_ms: u64,
+    latest_ms: u64,
+    length_ms: u64,
+}
+
+impl Timer {
+    /// A timer that is due when either is.
+    pub(super) fn or(self, other: Timer) -> Timer {
+        Timer {
+            earliest_ms: self.earliest_ms.min(other.earliest_ms),
+            latest_ms: self.latest_ms.max(other.latest_ms),
+            length_ms: self.length_ms.max(other.length_ms),
+        }
+    }
+
+    /// A timer that is due when both are.
+    pub(super) fn and(self, other: Timer) -> Timer {
+        Timer { earliest_ms: self.earliest_ms.max(other.earliest_ms), ..self.or(other) }
+    }
+
+    /// The timer may have run out already.
+    pub(super) fn or_never(self) -> Timer {
+        Timer { earliest_ms: 0, ..self }
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+enum Due {
+    Call(Id),
+    Confirmation(Id),
+    Forward(Id),
+    Rest(Number),
+}
+
+impl Model {
+    pub(super) fn timer(&self, seconds: u64) -> Timer {
+        let length_ms = seconds * 1_000;
+        Timer {
+            earliest_ms: self.since_ms + length_ms,
+            latest_ms: self.now_ms + length_ms + LATE_MS,
+            length_ms,
+        }
+    }
+
+    fn timers(&self) -> impl Iterator<Item = (Due, Timer)> {
+        // "A call flow's step does not time out while its caller is held."
+        let running = self.calls.values().filter(|call| !call.caller.is_held || !call.rings.is_empty());
+        let calls = running.filter_map(|call| Some((Due::Call(call.id), call.timer?)));
+        let rings =
+            self.calls.values().flat_map(|call| &call.rings).filter_map(|ring| match ring.confirmation {
+                Confirmation::Pending(timer) => Some((Due::Confirmation(ring.leg.id), timer)),
+                _ => ring.forward.map(|(timer, _)| (Due::Forward(ring.leg.id), timer)),
+            });
+        calls.chain(rings).chain(self.rests.iter().map(|(agent, timer)| (Due::Rest(*agent), *timer)))
+    }
+
+    /// How long it is at least until something happens by itself.
+    pub(in crate::calls) fn quiet_ms(&self) -> Option<u64> {
+        self.timers().map(|(_, timer)| timer.earliest_ms.saturating_sub(self.now_ms)).min()
+    }
+
+    /// Fires the timers that must have fired, and any of those that may have, in any possible order.
+    pub(super) fn run_timers(&mut self) {
+        loop {
+            let deadline_ms = self.timers().map(|(_, timer)| timer.latest_ms).min().unwrap_or(u64::MAX);
+            let is_open = |(_, timer): &(Due, Timer)| timer.earliest_ms <= self.now_ms.min(deadline_ms);
+            let mut open: Vec<Option<(Due, Timer)>> = self.timers().filter(is_open).map(Some).collect();
+            if deadline_ms > self.now_ms {
+                open.push(None);
+            }
+            let Some((due, timer)) = self.one_of(&open).flatten() else { return };
+            self.since_ms = self.since_ms.max(timer.earliest_ms);
+            match due {
+                Due::Call(id) => self.change(id, Model::on_timeout),
+                Due::Confirmation(leg) => {
+                    self.change_at(leg, |model, call| model.dismiss(call, leg, Failure::NoAnswer))
+                }
+                Due::Forward(leg) => self.change_at(leg, |model, call| model.forward_unanswered(call, leg)),
+                Due::Rest(agent) => drop(self.rests.remove(&agent)),
+            }
+            self.settle();
+        }
+    }
+
+    /// Hangs up on a party that has not confirmed the call.
+    pub(super) fn dismiss(&mut self, call: &mut Call, leg: Id, why: Failure) {
+        if let Some(Ring { leg, .. }) = call.take_ring(leg) {
+            self.release(&Leg { agent: None, ..leg }, why);
+            self.on_ring_failed(call, why);
+        }
+    }
+
+    fn on_timeout(&mut self, call: &mut Call) {
+        self.stop_ringing(call);
+        match call.stage {
+            Stage::Parked { by: Some(by), is_recalling: false } => self.recall_parker(call, by),
+            Stage::Parked { by: None, .. } | Stage::Menu(_) | Stage::FreeSlot => {
+                self.end(call, Failure::NoAnswer)
+            }
+            _ => self.on_ring_failed(call, Failure::NoAnswer),
+        }
+    }
+
+    /// Another node starts a call's current step again. A conversation goes on as it was.
+    pub(super) fn survive(&mut self, fault: &Fault) {
+        for id in self.calls.keys().copied().collect::<Vec<Id>>() {
+            self.change(id, |model, call| {
+                call.features.add(fault.keyword());
+                model.prolong(call);
+                if matches!(fault, Fault::Kill { .. }) && !call.rings.is_empty() && model.may() {
+                    model.restart(call);
+                }
+            });
+            self.settle();
+        }
+    }
+
+    /// The call's timers may start again.
+    pub(super) fn prolong(&self, call: &mut Call) {
+        let forwards = call.rings.iter_mut().filter_map(|ring| Some(&mut ring.forward.as_mut()?.0));
+        forwards
+            .chain(&mut call.timer)
+            .for_each(|timer| *timer = timer.or(self.timer(timer.length_ms / 1_000)));
+    }
+
+    fn restart(&mut self, call: &mut Call) {
+        let timer = call.timer;
+        self.stop_ringing(call);
+        if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
+            self.release(&transferor, Failure::Unreachable);
+        }
+        match &mut call.stage {
+            Stage::Queue { offered, .. } => offered.clear(),
+            &mut Stage::Extension(number) => self.dial(call, Target::Internal(number)),
+            &mut Stage::Outside(to) => self.dial(call, to),
+            &mut Stage::Group { number, member } => self.ring_group(call, number, member),
+            &mut Stage::Parked { by: Some(by), .. } => self.recall_parker(call, by),
+            &mut Stage::Originating { from, to } => self.originate(call, from, to),
+            _ => {}
+        }
+        call.timer = call.timer.map(|new| timer.map_or(new, |former| former.or(new)));
+    }
+}

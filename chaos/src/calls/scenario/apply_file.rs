@@ -1,0 +1,137 @@
+//! The apply file of a scenario.
+
+use serde_json::{Map, Value, json};
+
+use super::*;
+use crate::calls::devices::Network;
+
+impl Setup {
+    /// The whole configuration, as `tandem apply` and `POST /v1/config` take it.
+    pub fn apply_file(&self, network: &Network) -> Value {
+        json!({
+            "rate_decks": [{"name": "retail", "currency": "GBP", "rates": [{"prefix": "+44", "per_minute": "0.06"}]}],
+            "trunks": [self.trunk(network, 1, "+441"), self.trunk(network, 2, "+447")],
+            "tenants": TENANTS.map(|tenant| self.tenant(network, tenant)),
+        })
+    }
+
+    fn trunk(&self, network: &Network, carrier: u16, prefix: &str) -> Value {
+        let [proxy, second] = network.carrier(carrier);
+        json!({
+            "name": format!("carrier-{carrier}"),
+            "proxy": format!("sip:{proxy}"),
+            "from": [format!("{}/32", proxy.ip()), format!("{}/32", second.ip())],
+            "prefixes": [prefix],
+            "shows": if self.has(&Setting::ShowsCaller { carrier }) { "caller" } else { "own" },
+        })
+    }
+
+    fn tenant(&self, network: &Network, tenant: Tenant) -> Value {
+        let each =
+            |kind, entry: &dyn Fn(Number) -> Value| numbers(tenant, kind).map(entry).collect::<Vec<_>>();
+        let extension = |number| self.extension(network, number);
+        let room = |of| json!({"name": name(of), "record": self.has(&Setting::Record { of })});
+        json!({
+            "name": tenant_name(tenant),
+            "domain": domain_of(tenant),
+            "currency": "GBP",
+            "dial_rules": {"country": "44", "international": "00", "national": "0"},
+            "limits": {"calls": self.limit(tenant)},
+            "account": {"balance": "100.00", "rate_deck": "retail"},
+            "recording": {},
+            "extensions": ([each(Kind::Extension, &extension), each(Kind::Pbx, &extension)].concat()),
+            "users": [{
+                "email": format!("supervisor@{}", domain_of(tenant)),
+                "name": "Supervisor",
+                "role": "supervisor",
+                "extension": supervisor_of(tenant).to_string(),
+            }],
+            "queues": each(Kind::Queue, &|number| self.queue(number)),
+            "rooms": each(Kind::Room, &room),
+            "flows": ([each(Kind::Group, &|n| self.group(n)), each(Kind::Menu, &|n| self.menu(n))].concat()),
+            "numbers": numbers_of(tenant).flat_map(routes).collect::<Vec<_>>(),
+        })
+    }
+
+    fn extension(&self, network: &Network, of: Number) -> Value {
+        let mut forward = Map::new();
+        for when in Condition::KEYWORDS.iter().filter_map(|keyword| Condition::read(keyword)) {
+            let to = self.forward(of, &when).map(|to| match to {
+                Target::Voicemail(_) => "voicemail".to_owned(),
+                to => to.dialled(),
+            });
+            forward.extend(to.map(|to| (when.written(), to.into())));
+        }
+        let phone = Party::Phone(of);
+        json!({
+            "number": of.to_string(),
+            "password": password_of(of),
+            "group": "all",
+            "forward": (!forward.is_empty()).then_some(forward),
+            "do_not_disturb": self.has(&Setting::Dnd { of }),
+            "one_call": self.has(&Setting::OneCall { of }),
+            "srtp": self.has_srtp(phone),
+            "record": if self.has(&Setting::Record { of }) { "always" } else { "on_demand" },
+            "pbx": phone.is_pbx().then(|| json!({"address": network.address_of(phone).to_string()})),
+        })
+    }
+
+    fn queue(&self, queue: Number) -> Value {
+        json!({
+            "name": name(queue),
+            "agents": self.members(queue).iter().map(Number::to_string).collect::<Vec<_>>(),
+            "strategy": if self.has(&Setting::RingAll { queue }) { "ring_all" } else { "longest_idle" },
+            "ring": format!("{AGENT_RING_S}s"),
+            "wrap_up": format!("{WRAP_UP_S}s"),
+            "record": self.has(&Setting::Record { of: queue }),
+        })
+    }
+
+    fn group(&self, group: Number) -> Value {
+        let mut steps = Map::new();
+        let overflow = self.overflow(group).map(|to| match to {
+            Target::Internal(queue) => json!({"queue": name(queue)}),
+            to => json!({"voicemail": {"of": to.dialled().trim_start_matches("*99")}}),
+        });
+        let dial = json!({
+            "to": self.members(group).iter().map(Number::to_string).collect::<Vec<_>>(),
+            "ring": format!("{GROUP_RING_S}s"),
+            "in_turn": self.has(&Setting::InTurn { group }),
+            "ignore_forwarding": self.has(&Setting::IgnoreForwarding { group }),
+        });
+        let then = if overflow.is_some() { json!({"no_answer": "overflow"}) } else { json!({}) };
+        steps.insert("ring".to_owned(), json!({"dial": dial, "then": then}));
+        steps.extend(overflow.map(|step| ("overflow".to_owned(), step)));
+        let greets = self.has(&Setting::Greeting { group });
+        if greets {
+            steps.insert("greet".to_owned(), json!({"play": {"prompt": "beep"}, "then": {"done": "ring"}}));
+        }
+        json!({"name": name(group), "start": if greets { "greet" } else { "ring" }, "steps": steps})
+    }
+
+    fn menu(&self, menu: Number) -> Value {
+        let choose = json!({"prompt": "beep", "timeout": format!("{MENU_TIMEOUT_S}s"), "tries": 1});
+        json!({"name": name(menu), "start": "choose", "steps": {
+            "choose": {"menu": choose, "then": {"1": "chosen"}},
+            "chosen": {"transfer": {"to": self.menu_key(menu).dialled()}},
+        }})
+    }
+}
+
+/// The name of the call flow, queue or conference at this number.
+fn name(number: Number) -> String {
+    format!("n{number}")
+}
+
+/// A number's DID, and its internal route unless it is an extension.
+fn routes(number: Number) -> Vec<Value> {
+    let to = match kind_of(number) {
+        Kind::Extension | Kind::Pbx => json!({"extension": number.to_string()}),
+        Kind::Group | Kind::Menu => json!({"flow": name(number)}),
+        Kind::Queue => json!({"queue": name(number)}),
+        Kind::Room => json!({"room": name(number)}),
+    };
+    let internal = (!is_extension(number)).then_some(Target::Internal(number));
+    let targets = internal.into_iter().chain([Target::Did(number)]);
+    targets.map(|target| json!({"number": target.dialled(), "to": to})).collect()
+}

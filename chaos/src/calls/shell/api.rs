@@ -1,0 +1,138 @@
+//! What a program does and sees through the API.
+
+use std::collections::BTreeMap;
+
+use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal};
+use tandem_state::config::{ConfigChange, ScheduledCall, ScheduledTarget};
+use tandem_state::{Cause, Command, TenantId};
+use tandem_switching::call::Input;
+
+use super::{Event, Simulation};
+use crate::calls::scenario::*;
+use crate::calls::system::{AgentState, Charge, Observation};
+
+/// The API repeats an order this often while its call is unsettled.
+const TRIES_MAX: u32 = 60;
+const RETRY_MS: u64 = 50;
+/// The balance of a tenant at the start, in millionths.
+const BALANCE: i64 = 100_000_000;
+
+impl Simulation {
+    fn tenant_id(&self, tenant: Tenant) -> TenantId {
+        self.state.tenant_by_name(tenant_name(tenant)).expect("the tenant exists").0
+    }
+
+    pub(super) fn tenant_of_id(&self, id: TenantId) -> Tenant {
+        TENANTS.into_iter().find(|tenant| self.tenant_id(*tenant) == id).unwrap_or_default()
+    }
+
+    pub(super) fn request(&mut self, action: Action, tries: u32) {
+        if let Action::ApiOriginate { from, to } = action {
+            let (id, to) = (format!("call-{}", self.proposals), ScheduledTarget::Number(to.dialled()));
+            let (calls, at) = (from.to_string(), self.state.time);
+            let call = ScheduledCall { id, calls, at, to, ..ScheduledCall::default() };
+            return self.commit_now(Command::Configure {
+                changes: vec![ConfigChange::put(tenant_name(tenant_of(from)), call)],
+            });
+        }
+        match action.controlled().map(|party| self.control(party, &action)) {
+            Some(Err(ControlRefusal::Unsettled)) if tries < TRIES_MAX => {
+                self.scheduler.schedule(RETRY_MS, Event::Api(action, tries + 1));
+            }
+            Some(Err(refusal)) => self.errors.push(format!("`{}` was refused: {refusal}", action.written())),
+            Some(Ok(())) | None => {}
+        }
+    }
+
+    fn control(&mut self, party: Party, action: &Action) -> Result<(), ControlRefusal> {
+        let call_id = self.devices.call_id_of(party);
+        let leg = self.state.calls.legs().values().find(|leg| Some(&leg.dialog.call_id) == call_id.as_ref());
+        let call = leg.and_then(|leg| Some((leg.id, self.state.calls.active().get(&leg.call)?)));
+        let (leg, call) = call.ok_or(ControlRefusal::PartyGone)?;
+        let (owner, tenant, call) = (call.owner, self.tenant_of_id(call.tenant), call.id);
+        let action = match *action {
+            Action::ApiHold { .. } => ControlAction::Hold(true),
+            Action::ApiResume { .. } => ControlAction::Hold(false),
+            Action::ApiMute { .. } => ControlAction::Mute(true),
+            Action::ApiUnmute { .. } => ControlAction::Mute(false),
+            Action::ApiTransfer { to, .. } => {
+                ControlAction::Transfer { to: to.dialled(), domain: domain_of(tenant) }
+            }
+            Action::ApiHangUp { .. } => {
+                self.send_to_owner(call, Input::HangUp(Cause::AdminHangup));
+                return Ok(());
+            }
+            _ => {
+                let on = Some(matches!(action, Action::ApiRecord { .. }));
+                self.commit_now(Command::SetRecording { call, by: None, on });
+                return Ok(());
+            }
+        };
+        let order = ControlOrder { legs: vec![leg], action };
+        self.call(owner, call).ok_or(ControlRefusal::Unsettled)?.machine.check_control(&order)?;
+        self.send_to_owner(call, Input::Control(Box::new(order)));
+        Ok(())
+    }
+
+    pub(super) fn observe_api(&mut self, seen: &mut Observation) {
+        for tenant in TENANTS {
+            let id = self.tenant_id(tenant);
+            seen.slots.insert(
+                tenant,
+                self.state.calls.slots_of(&self.state.common, id).try_into().unwrap_or(usize::MAX),
+            );
+            for number in numbers(tenant, Kind::Extension) {
+                let state = match self.state.agent(id, &number.to_string()).0 {
+                    tandem_state::AgentState::Idle => AgentState::Idle,
+                    tandem_state::AgentState::Offered | tandem_state::AgentState::Talking => {
+                        AgentState::OnCall
+                    }
+                    _ => AgentState::Unavailable,
+                };
+                seen.agents.insert(number, state);
+            }
+        }
+        seen.calls_begun = std::mem::take(&mut self.calls_begun);
+        seen.errors.append(&mut self.errors);
+        seen.errors.extend(self.state.check_invariants().err().map(|violation| format!("{violation:?}")));
+    }
+
+    pub(super) fn leftovers(&mut self) -> Vec<String> {
+        let seen = self.devices.observe();
+        let counts = [
+            ("lines", seen.lines.len()),
+            ("replicated calls", self.state.calls.active().len()),
+            ("replicated legs", self.state.calls.legs().len()),
+            ("scheduled calls", self.state.config().appointments.len()),
+            ("reservations", self.state.billing.reservations().len()),
+            ("call machines", self.processes.values().map(|process| process.calls.len()).sum()),
+            ("dialogs", self.processes.values().map(|process| process.dialogs.len()).sum()),
+            ("tasks", self.processes.values().map(|process| process.deciders.borrow().tasks.len()).sum()),
+        ];
+        counts
+            .into_iter()
+            .filter(|(_, count)| *count > 0)
+            .map(|(what, count)| format!("{count} {what}"))
+            .collect()
+    }
+
+    pub(super) fn charges(&self) -> Vec<Charge> {
+        let charge = |cdr: &tandem_state::Cdr| {
+            Some(Charge {
+                tenant: self.tenant_of_id(cdr.tenant),
+                payer: cdr.from.number.clone(),
+                to: cdr.to.number.clone(),
+                seconds: cdr.billed_s.into(),
+                cost: cdr.cost.filter(|cost| cost.0 != 0)?.0,
+            })
+        };
+        self.cdrs.iter().filter_map(charge).collect()
+    }
+
+    pub(super) fn spent(&self) -> BTreeMap<Tenant, i64> {
+        let balance = |tenant| {
+            self.state.billing.accounts().get(&self.tenant_id(tenant)).map_or(0, |account| account.balance.0)
+        };
+        TENANTS.into_iter().map(|tenant| (tenant, BALANCE - balance(tenant))).collect()
+    }
+}

@@ -1,0 +1,313 @@
+//! The Raft log: it commits proposals in order, and each node follows its events as `actors::follower` does.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use tandem_sip::digest::{ha1_md5, ha1_sha256};
+use tandem_state::archive::ArchivePayload;
+use tandem_state::config::apply_file::ApplyFile;
+use tandem_state::config::{Digests, ResourceEnv, Subscription, diff};
+use tandem_state::tables::NEWEST_APPLY_VERSION;
+use tandem_state::{
+    Batch, CallEpoch, CallId, ClusterTime, Command, DiskProgress, Flow, Incarnation, NodeEpoch, NodeId,
+    NodeRecord, Origin, Outcome, Principal, Proposal, Role, TenantId,
+};
+use tandem_switching::call::{self, Input, Settings};
+use tandem_switching::context::NodeContext;
+use tandem_switching::endpoint::{self, Abandoned};
+use tandem_switching::failover::follower::{self, Order, RunningMachines};
+use tandem_switching::failover::takeover::{self, TakeoverPlan};
+use tandem_switching::features::scheduled_call;
+use tandem_switching::presence::blf::{self, NotifyParams};
+use tandem_switching::requests::task::{self, WriteCdr};
+use tandem_switching::{Call, proposal};
+
+use super::node::Event;
+use super::process::Process;
+use super::{NODES, START, Simulation, address_of};
+
+pub(super) const COMMIT_MS: u64 = 4;
+/// A draining node tries again after this time to hand over the calls that could not move.
+const HANDOVER_RETRY_MS: u64 = 500;
+
+/// Who gets a proposal's outcome.
+pub(super) enum Requester {
+    Call(CallId, CallEpoch, call::Proposal),
+    /// With the inputs for failure and for success.
+    Feature(CallId, CallEpoch, Box<[Option<Input>; 2]>),
+    Task(u64),
+    Nobody,
+}
+
+impl Simulation {
+    pub(super) fn propose(&mut self, node: NodeId, command: Command, requester: Requester) {
+        let incarnation = self.process(node).incarnation;
+        self.scheduler
+            .schedule(COMMIT_MS, super::Event::Commit(node, incarnation, Box::new(command), requester));
+    }
+
+    /// A proposal that has left its node commits, even if the node has died since.
+    pub(super) fn commit(&mut self, node: NodeId, incarnation: u64, command: Command, requester: Requester) {
+        let outcome = self.apply(node, incarnation, command);
+        let event = match requester {
+            Requester::Call(call, epoch, kind) => Some(Event::Input(
+                call,
+                Some(epoch),
+                Box::new(Input::Proposed { kind, outcome: Some(outcome) }),
+            )),
+            Requester::Feature(call, epoch, inputs) => {
+                let input = inputs.into_iter().nth(outcome.is_ok().into()).flatten();
+                input.map(|input| Event::Input(call, Some(epoch), Box::new(input)))
+            }
+            Requester::Task(task) => Some(Event::Task(task, task::Input::Proposed(Some(outcome)))),
+            Requester::Nobody => None,
+        };
+        if let Some(event) = event.filter(|_| self.incarnation(node) == Some(incarnation)) {
+            self.on_node_event(node, event);
+        }
+    }
+
+    /// Commits a command of the leader or the API, which must succeed.
+    pub(super) fn commit_now(&mut self, command: Command) {
+        let (node, process) = self.processes.first_key_value().expect("a node runs");
+        if let Err(refusal) = self.apply(*node, process.incarnation, command) {
+            self.errors.push(format!("a command was refused: {refusal}"));
+        }
+    }
+
+    fn apply(&mut self, node: NodeId, incarnation: u64, command: Command) -> Outcome {
+        let is_tick = command == Command::Tick;
+        if !is_tick {
+            self.note(|| format!("node {node} commits {command:?}"));
+        }
+        self.proposals += 1;
+        let seq = if command.is_lease_command() { 0 } else { self.proposals };
+        let origin = Origin { node, incarnation: Incarnation(incarnation), seq, low_water: seq };
+        let idempotency = proposal::idempotency_key(&command);
+        let proposals = vec![Proposal { origin, principal: Principal::Node(node), idempotency, command }];
+        let (batch, position) = (Batch { stamp: self.now().cluster, proposals }, self.state.position + 1);
+        // The invariants are checked with each observation.
+        let mut applied = Arc::make_mut(&mut self.state).apply_unchecked(position, &batch);
+        self.cdrs.extend(applied.archive.into_iter().filter_map(|archived| match archived.record.payload {
+            ArchivePayload::Cdr(cdr) => Some(*cdr),
+            _ => None,
+        }));
+        if !applied.events.is_empty() {
+            NODES.into_iter().for_each(|node| self.later(0, node, Event::Follow(applied.events.clone())));
+        }
+        if !is_tick || !applied.events.is_empty() {
+            self.notify_watchers();
+        }
+        let outcome = applied.outcomes.pop().expect("a proposal has an outcome");
+        outcome.iter().next().is_none().then(|| self.note(|| format!("refused: {outcome:?}")));
+        outcome
+    }
+
+    pub(super) fn start(&mut self, node: NodeId) {
+        let former = self.state.nodes.records().get(&node).map(|record| record.incarnation.0);
+        let (incarnation, host) = (former.unwrap_or(0) + 1, address_of(node).ip());
+        let record = NodeRecord {
+            id: node,
+            name: format!("n{node}"),
+            site: "east".into(),
+            role: Role::Full,
+            incarnation: Incarnation(incarnation),
+            epoch: NodeEpoch(1),
+            cluster_address: format!("{host}:7400"),
+            sip_advertise: host.to_string(),
+            api_url: format!("http://{host}:8080"),
+            version: "0.1.0".into(),
+            apply_version: NEWEST_APPLY_VERSION,
+            draining: false,
+            drain_reason: String::new(),
+            phone_access: None,
+        };
+        self.apply(node, incarnation, Command::NodeStarted { node: record }).expect("a node can start");
+        let node_epoch = self.state.nodes.records().get(&node).map(|record| record.epoch).unwrap_or_default();
+        self.processes.insert(node, Process::new(node, (incarnation, node_epoch), self.now().cluster));
+        if self.state.apply_version < NEWEST_APPLY_VERSION {
+            self.commit_now(Command::RaiseApplyVersion { to: NEWEST_APPLY_VERSION });
+        }
+        self.renew(node);
+        self.apply(node, incarnation, Command::ServeSip { node_epoch, addresses: Vec::new() })
+            .expect("a node can serve");
+        let running = RunningMachines::default();
+        let orders: Vec<Order> = self.decide(node, |_, ctx| follower::reconcile(*ctx, &running).collect());
+        orders.into_iter().for_each(|order| self.execute(node, order));
+        self.settle(node);
+    }
+
+    /// Nobody lets a lease expire here, so a node renews it only at its start and before its death.
+    pub(super) fn renew(&mut self, node: NodeId) {
+        let (attempt, mark) = (self.proposals, DiskProgress::default());
+        let Some(Process { incarnation, epoch, .. }) = self.processes.get(&node) else { return };
+        let renewal = Command::Renew { node_epoch: *epoch, attempt, lease_ms: 1_800, mark };
+        self.apply(node, *incarnation, renewal).expect("a node can renew its lease");
+    }
+
+    pub(super) fn end_lease(&mut self, node: NodeId) {
+        if let Some(&NodeRecord { epoch, incarnation, .. }) = self.state.nodes.records().get(&node) {
+            self.commit_now(Command::EndLease { node, epoch, incarnation });
+        }
+    }
+
+    pub(super) fn configure(&mut self, file: serde_json::Value) {
+        let file: ApplyFile = serde_json::from_value(file).expect("the apply file is valid");
+        let changes =
+            diff::plan(&file, &self.state, false, &Passwords).expect("the apply file is valid").changes;
+        self.commit_now(Command::Configure { changes });
+    }
+
+    pub(super) fn follow(&mut self, node: NodeId, events: &[tandem_state::Event]) {
+        let kinds = events.iter().map(|event| &event.kind);
+        let orders: Vec<Order> = self.decide(node, |_, ctx| follower::follow(*ctx, kinds).collect());
+        orders.into_iter().for_each(|order| self.execute(node, order));
+    }
+
+    fn execute(&mut self, node: NodeId, order: Order) {
+        match order {
+            Order::StartBinding(_) | Order::StopBinding(_) | Order::Close(_) | Order::PhoneRegistered(_) => {}
+            Order::DropCalls(calls) => self.drop_calls(node, &calls),
+            Order::TakeOver { call, exit_confirmed } => self.take_over(node, call, exit_confirmed),
+            Order::EndInLog(call) => self.end_in_log(node, call),
+            Order::Originate(tenant, id) => {
+                let new = self.decide(node, |_, ctx| scheduled_call::call(ctx, tenant, &id));
+                new.into_iter().for_each(|new| self.begin_call(node, new));
+            }
+            Order::FlowNodeLost(lost) => {
+                self.tell_calls(node, |ctx, call| takeover::on_flow_node_lost(ctx, call, lost))
+            }
+            Order::FlowNodeBack(back) => {
+                self.tell_calls(node, |ctx, call| takeover::on_flow_node_back(ctx, call, back))
+            }
+            Order::Drain(on) => {
+                if !std::mem::replace(&mut self.process(node).is_draining, on) {
+                    self.hand_over(node);
+                }
+            }
+            order => order.into_input().into_iter().for_each(|(call, input)| self.input(node, call, input)),
+        }
+    }
+
+    fn calls_at(&mut self, node: NodeId) -> Vec<CallId> {
+        self.process(node).calls.keys().copied().collect()
+    }
+
+    fn tell_calls(&mut self, node: NodeId, inputs: impl Fn(&NodeContext<'_>, &Call) -> Vec<Input>) {
+        for call in self.calls_at(node) {
+            let inputs =
+                self.call(node, call).map(|owned| self.decide(node, |_, ctx| inputs(ctx, &owned.machine)));
+            inputs.into_iter().flatten().for_each(|input| self.input(node, call, input));
+        }
+    }
+
+    fn drop_calls(&mut self, node: NodeId, calls: &[CallId]) {
+        let mut dialogs = BTreeSet::new();
+        for call in calls {
+            dialogs.extend(self.call(node, *call).into_iter().flat_map(|owned| owned.machine.dialogs()));
+            self.input(node, *call, Input::OwnershipLost);
+        }
+        if !dialogs.is_empty() {
+            self.settle(node);
+            self.endpoint(node, endpoint::Input::Abandon(Abandoned { dialogs, requests: Vec::new() }));
+        }
+    }
+
+    fn take_over(&mut self, node: NodeId, call: CallId, exit_confirmed: bool) {
+        let state = Arc::clone(&self.state);
+        let Some(record) = state.calls.active().get(&call).filter(|record| record.owner == node) else {
+            return;
+        };
+        if self.call(node, call).is_some_and(|owned| owned.machine.epoch() == record.epoch) {
+            return;
+        }
+        self.process(node).forget(call);
+        let plan = self.decide(node, |_, ctx| TakeoverPlan::new(ctx, record, exit_confirmed));
+        let resumed = plan.and_then(|plan| {
+            let media = self.process(node).open_session(plan.ends());
+            Some((
+                self.decide(node, |_, ctx| plan.begin(ctx, &media.addresses(), &Settings::default()))?,
+                media,
+            ))
+        });
+        match resumed {
+            Some((machine, media)) => self.process(node).own(machine, media),
+            None => self.end_in_log(node, call),
+        }
+    }
+
+    fn end_in_log(&mut self, node: NodeId, call: CallId) {
+        self.note(|| format!("node {node} cannot continue the call {call}"));
+        let task = self.decide(node, |_, ctx| WriteCdr::of_ended(ctx, call));
+        self.process(node).add_task(Box::new(task));
+    }
+
+    pub(super) fn hand_over(&mut self, node: NodeId) {
+        if !self.process(node).is_draining || self.process(node).calls.is_empty() {
+            return;
+        }
+        for call in self.calls_at(node) {
+            let state = &self.state;
+            let to = state.calls.successor_for(&state.conferences, &state.nodes, call, node);
+            if let Some(to) = to.filter(|_| !follower::moves_with_another_call(state, call)) {
+                self.input(node, call, Input::Move { to });
+            }
+        }
+        self.later(HANDOVER_RETRY_MS, node, Event::HandOver);
+    }
+
+    fn notify_watchers(&mut self) {
+        let state = Arc::clone(&self.state);
+        for (tenant, id) in self.busy.follow(&state) {
+            let Some(subscription) = state.find::<Subscription>(tenant, &id) else { continue };
+            for node in self.processes.keys().copied().collect::<Vec<NodeId>>() {
+                self.notify(node, tenant, subscription, None);
+            }
+        }
+    }
+
+    /// Sends a NOTIFY, if that is this node's job.
+    pub(super) fn notify(
+        &mut self,
+        node: NodeId,
+        tenant: TenantId,
+        subscription: &Subscription,
+        flow: Option<&Flow>,
+    ) {
+        self.notifications += 1;
+        let (cseq, version) = (self.notifications, self.notifications);
+        let params = NotifyParams { tenant, subscription, subscribe_flow: flow, cseq, version };
+        if let Some(notify) = self.decide(node, |_, ctx| blf::build_notify(ctx, &self.busy, params, "Tandem"))
+        {
+            self.send(node, &notify.flow, notify.message);
+        }
+    }
+}
+
+struct Passwords;
+
+impl ResourceEnv for Passwords {
+    fn digests(&self, user: &str, domain: &str, password: &str) -> Digests {
+        Digests { md5: ha1_md5(user, domain, password), sha256: ha1_sha256(user, domain, password) }
+    }
+
+    fn derive_secret(&self, secret: &str) -> String {
+        format!("derived from {secret}")
+    }
+
+    fn now(&self) -> ClusterTime {
+        START
+    }
+
+    fn generate_secret(&self) -> String {
+        "a secret that no scenario uses".to_owned()
+    }
+
+    fn hash_password(&self, _: &str, known: &str) -> String {
+        known.to_owned()
+    }
+
+    fn is_time_zone(&self, name: &str) -> bool {
+        name == "UTC"
+    }
+}

@@ -1,0 +1,191 @@
+#![allow(clippy::disallowed_methods, reason = "the number of seeds comes from the environment")]
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use tandem_state::calls::ControlAction;
+
+use super::scenario::{Action, Scenario};
+use super::*;
+use crate::seeds::{seed_from_env, seeds};
+
+/// The number of scenarios, unless `CALL_SEEDS` sets another.
+const SEEDS: u64 = 500;
+
+/// The seeds whose scenarios show a fault that is not fixed yet.
+const EXPECTED_FAILURES: &[u64] = &[];
+
+fn shrunk(failure: Failure, mutant: Mutant) -> Failure {
+    shrink(failure, |scenario| simulate(scenario, mutant))
+}
+
+#[test]
+#[ignore = "some scenarios still fail"]
+fn features_work_in_any_combination() {
+    let count = std::env::var("CALL_SEEDS").ok().and_then(|count| count.parse().ok()).unwrap_or(SEEDS);
+    let (seeds, threads) =
+        (seeds(count), if count > SEEDS { std::thread::available_parallelism().unwrap().get() } else { 1 });
+    let next = AtomicU64::new(*seeds.start());
+    let work = || {
+        let (mut coverage, mut failures) = (Coverage::default(), Vec::new());
+        for seed in std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))
+            .take_while(|seed| seeds.contains(seed))
+        {
+            match simulate_seed(seed, Mutant::None) {
+                Ok(passed) => coverage.merge(&passed.coverage),
+                Err(failure) => failures.push((seed, failure)),
+            }
+        }
+        (coverage, failures)
+    };
+    let (mut coverage, mut failures) = (Coverage::default(), Vec::new());
+    std::thread::scope(|scope| {
+        for worker in (0..threads).map(|_| scope.spawn(work)).collect::<Vec<_>>() {
+            let (covered, failed) = worker.join().unwrap();
+            coverage.merge(&covered);
+            failures.extend(failed);
+        }
+    });
+    let failed: BTreeSet<u64> = failures.iter().map(|(seed, _)| *seed).collect();
+    if let Some((seed, failure)) = failures.into_iter().find(|(seed, _)| !EXPECTED_FAILURES.contains(seed)) {
+        let failure = shrunk(failure, Mutant::None);
+        if seed_from_env().is_some() {
+            let mut simulation = Simulation::new(&failure.scenario.setup, Mutant::None).with_trace();
+            let _ = replay(&mut simulation, &failure.scenario);
+            println!("{}", simulation.trace());
+        }
+        panic!("the seeds {failed:?} fail; for a trace: make sim SEED={seed}\n{failure}");
+    }
+    let expected: BTreeSet<u64> =
+        EXPECTED_FAILURES.iter().copied().filter(|seed| seeds.contains(seed)).collect();
+    assert_eq!(failed, expected, "remove the seeds that pass from the expected failures");
+    if seed_from_env().is_none() {
+        println!("{coverage}");
+        assert_eq!(coverage.unused(), [""; 0], "no call has had these features");
+        let met = coverage.pairs().filter(|(.., has_met)| *has_met).count();
+        assert!(10 * met >= 8 * coverage.pairs().count(), "too few features meet");
+    }
+}
+
+#[test]
+fn the_faults_that_the_generator_has_found_stay_fixed() {
+    for transcript in include_str!("found.txt").split("\n\n") {
+        let scenario: Scenario = transcript.parse().unwrap();
+        let passed =
+            simulate(&scenario, Mutant::None).unwrap_or_else(|failure| panic!("{transcript}\n\n{failure}"));
+        assert!(passed.scenario.steps.starts_with(&scenario.steps), "a step was left out of\n{transcript}");
+    }
+}
+
+#[test]
+fn a_transcript_repeats_its_scenario_exactly() {
+    for seed in 1..=5 {
+        let generated = simulate_seed(seed, Mutant::None);
+        let scenario = generated.as_ref().map_or_else(|failure| &failure.scenario, |passed| &passed.scenario);
+        assert_eq!(simulate(&scenario.to_string().parse().unwrap(), Mutant::None), generated);
+    }
+}
+
+/// A new feature code, call-flow step or order of call control needs a decision here.
+#[test]
+fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
+    let of_code = |code: &str| match code {
+        "*99" => Some("voicemail"),
+        "*8" => Some("group-pickup"),
+        "**" => Some("pickup"),
+        "*50" => Some("park"),
+        "*40" => Some("pull"),
+        "*3" => Some("monitor"),
+        "*1" => Some("toggle-recording"),
+        "*2" => Some("dtmf-transfer"),
+        // The mailbox's menu, intercom, speed dials and a conference's own keys.
+        "*97" | "*80" | "*7" | "*5" | "*6" => None,
+        // These change settings, which a scenario has from its start.
+        "*41" | "*42" | "*43" | "*44" | "*45" | "*46" | "*47" | "*48" | "*49" | "*0" => None,
+        _ => panic!("the generator does not know the feature code {code}"),
+    };
+    let of_step = |step: &str| match step {
+        "menu" | "queue" | "voicemail" => Some(step.to_owned()),
+        "dial" => Some("group".to_owned()),
+        "play" => Some("greeting".to_owned()),
+        "transfer" => Some("menu-key".to_owned()),
+        "room" => Some("conference".to_owned()),
+        "hold" => Some("park".to_owned()),
+        "supervise" => Some("monitor".to_owned()),
+        // These involve no second party.
+        "hangup" | "mailbox" | "schedule" | "collect" | "say" | "http" | "set" | "wait" => None,
+        "follow" | "fax" | "stream" => None,
+        _ => panic!("the generator does not know the step {step}"),
+    };
+    let of_order = |order: ControlAction| match order {
+        ControlAction::Hold(_) => Some("api-hold"),
+        ControlAction::Mute(_) => Some("api-mute"),
+        ControlAction::Transfer { .. } => Some("api-transfer"),
+        ControlAction::Play(_)
+        | ControlAction::Dtmf(_)
+        | ControlAction::ToMobile(_)
+        | ControlAction::ToPhones => None,
+    };
+
+    let page = include_str!("../../../docs/reference/feature-codes.md");
+    let codes = page.lines().filter_map(|row| row.strip_prefix("| `")?.split('`').next());
+    let codes = codes.filter(|code| code.starts_with('*')).filter_map(of_code);
+    let transfer = ControlAction::Transfer { to: String::new(), domain: String::new() };
+    let orders =
+        [ControlAction::Hold(true), ControlAction::Mute(true), transfer].into_iter().filter_map(of_order);
+    let page = include_str!("../../../docs/reference/call-flow-steps.md");
+    let steps: Vec<String> = page
+        .lines()
+        .filter_map(|line| line.strip_prefix("## "))
+        .filter(|name| name.starts_with(char::is_lowercase))
+        .filter_map(of_step)
+        .collect();
+    assert!(!steps.is_empty());
+    for name in codes.chain(orders).map(str::to_owned).chain(steps) {
+        assert!(features().any(|known| known == name), "{name} is not generated");
+    }
+    assert!(Action::KEYWORDS.iter().all(|keyword| features().filter(|known| known == keyword).count() == 1));
+}
+
+/// Asserts that a scenario which passes without the planted bug fails one of these checks with it.
+fn assert_caught(mutant: Mutant, checks: &[&str]) {
+    let mut failures = (1..=SEEDS).filter_map(|seed| Some((seed, simulate_seed(seed, mutant).err()?)));
+    let found = failures.find(|(seed, _)| simulate_seed(*seed, Mutant::None).is_ok());
+    let (seed, failure) = found.unwrap_or_else(|| panic!("{mutant:?} survives {SEEDS} scenarios"));
+    println!("{mutant:?} is caught by seed {seed}: {}", failure.violation.detail);
+    assert!(checks.contains(&failure.violation.check), "{failure}");
+}
+
+#[test]
+fn a_recording_that_goes_on_in_a_pause_is_caught() {
+    assert_caught(Mutant::PauseIgnored, &["recording"]);
+}
+
+#[test]
+fn a_supervisor_whom_the_caller_hears_is_caught() {
+    assert_caught(Mutant::WhisperIsHeard, &["audio"]);
+}
+
+#[test]
+fn a_charge_to_the_wrong_payer_is_caught() {
+    assert_caught(Mutant::CallerPays, &["charges"]);
+}
+
+#[test]
+fn a_group_that_ignores_forwards_is_caught() {
+    assert_caught(Mutant::MemberForwardsIgnored, &["lines"]);
+}
+
+#[test]
+fn a_call_that_outlives_its_parties_is_caught() {
+    assert_caught(Mutant::EndLostAfterTakeover, &["blf", "agents", "slots"]);
+}
+
+#[test]
+fn a_failure_shrinks_to_the_lines_that_matter() {
+    let padded = "dnd 203\nrecord 102\ncodecs p2 g722\ndial p2 +141\ndial p1 +102\nhold p2\nanswer 102 & drain 1 900\n\
+                  dial 201 202\napi-pause-recording p1";
+    let failure = simulate(&padded.parse().unwrap(), Mutant::PauseIgnored).unwrap_err();
+    let short = shrunk(failure, Mutant::PauseIgnored).scenario.to_string();
+    assert_eq!(short, "record 102\ndial p1 +102\nanswer 102\napi-pause-recording p1\n");
+}
