@@ -15,7 +15,7 @@ pub(super) struct ToneFilter {
     was_tone: bool,
 }
 
-/// What a packet holds.
+/// The in-band DTMF in one packet.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Filtered {
     /// A digit that this packet confirms.

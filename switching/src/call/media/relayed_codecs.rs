@@ -1,5 +1,5 @@
-//! Parties with codecs that Tandem only relays, such as G.729. Such a party hears only a peer with the same codec, which
-//! a transfer can change.
+//! Parties with codecs that Tandem only relays, such as G.729. Such a party hears only a peer with the same codec,
+//! which a transfer can change.
 
 use tandem_sip::sdp::Sdp;
 use tandem_sip::sdp::own::Preference;
