@@ -148,6 +148,8 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
         Share::ErasuresPerDay => {
             (None, send("POST", "erasures", json!({"number": "+44113496#"}).to_string(), false))
         }
+        Share::PendingNotices => (Some(2), Fill::Traffic(traffic::pending_notices)),
+        Share::SkippedDeliveries => (Some(2), Fill::Traffic(traffic::skipped_deliveries)),
         Share::InboundSmsPerMinute => (Some(3), Fill::Traffic(traffic::inbound_sms)),
         Share::IncompleteSms => (Some(2), Fill::Traffic(traffic::incomplete_sms)),
         Share::Calls => (Some(2), Fill::Traffic(traffic::calls)),

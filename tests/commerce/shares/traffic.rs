@@ -1,9 +1,14 @@
 //! Fills the shares whose rows come from calls, phones and gateways.
 
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+
 use serde_json::{Value, json};
+use tandem_state::alerts::AlertKind;
 use tandem_state::shares::Share;
 
 use super::{Client, DID, GREEDY};
+use crate::support::alerts::await_raised;
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo, Events};
 use crate::support::phone::Phone;
@@ -21,11 +26,14 @@ pub(super) struct Greedy<'a> {
     numbers: std::ops::RangeFrom<u32>,
     /// These stay until the test ends.
     calls: Vec<ConnectedCall>,
+    /// A mail relay that never greets.
+    silent_relay: TcpListener,
 }
 
 impl<'a> Greedy<'a> {
     pub(super) fn new(demo: &'a Demo, operator: &'a Client, smsc: &'a Smsc) -> Greedy<'a> {
-        Greedy { demo, operator, smsc, events: demo.events(1), numbers: 1_000.., calls: Vec::new() }
+        let silent_relay = TcpListener::bind("127.0.0.1:0").expect("a port");
+        Greedy { silent_relay, demo, operator, smsc, events: demo.events(1), numbers: 1_000.., calls: Vec::new() }
     }
 
     fn account(&mut self) -> Account {
@@ -115,7 +123,7 @@ pub(super) fn recordings(greedy: &mut Greedy<'_>) {
     greedy.await_full(Share::Recordings);
     let account = greedy.recording_account();
     let mut call = ConnectedCall::between(Phone::registered(greedy.demo, &account, 1), greedy.phone());
-    greedy.await_event("type", "recording.refused");
+    greedy.await_event("event", "recording.refused");
     call.hang_up();
 }
 
@@ -142,6 +150,46 @@ pub(super) fn instant_messages(greedy: &mut Greedy<'_>) {
         phone.send_message("1100", text);
     }
     greedy.await_hit(Share::InstantMessages);
+}
+
+/// Each order has a notice, which cannot be sent.
+pub(super) fn pending_notices(greedy: &mut Greedy<'_>) {
+    let server = format!("smtp://{}", greedy.silent_relay.local_addr().expect("an address"));
+    greedy.operator.expect("PATCH", "/v1/mail-relays/main", &json!({"server": server}).to_string());
+    for product in ["p1000", "p1001", "p1002"] {
+        let order = json!({"items": [{"product": product}]});
+        greedy.operator.expect("POST", &format!("{GREEDY}/orders"), &order.to_string());
+    }
+    greedy.await_hit(Share::PendingNotices);
+}
+
+/// Answers one request. It refuses the events about queues, and takes the others.
+fn refuse_queues(stream: TcpStream) -> std::io::Result<()> {
+    let mut reader = BufReader::new(stream);
+    let head: Vec<String> = (&mut reader).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+    let length = |line: &String| line.to_ascii_lowercase().strip_prefix("content-length: ")?.parse::<usize>().ok();
+    let mut body = vec![0; head.iter().find_map(length).unwrap_or(0)];
+    reader.read_exact(&mut body)?;
+    let status = if String::from_utf8_lossy(&body).contains("queues") { "400 Bad Request" } else { "200 OK" };
+    write!(reader.get_mut(), "HTTP/1.1 {status}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+}
+
+/// A webhook's receiver refuses three events and takes a later one, so the three are skipped.
+pub(super) fn skipped_deliveries(greedy: &mut Greedy<'_>) {
+    let (operator, host) = (greedy.operator, greedy.demo.host());
+    let receiver = TcpListener::bind((host, 0)).expect("a port");
+    let url = format!("http://{}/in", receiver.local_addr().expect("an address"));
+    std::thread::spawn(move || receiver.incoming().flatten().for_each(|stream| drop(refuse_queues(stream))));
+    greedy.demo.apply(&json!({"inner_networks": [{"network": format!("{host}/32")}]}));
+    let (path, webhook) = (format!("{GREEDY}/webhooks/w1000"), json!({"url": url, "secret": "0123456789abcdef01234567", "events": ["limit.hit"]}));
+    operator.expect("DELETE", &path, "");
+    operator.expect("PUT", &path, &webhook.to_string());
+    for list in ["queues", "queues", "queues", "rooms"] {
+        assert_eq!(operator.send("PUT", &format!("{GREEDY}/{list}/more"), "{}").0, 409);
+    }
+    eventually(SOON * 9, "two items are listed", || greedy.is_full(Share::SkippedDeliveries).then_some(()));
+    await_raised(greedy.demo, 1, AlertKind::MessageLost);
+    assert!(greedy.is_full(Share::SkippedDeliveries));
 }
 
 pub(super) fn inbound_sms(greedy: &mut Greedy<'_>) {
