@@ -69,3 +69,34 @@ fn no_resource_type_of_a_tenant_refers_to_a_later_one() {
     }
     assert!(references > 0, "the test has found no `refers_to`");
 }
+
+/// A file that no `mod` names is not compiled, so its tests would never run.
+#[test]
+fn each_file_of_tests_is_a_module_of_its_binary() {
+    let groups =
+        std::fs::read_dir(root().join("tests")).expect("the folder").flatten().map(|entry| entry.path());
+    let others = ["api/tests", "state/tests/raft_log"].map(|folder| root().join(folder));
+    for folder in groups.chain(others).filter(|folder| folder.join("main.rs").exists()) {
+        let main = text_of(&folder.join("main.rs"));
+        for file in std::fs::read_dir(&folder).expect("the folder").flatten() {
+            let name = file.file_name().into_string().expect("a plain name");
+            let Some(module) = name.strip_suffix(".rs").filter(|module| *module != "main") else { continue };
+            assert!(
+                main.contains(&format!("mod {module};")),
+                "add `mod {module};` to {}/main.rs",
+                folder.display()
+            );
+        }
+    }
+}
+
+#[test]
+fn the_readme_links_each_page_of_the_guide_and_of_operations() {
+    let readme = text_of(&root().join("README.md"));
+    for folder in ["docs/guide", "docs/operations"] {
+        for file in std::fs::read_dir(root().join(folder)).expect("the folder").flatten() {
+            let page = format!("{folder}/{}", file.file_name().to_string_lossy());
+            assert!(!page.ends_with(".md") || readme.contains(&page), "link {page} in README.md");
+        }
+    }
+}

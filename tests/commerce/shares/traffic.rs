@@ -33,7 +33,15 @@ pub(super) struct Greedy<'a> {
 impl<'a> Greedy<'a> {
     pub(super) fn new(demo: &'a Demo, operator: &'a Client, smsc: &'a Smsc) -> Greedy<'a> {
         let silent_relay = TcpListener::bind("127.0.0.1:0").expect("a port");
-        Greedy { silent_relay, demo, operator, smsc, events: demo.events(1), numbers: 1_000.., calls: Vec::new() }
+        Greedy {
+            silent_relay,
+            demo,
+            operator,
+            smsc,
+            events: demo.events(1),
+            numbers: 1_000..,
+            calls: Vec::new(),
+        }
     }
 
     fn account(&mut self) -> Account {
@@ -166,8 +174,10 @@ pub(super) fn pending_notices(greedy: &mut Greedy<'_>) {
 /// Answers one request. It refuses the events about queues, and takes the others.
 fn refuse_queues(stream: TcpStream) -> std::io::Result<()> {
     let mut reader = BufReader::new(stream);
-    let head: Vec<String> = (&mut reader).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
-    let length = |line: &String| line.to_ascii_lowercase().strip_prefix("content-length: ")?.parse::<usize>().ok();
+    let head: Vec<String> =
+        (&mut reader).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+    let length =
+        |line: &String| line.to_ascii_lowercase().strip_prefix("content-length: ")?.parse::<usize>().ok();
     let mut body = vec![0; head.iter().find_map(length).unwrap_or(0)];
     reader.read_exact(&mut body)?;
     let status = if String::from_utf8_lossy(&body).contains("queues") { "400 Bad Request" } else { "200 OK" };
@@ -181,7 +191,10 @@ pub(super) fn skipped_deliveries(greedy: &mut Greedy<'_>) {
     let url = format!("http://{}/in", receiver.local_addr().expect("an address"));
     std::thread::spawn(move || receiver.incoming().flatten().for_each(|stream| drop(refuse_queues(stream))));
     greedy.demo.apply(&json!({"inner_networks": [{"network": format!("{host}/32")}]}));
-    let (path, webhook) = (format!("{GREEDY}/webhooks/w1000"), json!({"url": url, "secret": "0123456789abcdef01234567", "events": ["limit.hit"]}));
+    let (path, webhook) = (
+        format!("{GREEDY}/webhooks/w1000"),
+        json!({"url": url, "secret": "0123456789abcdef01234567", "events": ["limit.hit"]}),
+    );
     operator.expect("DELETE", &path, "");
     operator.expect("PUT", &path, &webhook.to_string());
     for list in ["queues", "queues", "queues", "rooms"] {
