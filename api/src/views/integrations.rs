@@ -1,5 +1,5 @@
 //! Other systems: webhooks, CRMs, object stores and STIR/SHAKEN.
 
 pub(crate) mod crm;
-pub(crate) mod skipped;
+pub mod skipped;
 pub mod webhook;
