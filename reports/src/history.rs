@@ -155,9 +155,12 @@ impl<'a> History<'a> {
         if !is_answered(cdr) || (cdr.from.number == cdr.to.number && !cdr.to.number.is_empty()) {
             return false;
         }
-        if let Some(first) = all.iter().find(|other| other.call == cdr.call && other.summary.is_some()) {
-            let is_party = |one: &Decision| one.kind == DecisionKind::Connected && one.party == cdr.to.number;
-            return decisions(first).any(|(_, one)| is_party(one)) && !is_unanswered_cause(cdr.cause);
+        if let Some(timed) = with_timeline(all, cdr.call) {
+            let is_in_conference = |(at, one): (ClusterTime, &Decision)| {
+                one.kind == DecisionKind::Conference && (cdr.start..=cdr.end).contains(&at)
+            };
+            let is_person = has_connected(timed, &cdr.to.number) && !is_call_flow(all, &cdr.to.number);
+            return !is_unanswered_cause(cdr.cause) && (is_person || decisions(timed).any(is_in_conference));
         }
         let did = self.common.find::<Number>(self.tenant, &cdr.to.number);
         has_callees_audio(cdr)
@@ -215,7 +218,7 @@ impl<'a> History<'a> {
     fn last_party(&self, cdrs: &[Cdr], talks: &[&Cdr], caller: &Party) -> Option<Party> {
         let connected =
             cdrs.iter().flat_map(decisions).filter(|(_, one)| one.kind == DecisionKind::Connected);
-        let others = connected.filter(|(_, one)| one.party != caller.number);
+        let others = connected.filter(|(_, one)| one.party != caller.number && !is_call_flow(cdrs, &one.party));
         if let Some((_, last)) = others.max_by_key(|(at, _)| *at) {
             let known = cdrs.iter().map(|cdr| &cdr.to).find(|to| to.number == last.party).cloned();
             let name = self.common.extension(self.tenant, &last.party).map(|one| one.name.clone());
@@ -230,6 +233,21 @@ impl<'a> History<'a> {
     }
 }
 
+/// The CDR that has a call's timeline.
+fn with_timeline(cdrs: &[Cdr], call: CallId) -> Option<&Cdr> {
+    cdrs.iter().find(|cdr| cdr.call == call && cdr.summary.is_some())
+}
+
+fn has_connected(timed: &Cdr, number: &str) -> bool {
+    decisions(timed).any(|(_, one)| one.kind == DecisionKind::Connected && one.party == number)
+}
+
+/// Whether Tandem itself answered a consultation call to this number. The first call sees a party there all the same.
+fn is_call_flow(cdrs: &[Cdr], number: &str) -> bool {
+    let mut answered = cdrs.iter().filter(|cdr| is_answered(cdr) && cdr.to.number == number);
+    answered.any(|cdr| with_timeline(cdrs, cdr.call).is_some_and(|timed| !has_connected(timed, number)))
+}
+
 /// Whether the attempt rang, or reached a call flow, without a fault.
 fn is_missed(cdr: &Cdr) -> bool {
     let is_phone_offline = cdr.cause == Cause::Unreachable && cdr.direction != CallDirection::Outbound;
@@ -241,7 +259,7 @@ fn origin(cdrs: &[Cdr], call: CallId) -> Option<(CallDirection, Party, Party)> {
     let own = || cdrs.iter().filter(|cdr| cdr.call == call && !cdr.is_stream());
     // The outbound CDR of a forwarded call names the extension that pays, and not the caller.
     let original = || own().find(|cdr| cdr.direction != CallDirection::Outbound);
-    let head = own().find(|cdr| cdr.summary.is_some()).or_else(original).or_else(|| cdrs.first())?;
+    let head = with_timeline(cdrs, call).or_else(original).or_else(|| cdrs.first())?;
     let (mut direction, mut from, mut dialled) = (head.direction, &head.from, head.to.number.as_str());
     if let Some(summary) = &head.summary {
         direction = summary.direction;
