@@ -218,7 +218,8 @@ impl<'a> History<'a> {
     fn last_party(&self, cdrs: &[Cdr], talks: &[&Cdr], caller: &Party) -> Option<Party> {
         let connected =
             cdrs.iter().flat_map(decisions).filter(|(_, one)| one.kind == DecisionKind::Connected);
-        let others = connected.filter(|(_, one)| one.party != caller.number && !is_call_flow(cdrs, &one.party));
+        let others =
+            connected.filter(|(_, one)| one.party != caller.number && !is_call_flow(cdrs, &one.party));
         if let Some((_, last)) = others.max_by_key(|(at, _)| *at) {
             let known = cdrs.iter().map(|cdr| &cdr.to).find(|to| to.number == last.party).cloned();
             let name = self.common.extension(self.tenant, &last.party).map(|one| one.name.clone());

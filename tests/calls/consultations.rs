@@ -96,14 +96,18 @@ impl Office {
         });
     }
 
-    /// Waits for the end of all calls, and checks that their CDRs belong together.
-    fn assert_one_interaction(&self) {
+    /// Waits for the end of all calls, and checks that their CDRs are one call of Ann's in the history.
+    fn assert_one_interaction(&self, answered_by: &Phone) {
         eventually(SOON, "the end of all calls", || {
             self.demo.items(1, "/v1/tenants/acme/calls").is_empty().then_some(())
         });
         let cdrs = self.demo.items(1, "/v1/cdrs");
         assert!(cdrs.iter().any(|cdr| cdr["call"] != cdrs[0]["call"]), "{cdrs:#?}");
         assert!(cdrs.iter().all(|cdr| cdr["interaction"] == cdrs[0]["interaction"]), "{cdrs:#?}");
+        let history = self.demo.items(1, "/v1/tenants/acme/interactions");
+        let parties = |call: &Value| json!([call["from"], call["dialled"], call["answered_by"]]);
+        let expected = [&self.ann, &self.ben, answered_by].map(|phone| &phone.account.number);
+        assert_eq!(history.iter().map(parties).collect::<Value>(), json!([expected]), "{cdrs:#?}");
     }
 }
 
@@ -136,7 +140,7 @@ fn a_semi_attended_transfer_connects_the_caller_when_the_ringing_phone_answers()
     office.await_listed(&office.carla.account.number);
     office.ann.hang_up(&mut office.calls.0);
     office.carla.await_bye(&ring);
-    office.assert_one_interaction();
+    office.assert_one_interaction(&office.carla);
 }
 
 #[test]
@@ -173,7 +177,7 @@ fn a_phone_that_ignores_replaces_is_joined_by_a_link() {
     office.await_listed(&number);
     office.ann.hang_up(&mut office.calls.0);
     office.carla.await_bye(&consulted.expect("Carla's call"));
-    office.assert_one_interaction();
+    office.assert_one_interaction(&office.carla);
 }
 
 #[test]
@@ -224,7 +228,7 @@ fn an_attended_transfer_sends_the_caller_to_voicemail() {
     office.await_listed(&code);
     assert!(!office.carla.receives("INVITE", Duration::from_millis(200)));
     office.ann.hang_up(&mut office.calls.0);
-    office.assert_one_interaction();
+    office.assert_one_interaction(&office.ben);
 }
 
 #[test]

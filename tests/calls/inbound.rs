@@ -29,6 +29,9 @@ fn config(balance: &str, per_minute: &str, increments: &str) -> Value {
 fn cdrs_and_balances(demo: &Demo) -> Vec<String> {
     let cdrs = eventually(SOON, "the CDRs", || Some(demo.items(2, "/v1/cdrs")).filter(|all| !all.is_empty()));
     assert!(cdrs.iter().all(|cdr| cdr["interaction"] == cdrs[0]["interaction"]), "{cdrs:?}");
+    let history = demo.items(2, "/v1/tenants/acme/interactions");
+    let is_to_did = |call: &Value| call["dialled"].as_str().is_some_and(|number| number.starts_with("+44"));
+    assert!(matches!(&history[..], [call] if is_to_did(call)), "{history:?}");
     let mut lines: Vec<String> = cdrs
         .iter()
         .map(|cdr| format!("{} {} {} {}", cdr["direction"], cdr["to"], cdr["cost"], cdr["cause"]))

@@ -90,6 +90,13 @@ fn a_caller_leaves_a_message_that_every_node_has() {
     eventually(SOON, "the message is deleted", || {
         demo.items(1, "/v1/tenants/acme/messages").is_empty().then_some(())
     });
+
+    // The call history remembers the message, and the way to it.
+    let calls = demo.json(1, &["history", "--tenant", "acme", "--outcome", "voicemail"]);
+    assert!(calls[0]["dialled"] == "600" && calls[0]["mailbox"] == desk.number.as_str(), "{calls}");
+    let call = demo.json(1, &["history", "--tenant", "acme", calls[0]["id"].as_str().expect("an id")]);
+    let timeline = call["timeline"].as_array().expect("a timeline");
+    assert!(timeline.iter().any(|entry| entry["kind"] == "menu" && entry["result"] == "2"), "{call}");
 }
 
 #[test]
