@@ -27,7 +27,7 @@ fn linked_calls_have_one_recording_that_either_of_them_pauses() {
     assert_eq!(recorders(&state), [3]);
     transfer(&mut state);
     assert_eq!(recorders(&state), [1]);
-    assert!(state.calls.active.values().all(|call| state.calls.is_recorded(call)));
+    assert!(state.calls.active().values().all(|call| state.calls.is_recorded(call)));
     toggle(&mut state, 3, "102");
     assert!(recorders(&state).is_empty());
     bridge(&mut state, vec![link(LegDirection::In), phone(33, 3, "102")], "");
