@@ -245,7 +245,8 @@ fn has_connected(timed: &Cdr, number: &str) -> bool {
 
 /// Whether Tandem itself answered a consultation call to this number. The first call sees a party there all the same.
 fn is_call_flow(cdrs: &[Cdr], number: &str) -> bool {
-    let mut answered = cdrs.iter().filter(|cdr| is_answered(cdr) && cdr.to.number == number);
+    let is_alone = |cdr: &Cdr| cdr.endpoints.iter().all(|endpoint| endpoint.role == EndpointRole::Caller);
+    let mut answered = cdrs.iter().filter(|cdr| is_answered(cdr) && cdr.to.number == number && is_alone(cdr));
     answered.any(|cdr| with_timeline(cdrs, cdr.call).is_some_and(|timed| !has_connected(timed, number)))
 }
 
