@@ -180,6 +180,18 @@ fn tasks() -> Vec<Command> {
     ]
 }
 
+/// A subscription with its source address, and a CDR that names a refused RTP source.
+fn sources() -> Vec<Command> {
+    let mut call = missed_call(83);
+    if let Command::RefuseCall { refused, .. } = &mut call {
+        refused.faults =
+            vec![tandem_state::MediaFault::new(tandem_state::FaultFinding::UnsignalledSource, 3_220, 0)];
+    }
+    let subscription =
+        json!({"id": "w1", "by": "101", "of": "101", "until": 90_000_000, "source": "198.51.100.7"});
+    vec![put::<tandem_state::config::Subscription>("acme", subscription), call]
+}
+
 /// An operator's commands. The snapshot has the last entry, a tenant with an account, so later releases must read it.
 fn deletions() -> Vec<Command> {
     let delete = |change| Command::Configure { changes: vec![change] };
@@ -215,8 +227,14 @@ pub(crate) fn entries() -> Vec<Batch> {
             vec![Proposal { principal: Principal::Token("ops".into()), ..node_proposal(1, seq, command) }],
         )
     };
-    let by_node =
-        commands().into_iter().chain(deliveries()).chain(tasks()).chain(timelines()).zip(7..).map(one);
+    let by_node = commands()
+        .into_iter()
+        .chain(deliveries())
+        .chain(tasks())
+        .chain(timelines())
+        .chain(sources())
+        .zip(7..)
+        .map(one);
     let commands = by_node.chain(deletions().into_iter().zip(100..).map(by_operator));
     [genesis(), at(2_000, raise())].into_iter().chain(commands).collect()
 }
