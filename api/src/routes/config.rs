@@ -29,6 +29,8 @@ use crate::warnings::report;
 
 /// Maximum encoded size of one command's changes. A larger Raft entry would delay the heartbeats behind it.
 const PART_BYTES: usize = 1024 * 1024;
+/// The most changes in a command of a file that is written in parts. Each takes about a kilobyte when it is unpacked.
+const WRITTEN_AT_ONCE: usize = 2_000;
 /// The number of changes that are unpacked together for a check.
 const CHECKED_AT_ONCE: usize = 256;
 
@@ -213,6 +215,9 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
             }
         }
         bytes += more;
+    }
+    if parts.len() > 1 {
+        parts = parts.iter().flat_map(|part| part.chunks(WRITTEN_AT_ONCE)).map(<[_]>::to_vec).collect();
     }
     let changes = || parts.iter().flatten().filter_map(PackedChange::unpack);
     let preview = ReferenceReport { state: view, is_for_operator: true }.preview(changes());
