@@ -23,6 +23,8 @@ use crate::tables::State;
 const SKILL_SEARCH_MAX: usize = 100;
 /// The state machine version from which a caller that an agent has answered can wait in a queue again.
 const RETURN_SINCE: u16 = 3;
+/// The state machine version from which a caller joins a queue with the offers that its step has counted.
+const RESUME_SINCE: u16 = 5;
 
 impl Call {
     /// The state of the `queue` step, if the call flow is at one.
@@ -177,7 +179,7 @@ impl Queues {
                 calls.schedule_callback(common, self, step, call, queued, &step_state)
             }
             (None, Some(step_state)) if step_state.wants_callback => {}
-            (None, Some(step_state)) => self.join_queue(common, calls, step, call, step_state.queue),
+            (None, Some(step_state)) => self.join_queue(common, calls, step, call, step_state),
             (Some(queued @ Queued { stage: QueueStage::Served(..), .. }), Some(step_state))
                 if common.apply_version >= RETURN_SINCE =>
             {
@@ -190,7 +192,7 @@ impl Queues {
             (Some(queued), step_state) => {
                 self.after_queue_step(common, calls, step, call, queued);
                 if let Some(step_state) = step_state {
-                    self.join_queue(common, calls, step, call, step_state.queue);
+                    self.join_queue(common, calls, step, call, step_state);
                 }
             }
         }
@@ -202,7 +204,7 @@ impl Queues {
         calls: &Calls,
         step: &mut ApplyStep<'_>,
         call: &mut Call,
-        queue: String,
+        QueueStepState { queue, unanswered_offers, .. }: QueueStepState,
     ) {
         if let Some(queued) = calls.take_callback(common, step.now, call, &queue) {
             self.emit_queue_event(step, call, &queued, QueueEventKind::CallbackAnswered);
@@ -214,7 +216,8 @@ impl Queues {
             queue,
             position: self.last_position,
             since: step.now,
-            unanswered_offers: 0,
+            // A step that is resumed, as after a failed transfer, ignores an offer with a lower number.
+            unanswered_offers: if common.apply_version >= RESUME_SINCE { unanswered_offers } else { 0 },
             stage: QueueStage::Waiting,
         };
         self.emit_queue_event(step, call, &queued, QueueEventKind::Joined);
@@ -269,7 +272,7 @@ impl Queues {
                 Some(self.update_queued(common, calls, step, call, queued, step_state.unanswered_offers));
         } else {
             self.start_wrap_up(common, step, call, &queued, by, answered);
-            self.join_queue(common, calls, step, call, step_state.queue);
+            self.join_queue(common, calls, step, call, step_state);
         }
     }
 
