@@ -116,7 +116,8 @@ fn invite(
         .dialog_headers(
             &format!("<{}>;tag={dialog}", uri(from)),
             &format!("<{}>", uri(to)),
-            &format!("{dialog}@{domain}"),
+            // With the domain, the leg would look like a link from another call.
+            &dialog.to_string(),
             1,
         )
         .header(Header::Contact, &format!("<sip:{sent_by}>"))
