@@ -302,7 +302,7 @@ impl Endpoint {
         if unclaimed::is_unclaimed(ctx, flow.remote.ip(), &message) {
             return self.hang_up_unclaimed(ctx, flow, &message);
         }
-        match self.message_owner(ctx, &message) {
+        match self.message_owner(ctx, &flow, &message) {
             MessageOwner::Here => self.table.receive(ctx.now.steady_ms, FlowPeer(flow), message),
             MessageOwner::At(owner) => {
                 self.keep_forwarded_bye(ctx, &flow, &message);

@@ -129,28 +129,33 @@ impl Endpoint {
         }
     }
 
-    pub(super) fn message_owner(&self, ctx: &NodeContext<'_>, message: &Message) -> MessageOwner {
+    pub(super) fn message_owner(
+        &self,
+        ctx: &NodeContext<'_>,
+        flow: &Flow,
+        message: &Message,
+    ) -> MessageOwner {
         match DialogId::of_incoming(message) {
             Some(dialog) if ctx.local.has_dialog(dialog) => MessageOwner::Here,
             Some(dialog) => {
                 let owner = owner_of(ctx.view, dialog, message.is_request());
                 owner.filter(|owner| *owner != ctx.node()).map_or(MessageOwner::Here, MessageOwner::At)
             }
-            None if is_invite_or_cancel(message) => self.invite_owner(ctx, message),
+            None if is_invite_or_cancel(message) => self.invite_owner(ctx, flow, message),
             None => MessageOwner::Here,
         }
     }
 
     /// An INVITE without a local transaction may be a retransmission from a caller that failed over from a lost node.
     /// Its call then already has an owner.
-    fn invite_owner(&self, ctx: &NodeContext<'_>, message: &Message) -> MessageOwner {
+    fn invite_owner(&self, ctx: &NodeContext<'_>, flow: &Flow, message: &Message) -> MessageOwner {
         if self.table.contains(&ServerKey::of_invite(message)) {
             return MessageOwner::Here;
         }
         let has_leg = |leg: &LegId| ctx.local.has_dialog((*leg).into());
         let is_cancel = *message.method() == Method::Cancel;
         match call::call_of_invite(ctx.view, message) {
-            None => match feature_codes::pickup_call_of(ctx.view, message)
+            None => match feature_codes::pickup_call_of(ctx.view, flow, message)
                 .or_else(|| Some(linked_calls::replaced_leg(ctx.view, message)?.0))
                 // The CANCEL of a link that has joined a ringing call.
                 .or_else(|| {

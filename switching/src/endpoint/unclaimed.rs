@@ -26,7 +26,9 @@ fn could_have_invited(ctx: &NodeContext<'_>, host: IpAddr, answer: &Message) -> 
         let (tenant, _) = ctx.view.tenant_by_domain(called.host)?;
         let number = called.number()?;
         let mut phones = ctx.view.registrations.bindings_of(tenant, &number);
-        phones.any(|phone| phone.spec.flow.remote.ip() == host).then_some(())
+        let pbx = ctx.view.extension(tenant, &number).and_then(|own| own.pbx.as_ref()?.static_address());
+        (phones.any(|phone| phone.spec.flow.remote.ip() == host) || pbx.is_some_and(|pbx| pbx.ip() == host))
+            .then_some(())
     };
     is_phone().is_some()
         || ctx.view.all_of::<Trunk>(TenantId::PROVIDER).any(|trunk| trunk.allows_source(host))

@@ -174,13 +174,21 @@ pub(crate) fn parked_call<'a>(state: &'a State, tenant: TenantId, slot: &str) ->
     state.calls.active().values().find(is_there)
 }
 
-/// The call that an INVITE would pick up, so that the INVITE can be forwarded to the call's owner. Only an INVITE with
-/// credentials is considered; the owner verifies them.
-pub(crate) fn pickup_call_of<'a>(state: &'a State, invite: &Message) -> Option<&'a Call> {
+/// The call that an INVITE would pick up, so that the INVITE can be forwarded to the call's owner. Only a PBX's INVITE
+/// and one with credentials are considered; the owner verifies them.
+pub(crate) fn pickup_call_of<'a>(
+    state: &'a State,
+    flow: &tandem_state::Flow,
+    invite: &Message,
+) -> Option<&'a Call> {
     let uri = Uri::parse(invite.request_uri()).ok()?;
     let dialled = uri.number().filter(|number| number.starts_with('*'))?;
-    invite.header(Header::Authorization).or_else(|| invite.header(Header::ProxyAuthorization))?;
-    let (tenant, by) = claimed_account(state, invite)?;
+    let claimed = || {
+        invite.header(Header::Authorization).or_else(|| invite.header(Header::ProxyAuthorization))?;
+        claimed_account(state, invite)
+    };
+    let pbx = super::pbx::caller(state, flow).map(|user| (user.tenant, user.party.number));
+    let (tenant, by) = pbx.or_else(claimed)?;
     Some(find_pickup(state, tenant, &by, parse(&dialled)?)?.call)
 }
 
