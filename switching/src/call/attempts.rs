@@ -39,6 +39,20 @@ impl Attempts {
 }
 
 impl Attempts {
+    /// Ends the attempt of a carrier's leg that has left the call. Another leg may have reached the same number.
+    pub(super) fn end_of_carrier_leg(&mut self, legs: &Legs, now: Now, id: LegId) {
+        let leg =
+            legs.find_leg(id).filter(|leg| leg.trunk_line.is_some() && leg.direction == LegDirection::Out);
+        let Some((leg, answered)) = leg.and_then(|leg| Some((leg, leg.answered?))) else { return };
+        let attempts = self.others.iter_mut().chain([&mut *self.current]);
+        let own = attempts.filter(|attempt| attempt.to.number == leg.reached_number());
+        let distance =
+            |attempt: &&mut Attempt| attempt.answer.map_or(u64::MAX, |at| at.0.abs_diff(answered.0));
+        if let Some(attempt) = own.min_by_key(distance).filter(|attempt| attempt.answer.is_some()) {
+            attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause: Cause::NormalClearing });
+        }
+    }
+
     /// Makes the attempt of the winning leg's extension the call's current attempt, and ends the others.
     pub(super) fn promote_winner(
         &mut self,
@@ -50,7 +64,7 @@ impl Attempts {
         let number = legs.leg_mut(winner).map(|leg| leg.party.number.clone());
         let is_match =
             |attempt: &Attempt| attempt.end.is_none() && Some(&attempt.to.number) == number.as_ref();
-        let Some(at) = self.others.iter().position(is_match) else {
+        let Some(at) = self.others.iter().rposition(is_match) else {
             // The winner is another phone of the party that was called first.
             return self.end_unanswered(now, Cause::AnsweredElsewhere);
         };
@@ -82,7 +96,7 @@ impl Attempts {
         }
         let cause = phones().filter_map(|leg| leg.failed).max_by_key(|cause| refusal::weight(*cause));
         let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        if let (Some(attempt), Some(cause)) = (self.others.iter_mut().find(is_match), cause) {
+        if let (Some(attempt), Some(cause)) = (self.others.iter_mut().rfind(is_match), cause) {
             attempt.end = Some(AttemptEnd { at: now.cluster, cause });
         }
     }
@@ -91,7 +105,7 @@ impl Attempts {
     /// accepts.
     pub(super) fn answer_unconfirmed(&mut self, now: Now, number: &str) {
         let is_same_callee = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        if let Some(attempt) = self.others.iter_mut().find(is_same_callee) {
+        if let Some(attempt) = self.others.iter_mut().rfind(is_same_callee) {
             attempt.answer.get_or_insert(now.cluster);
         }
     }
@@ -107,8 +121,13 @@ impl Attempts {
         if legs.callees.iter().any(is_open) {
             return;
         }
-        let is_same_callee = |attempt: &&mut Attempt| attempt.answer.is_some() && attempt.to.number == number;
-        for attempt in self.others.iter_mut().filter(is_same_callee) {
+
+        if let Some(attempt) = self
+            .others
+            .iter_mut()
+            .rfind(|attempt| attempt.to.number == number)
+            .filter(|attempt| attempt.answer.is_some())
+        {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }
@@ -268,7 +287,7 @@ impl Attempts {
         let leg = legs.leg_mut(id).filter(|leg| leg.trunk_line.is_some())?;
         let number = leg.party.number.clone();
         let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        Some(self.others.iter_mut().find(is_match).unwrap_or(&mut *self.current))
+        Some(self.others.iter_mut().rfind(is_match).unwrap_or(&mut *self.current))
     }
 
     /// Records the post-dial delay and the carrier's rate. A response about the callee shows that the carrier accepted

@@ -232,6 +232,7 @@ impl Transfers {
         id: LegId,
     ) {
         legs.terminate_leg(id);
+        attempts.end_of_carrier_leg(legs, now, id);
         self.end_transferor_attempts(legs, attempts, now);
         if !matches!(legs.phase, Phase::Answering { .. }) {
             legs.request(Due::Checkpoint(None));
@@ -286,6 +287,7 @@ impl Transfers {
         let Some(transfer) = self.current.take() else { return false };
         legs.caller.settle_move(MoveKind::Transfer, MoveOutcome::Done);
         legs.release_leg(attempts, now, transfer.transferor_leg, Cause::NormalClearing);
+        attempts.end_of_carrier_leg(legs, now, transfer.transferor_leg);
         true
     }
 
