@@ -234,6 +234,10 @@ impl Call {
                     self.legs.propose_checkpoint(Proposal::Exchange, self.record().current_change(note));
                 }
                 Due::Ringing => self.transfers.note_ringing(),
+                Due::TargetLeft => {
+                    self.flow.mark_changed();
+                    self.checkpoint_progress();
+                }
                 Due::DialFailed(cause) => self.on_dial_failed(now, cause),
                 Due::End { cause, ago_ms } => self.finish_as_of(now, ago_ms, cause),
             }

@@ -53,6 +53,8 @@ pub(super) enum Due {
     Ringing,
     /// The last target has failed.
     DialFailed(Cause),
+    /// A target has stopped ringing while others ring on. Its BLF and its agent state follow the replicated legs.
+    TargetLeft,
     /// The call ends, backdated by `ago_ms`.
     End { cause: Cause, ago_ms: u64 },
 }

@@ -72,6 +72,7 @@ impl Dialling {
             return legs.request(Due::DialFailed(self.best_cause()));
         }
         legs.request(Due::Media);
+        legs.request(Due::TargetLeft);
     }
 
     /// Fails the legs whose confirmation has timed out.

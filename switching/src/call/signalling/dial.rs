@@ -82,6 +82,12 @@ impl Transfers {
 }
 
 impl Legs {
+    /// A target has failed. The dial fails with this cause, unless others ring.
+    fn go_on_without_target(&mut self, cause: Cause) {
+        let rings = self.callees.iter().any(crate::call::Leg::is_open_attempt);
+        self.request(if rings { Due::TargetLeft } else { Due::DialFailed(cause) });
+    }
+
     /// Proposes the ringing state once the delay has passed and the call's record exists.
     pub(in crate::call) fn propose_ringing(&mut self, now: Now) {
         let created = self.creation == Creation::Created;
@@ -288,6 +294,7 @@ impl Dialling {
             if !legs.callees.iter().any(crate::call::Leg::is_open_attempt) {
                 return legs.request(Due::DialFailed(self.best_cause));
             }
+            legs.request(Due::TargetLeft);
         }
     }
 
@@ -358,9 +365,7 @@ impl Dialling {
         }
         self.note_failure(cause);
         attempts.end_of_leg(legs, now, id);
-        if !legs.callees.iter().any(crate::call::Leg::is_open_attempt) {
-            legs.request(Due::DialFailed(self.best_cause));
-        }
+        legs.go_on_without_target(self.best_cause);
     }
 
     /// A 6xx applies to the user, not to one phone (RFC 3261 section 16.7 step 5), so it cancels the user's other
@@ -389,9 +394,7 @@ impl Dialling {
             legs.release_leg(attempts, now, id, cause);
         }
         attempts.end_of_leg(legs, now, id);
-        if !legs.callees.iter().any(crate::call::Leg::is_open_attempt) {
-            legs.request(Due::DialFailed(cause));
-        }
+        legs.go_on_without_target(cause);
     }
 }
 
