@@ -133,6 +133,12 @@ impl Route {
     }
 }
 
+/// Whether Tandem offers SRTP to the phone of this extension on this flow.
+pub(crate) fn wants_srtp(state: &State, tenant: TenantId, number: &str, flow: &tandem_state::Flow) -> bool {
+    !crate::features::linked_calls::is_loopback_flow(flow)
+        && state.extension(tenant, number).is_some_and(|own| own.srtp)
+}
+
 /// Routes `dialled` within the tenant.
 pub fn route(
     state: &State,

@@ -1,5 +1,6 @@
 //! SDP offer/answer for each leg: codecs and SRTP keys.
 
+mod added_codecs;
 pub(super) mod dtmf;
 pub(super) mod early;
 pub(super) mod extra_streams;
@@ -93,7 +94,9 @@ impl LegMedia {
 impl Leg {
     /// Builds this leg's local SDP from the other leg's SDP `far`, with our address and `o=` line.
     pub(super) fn relay_sdp(&mut self, far: &SdpText) -> Option<SdpText> {
-        Some(self.build_relayed_sdp(far.parsed()?, None))
+        let mut far = Cow::Borrowed(far.parsed()?);
+        self.keep_dtmf_events(&mut far, None);
+        Some(self.build_relayed_sdp(&far, None))
     }
 
     /// The SDP to offer to targets that are dialled for this leg. A hold direction is reset to `sendrecv`, because it
@@ -127,6 +130,7 @@ impl Leg {
         {
             answered.adopt_payload_types(offered);
         }
+        self.keep_dtmf_events(&mut far, offer.as_deref());
         Some(self.build_relayed_sdp(&far, offer.as_deref()))
     }
 
@@ -251,7 +255,7 @@ impl Leg {
 
     /// Enables SRTP if the peer offered it.
     pub(super) fn enable_srtp_if_offered(&mut self, secret: &Secret) {
-        if self.remote_crypto().is_some() {
+        if self.remote_crypto().is_some() || (self.wants_srtp && self.media.remote.is_none()) {
             self.generate_srtp_key(secret);
         }
     }
@@ -403,6 +407,10 @@ impl Leg {
     /// Whether another SDP matches our SDP for this leg in codec, payload types for audio and DTMF, direction and extra
     /// streams.
     pub(super) fn is_compatible_with(&self, their_sdp: &str) -> bool {
+        // A phone keeps its DTMF events, although the other party has none.
+        let has_none =
+            || Sdp::parse(their_sdp).is_ok_and(|sdp| sdp.audio().and_then(Media::telephone_event).is_none());
+        let ignores_events = self.may_use_feature_codes() && has_none();
         let agreed = |text: &str| {
             let sdp = Sdp::parse(text).ok()?;
             let (line, codec) = (sdp.audio()?, sdp.audio()?.primary_codec()?);
@@ -410,7 +418,7 @@ impl Leg {
             Some((
                 codec.payload_type,
                 codec.label(),
-                line.telephone_event(),
+                line.telephone_event().filter(|_| !ignores_events),
                 sdp.direction(line),
                 extra_streams,
             ))

@@ -81,6 +81,8 @@ pub struct Setup {
     pub is_emergency: bool,
     /// The state machine version supports call moves, so the INVITE is replicated.
     pub replicates_invite: bool,
+    /// The caller is offered SRTP if its INVITE has no offer.
+    pub wants_srtp: bool,
     /// Set when Tandem originates the call. The first leg to answer enters this call flow.
     pub originate_to: Option<FlowPosition>,
 }
@@ -279,6 +281,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     leg.media.remote = messages::sdp_body(&setup.invite);
     leg.filter_trunk_codecs();
     leg.first_offer = leg.media.remote.clone();
+    leg.wants_srtp = setup.wants_srtp;
     leg.enable_srtp_if_offered(&setup.settings.secret);
     leg.init_webrtc(&setup.settings);
     leg.stage = Stage::Invited { key: setup.key.clone(), invite: setup.invite.clone() };

@@ -282,6 +282,8 @@ fn resume_ringing(
     // A lost caller's leg needs an address too, or the call could not be built to cancel its ringing legs.
     let signalling_path = signalling_path.unwrap_or_else(|| self::signalling_path(ctx, &caller.flow));
     let setup = Setup {
+        wants_srtp: caller.trunk.is_empty()
+            && routing::wants_srtp(ctx.view, record.tenant, &caller.party.number, &caller.flow),
         id: record.id,
         interaction: record.interaction,
         tenant: record.tenant,

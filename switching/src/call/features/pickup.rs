@@ -40,6 +40,8 @@ pub struct Pickup {
     pub media: (EndId, SocketAddr),
     /// The leg of a connected call that this one replaces.
     pub replaces_leg: Option<LegId>,
+    /// The phone is offered SRTP if its INVITE has no offer.
+    pub wants_srtp: bool,
     /// Set if the INVITE comes from Microsoft Teams.
     pub teams: Option<std::sync::Arc<crate::routing::teams::TeamsLine>>,
 }
@@ -262,7 +264,8 @@ impl Leg {
 
 /// Builds the new leg. Returns `None` if the INVITE cannot form a dialog.
 fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
-    let Pickup { leg: id, party, invite, key, flow, sent_by, media: (end, here), teams, .. } = pickup;
+    let Pickup { leg: id, party, invite, key, flow, sent_by, media: (end, here), teams, wants_srtp, .. } =
+        pickup;
     let mut dialog = Dialog::uas(&invite, &id.to_string()).ok()?;
     dialog.local_cseq = CSEQ_BLOCK;
     let flow = request_flow(&flow, &invite, &dialog.remote_target);
@@ -273,6 +276,7 @@ fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
     leg.is_private = caller_id::requests_privacy(&invite);
     leg.connected.read_allow(&invite);
     leg.read_user_agent(&invite);
+    leg.wants_srtp = wants_srtp;
     leg.enable_srtp_if_offered(&settings.secret);
     leg.init_webrtc(settings);
     leg.stage = Stage::Invited { key, invite };

@@ -132,6 +132,7 @@ impl MediaPlanner<'_> {
             || self.legs.caller.is_link()
             || callee.offers_own_codecs
             || self.legs.has_handed_over_leg(callee)
+            || self.legs.caller.differs_in_dtmf_from(callee)
             || [&self.legs.caller, callee].into_iter().any(Leg::has_renumbered_payload)
         {
             // Each leg has its own payload type numbers.

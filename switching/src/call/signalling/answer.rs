@@ -1,6 +1,7 @@
 //! Answering a call: the winning leg's ACK, the answer's checkpoint, and the caller's 200 with its retransmissions.
 
 use tandem_sip::message::Message;
+use tandem_sip::sdp::own::Preference;
 use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply};
 
 use crate::call::attempts::Attempts;
@@ -83,9 +84,20 @@ impl Legs {
             leg.media.remote = Some(answer.clone());
         }
         let offerer = self.leg_mut(peer).filter(|leg| !leg.got_offer_in_place_of_none());
-        let local = offerer.and_then(|leg| leg.relay_answer(&answer));
+        let is_transcoded = offerer.as_ref().is_some_and(|leg| leg.lacks_codec_of(&answer));
+        let local = offerer.and_then(|leg| match is_transcoded {
+            true => leg.own_sdp(Preference::Theirs),
+            false => leg.relay_answer(&answer),
+        });
         self.send_ack(peer, local.as_deref());
-        self.store_codecs();
+        if is_transcoded {
+            self.leg_mut(id).into_iter().for_each(Leg::keep_chosen_codec);
+            [id, peer]
+                .into_iter()
+                .for_each(|id| self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec));
+        } else {
+            self.store_codecs();
+        }
         let note = self.update_hold();
         self.request(Due::Media);
         self.request(Due::Checkpoint(note));
@@ -234,6 +246,8 @@ impl Call {
             }
             Stage::Invited { .. } if is_proposed => {}
             Stage::Invited { .. } => {
+                let has_offered = self.legs.caller.media.remote.is_some();
+                let sdp = if has_offered { sdp } else { Leg::with_transcodable_codecs(&sdp) };
                 if self.legs.caller.relay_answer(&sdp).is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
                 }

@@ -140,6 +140,7 @@ impl Harness {
         let (phone, number) = (&self.phones[at], u16::try_from(at).unwrap());
         let flow = self.flow(phone);
         let pickup = Pickup {
+            wants_srtp: false,
             teams: None,
             leg: phone.leg,
             party: Party { number: name[..3].into(), name: String::new() },

@@ -321,6 +321,7 @@ impl Harness {
             settings: self.settings.clone(),
             is_emergency: false,
             replicates_invite: self.replicates_invite,
+            wants_srtp: false,
             originate_to: None,
         }
     }

@@ -172,7 +172,7 @@ fn a_caller_returns_to_its_step_if_a_transfer_fails_after_a_takeover() {
         1010 log shape ok
         2000 moved proven
         2010 log shape ok
-        2020 101 > 200 sdp
+        2015 101 > ACK
         + seek 102
         2030 found 102=102a
         2040 log shape ok
