@@ -211,7 +211,8 @@ impl Tracer<'_> {
         }
         let (plan, is_event) = (&session.plan, packet.codec == EVENTS);
         let is_decoded = payload.is_some_and(|payload| codec_of(payload) == packet.codec);
-        let detects = is_decoded && plan.processors.contains(&ProcessorPlan::DtmfDetector { of: end.end });
+        let detects = is_decoded
+            && (end.extracts_tones || plan.processors.contains(&ProcessorPlan::DtmfDetector { of: end.end }));
         if detects || (is_event && end.dtmf_payload_type == Some(packet.number)) {
             self.arrivals.detectors.push((node, call, end.end));
         }
@@ -256,8 +257,19 @@ impl Tracer<'_> {
                     SpeakMode::Whisper => *hears == ListenMode::AllAndWhispers,
                     SpeakMode::Nothing => false,
                 };
+                // The second channel of a recording has the mix that its first party hears.
                 if conference == own && *says == SpeakMode::All {
-                    let recordings = owned.media.recordings_of(EndId::CONFERENCE);
+                    let recordings =
+                        owned.media.plan.processors.iter().filter_map(|processor| match processor {
+                            ProcessorPlan::CallRecorder { of: [first, second], recording }
+                                if first == end =>
+                            {
+                                let has_mix = *second == EndId::CONFERENCE || *hears == ListenMode::All;
+                                owned.media.recordings.get(recording).copied().filter(|_| has_mix)
+                            }
+                            _ => None,
+                        });
+
                     self.arrivals.recordings.extend(recordings.map(|recording| (node, *call, recording)));
                 }
                 if conference == own && is_heard {
