@@ -68,6 +68,8 @@ subject_tables! {
             per_extension: OrdMap<(TenantId, TextKey), u32>,
             /// The number of legs of each number. Of the carrier legs, only an extension's mobile counts.
             legs_per_number: OrdMap<(TenantId, TextKey), u32>,
+            /// How many of those legs are links, which only stand for a party whose own leg is in another call.
+            links_per_number: OrdMap<(TenantId, TextKey), u32>,
             /// Pairs of a monitored call and a supervisor's call that monitors it.
             monitors: OrdMap<(CallId, CallId), ()>,
             /// The number of active calls of each tenant.
@@ -108,9 +110,17 @@ impl Calls {
     }
 
     /// Whether the extension rings or talks, at one of its phones or at the number to which it has forwarded a call.
-    pub fn is_on_call(&self, tenant: TenantId, number: &str) -> bool {
+    pub fn is_on_call(&self, common: &Common, tenant: TenantId, number: &str) -> bool {
+        self.has_leg(common, tenant, number) || self.forwarded_legs.contains_key(&(tenant, number.into()))
+    }
+
+    /// Whether one of the extension's phones, or its mobile, is in a call. A link keeps its party's number for a while
+    /// after that party has left the other call.
+    pub fn has_leg(&self, common: &Common, tenant: TenantId, number: &str) -> bool {
         let row = (tenant, TextKey::from(number));
-        self.legs_per_number.contains_key(&row) || self.forwarded_legs.contains_key(&row)
+        let links =
+            self.links_per_number.get(&row).filter(|_| common.apply_version >= links::INTERACTIONS_SINCE);
+        self.legs_per_number.get(&row) > links
     }
 
     /// The tenant's unanswered outbound attempts that a forward or transfer has made, each with its call.

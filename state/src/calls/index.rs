@@ -65,7 +65,7 @@ impl Calls {
             let is_same_route = former.direction == leg.direction
                 && former.trunk == leg.trunk
                 && former.forwarders() == leg.forwarders()
-                && is_counted_link(former) == is_counted_link(&leg);
+                && former.is_transfer_link() == leg.is_transfer_link();
             is_same_route
                 && former.dialog.call_id == leg.dialog.call_id
                 && former.party.number == leg.party.number
@@ -82,6 +82,7 @@ impl Calls {
 
     fn index_leg(&mut self, trunks: &mut Trunks, tenant: TenantId, leg: &LegRecord) {
         number_key(tenant, leg).into_iter().for_each(|row| self.legs_per_number.increment(row));
+        link_key(tenant, leg).into_iter().for_each(|row| self.links_per_number.increment(row));
         self.by_sip_call_id.extend(call_id_key(leg).map(|row| (row, ())));
         forwarder_keys(tenant, leg).for_each(|row| self.forwarded_legs.increment(row));
         if is_counted_link(leg) {
@@ -93,6 +94,7 @@ impl Calls {
     pub(crate) fn take_leg(&mut self, trunks: &mut Trunks, tenant: TenantId, id: LegId) {
         let Some(leg) = self.legs.remove(&id) else { return };
         number_key(tenant, &leg).into_iter().for_each(|row| self.legs_per_number.decrement(row));
+        link_key(tenant, &leg).into_iter().for_each(|row| self.links_per_number.decrement(row));
         forwarder_keys(tenant, &leg).for_each(|row| self.forwarded_legs.decrement(row));
         if is_counted_link(&leg) {
             self.links.decrement(tenant);
@@ -151,6 +153,10 @@ fn forwarder_keys(tenant: TenantId, leg: &LegRecord) -> impl Iterator<Item = (Te
 /// A link is counted at the end that received the INVITE.
 fn is_counted_link(leg: &LegRecord) -> bool {
     leg.direction == LegDirection::In && leg.is_transfer_link()
+}
+
+fn link_key(tenant: TenantId, leg: &LegRecord) -> Option<(TenantId, TextKey)> {
+    leg.is_transfer_link().then(|| number_key(tenant, leg)).flatten()
 }
 
 pub(super) fn ringing_forwards(call: &Call) -> impl Iterator<Item = &Attempt> {

@@ -100,7 +100,12 @@ pub(crate) fn bridged_legs<'a>(
         move |call: &&Call| call.tenant == tenant && call.phase >= CallPhase::Answered && !call.is_in_flow();
     view.calls.active().values().filter(is_bridged).filter_map(move |call| {
         let mut legs = call.bridge.keys().filter_map(|leg| view.calls.legs().get(leg));
-        Some((call, legs.find(|leg| leg.is_own_party() && leg.party.number == number)?))
+        Some((
+            call,
+            legs.find(|leg| {
+                leg.is_own_party() && leg.party.number == number && !is_loopback_flow(&leg.flow)
+            })?,
+        ))
     })
 }
 

@@ -92,8 +92,7 @@ impl<'a> Approach<'a> {
         if is_anonymous || extension.refuses(self.caller) || extension.refuses.iter().any(is_written) {
             return Some(Cause::Declined);
         }
-        let talks =
-            || state.calls.legs_per_number().contains_key(&(tenant, extension.number.as_str().into()));
+        let talks = || state.calls.has_leg(&state.common, tenant, &extension.number);
         // A call that Tandem originates for the extension itself was requested, so it overrides DND.
         let is_dnd = self.caller != extension.number && extension.is_dnd(state.time, self.caller);
         let has_rejected = self.rejected_by.contains(&extension.number);

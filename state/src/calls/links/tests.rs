@@ -120,7 +120,7 @@ fn an_extension_is_on_a_call_while_its_forwarded_leg_is_up() {
     bridge(&mut state, vec![phone(10, 1, CALLER), mobile], "");
     assert_eq!(state.agent(ACME, "102").0, AgentState::Talking);
     commit(&mut state, end_call(1, CallChange::default()));
-    assert!(!state.calls.is_on_call(ACME, "102"));
+    assert!(!state.calls.is_on_call(&state.common, ACME, "102"));
 }
 
 #[test]
