@@ -39,6 +39,21 @@ impl Attempts {
 }
 
 impl Attempts {
+    /// The trunk that has brought the call, for an attempt within the tenant. With the trunk of an outbound attempt,
+    /// one to the tenant's own DID would count as a PSTN call without a price.
+    pub(super) fn inbound_trunk(&self, legs: &Legs) -> String {
+        let own = self
+            .all()
+            .chain([&*self.current])
+            .find(|attempt| attempt.by.is_none() && !attempt.trunk.is_empty());
+        let line = legs.caller.trunk_line.as_ref().filter(|_| legs.caller.direction == LegDirection::In);
+        let trunk = line.map(|line| &line.trunk).or(own.map(|attempt| &attempt.trunk));
+        trunk
+            .filter(|_| legs.info.direction == tandem_state::CallDirection::Inbound)
+            .cloned()
+            .unwrap_or_default()
+    }
+
     /// Ends the attempt of a carrier's leg that has left the call. Another leg may have reached the same number.
     pub(super) fn end_of_carrier_leg(&mut self, legs: &Legs, now: Now, id: LegId) {
         let leg =
@@ -246,7 +261,7 @@ impl Attempts {
         let was_answered = legs.caller.stage == Stage::Confirmed;
         let (number, answer) =
             if was_answered { (self.next_number(), Some(now.cluster)) } else { (UNNUMBERED, None) };
-        let (start, trunk) = (now.cluster, self.current.trunk.clone());
+        let (start, trunk) = (now.cluster, self.inbound_trunk(legs));
         let own = Attempt {
             number,
             to,

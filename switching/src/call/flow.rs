@@ -279,7 +279,9 @@ impl FlowRunner {
     }
 
     pub(super) fn set_conference_node(&mut self, node: Option<NodeId>) {
-        let running = self.running.as_mut().filter(|running| running.participant.is_some() || node.is_none());
+        // A step that restarts after a takeover has not joined its conference again yet.
+        let is_member = |running: &&mut Box<FlowState>| running.participant.is_some() || !running.has_media;
+        let running = self.running.as_mut().filter(|running| is_member(running) || node.is_none());
         running.into_iter().for_each(|running| running.conference_node = node);
     }
 }
