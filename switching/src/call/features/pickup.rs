@@ -63,12 +63,12 @@ impl Legs {
         let caller_sdp = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
         let Some(caller_sdp) = caller_sdp.clone() else {
             // A caller that has made no offer gets Tandem's own.
-            let answers =
-                |leg: &mut Leg| leg.media.remote.is_some() && leg.own_sdp(Preference::Narrowband).is_some();
+            let answers = |leg: &mut Leg| leg.own_sdp(Preference::Narrowband).is_some();
             return !is_answered
                 && self.leg_mut(id).is_some_and(answers)
                 && self.caller.own_sdp(Preference::Narrowband).is_some();
         };
+        let caller_sdp = self.caller.agreed_sdp().filter(|_| is_answered).unwrap_or(caller_sdp);
         let (preference, may_transcode) =
             (self.caller.preference_for_peer(), !self.caller.has_only_relayed_codecs());
         let Some(leg) = self.leg_mut(id) else { return false };
@@ -110,11 +110,9 @@ impl Dialling {
         now: Now,
         id: LegId,
     ) {
-        let has_offers = legs.caller.media.remote.is_some()
-            && legs.find_leg(id).is_some_and(|leg| leg.media.remote.is_some());
+        let has_offer = legs.find_leg(id).is_some_and(|leg| leg.media.remote.is_some());
         let is_ringing = matches!(legs.phase, Phase::Dialling { .. }) && legs.creation == Creation::Created;
-        if !(is_ringing && has_offers && legs.find_leg(id).is_some_and(Leg::is_link))
-            || legs.info.is_emergency
+        if !(is_ringing && has_offer && legs.find_leg(id).is_some_and(Leg::is_link)) || legs.info.is_emergency
         {
             return legs.release_leg(attempts, now, id, Cause::Unreachable);
         }
@@ -141,7 +139,7 @@ impl Call {
             return self.replace_party(now, pickup, former);
         }
         let number = self.attempts.next_number();
-        let (to, start, trunk) = (pickup.party.clone(), now.cluster, self.attempts.current.trunk.clone());
+        let (to, start, trunk) = (pickup.party.clone(), now.cluster, self.attempts.inbound_trunk(&self.legs));
         let Some(mut leg) = pickup_leg(pickup, &self.legs.settings) else { return };
         leg.use_epoch_blocks(self.legs.info.epoch);
         self.legs.callees.push(leg);
@@ -253,6 +251,8 @@ impl Leg {
     pub(in crate::call) fn answer_with_direction(&mut self, other_sdp: &str, direction: Direction) -> bool {
         let offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
         let Some((offer, other_sdp)) = offer.zip(Sdp::parse(other_sdp).ok()) else { return false };
+        let mut other_sdp = std::borrow::Cow::Owned(other_sdp);
+        self.keep_dtmf_events(&mut other_sdp, Some(&offer));
         let common = self.with_local_ports(&offer, |ours| {
             relay::answer_with_common_codecs(&offer, &other_sdp, direction, ours)
         });

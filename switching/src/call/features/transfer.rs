@@ -306,7 +306,7 @@ impl Transfers {
             return;
         }
         let Some(position) = position.filter(|position| position.only_dials()) else { return };
-        let present = ringing_legs.iter().find(|(leg, _)| leg.answered.is_some());
+        let present = ringing_legs.iter().find(|(leg, _)| crate::call::failover::takeover::is_answered(leg));
         let present = present.map(|(leg, _)| Transfer::by(leg.id, leg.party.clone()));
         let present = present.map(|transfer| match &position.payer {
             Some(payer) => transfer.paid_by(payer.clone()),

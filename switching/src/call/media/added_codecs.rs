@@ -36,7 +36,7 @@ fn has_events(sdp: &Sdp) -> Option<bool> {
 impl Leg {
     /// A phone keeps its DTMF events if the other party has none, or its in-call codes would not reach Tandem. `offer`
     /// is the phone's own, if `far` answers it.
-    pub(super) fn keep_dtmf_events(&self, far: &mut Cow<'_, Sdp>, offer: Option<&Sdp>) {
+    pub(in crate::call) fn keep_dtmf_events(&self, far: &mut Cow<'_, Sdp>, offer: Option<&Sdp>) {
         match (has_events(far), offer.and_then(has_events)) {
             (Some(false), None | Some(true)) if self.may_use_feature_codes() => {
                 let codecs =
@@ -58,6 +58,14 @@ impl Leg {
             }
             _ => {}
         }
+    }
+
+    /// The party's SDP with only the codecs that Tandem's has too. Either can list more than the leg may carry.
+    pub(in crate::call) fn agreed_sdp(&self) -> Option<SdpText> {
+        let (mut sdp, ours) = (self.media.remote_sdp()?.clone(), self.media.local_sdp()?.audio()?);
+        let at = relay::main_line(&sdp)?;
+        sdp.media.get_mut(at)?.retain_shared_with(ours);
+        Some(sdp.to_string().into())
     }
 
     /// Whether only one of the two parties has DTMF events.

@@ -178,6 +178,7 @@ impl Attempts {
 impl Call {
     /// Handles a 2xx to the initial INVITE of a callee leg.
     pub(in crate::call) fn on_invite_2xx(&mut self, now: Now, id: LegId, message: &Message) {
+        let settings = self.legs.settings.clone();
         let Some(leg) = self.legs.leg_mut(id) else { return };
         match leg.stage {
             Stage::Inviting { cancel: None, .. } => {}
@@ -199,6 +200,10 @@ impl Call {
         let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
         leg.media.remote = sdp;
         leg.ack_due = Some(leg.first_cseq());
+        let is_offer = leg.media.local.is_none();
+        if is_offer && leg.media.key.is_none() {
+            leg.enable_srtp_if_offered(&settings.secret);
+        }
         if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
             if leg.control.is_handover_target {
                 return self.dialling.fail_confirmation(
@@ -211,7 +216,13 @@ impl Call {
             }
             return self.finish(now, Cause::MediaNotAcceptable);
         }
-        match leg.confirmation {
+        let confirmation = leg.confirmation;
+        if is_offer && leg.offers_own_codecs {
+            // The leg was rung without an offer for a transferor, and the transferee has made its own.
+            let answer = leg.own_sdp(Preference::Theirs);
+            self.legs.send_ack(id, answer.as_deref());
+        }
+        match confirmation {
             AnswerConfirmation::Required => self.start_confirmation(now, id),
             _ => self.select_winner(now, id),
         }

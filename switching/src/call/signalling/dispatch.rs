@@ -215,6 +215,13 @@ impl Call {
 
     /// Handles a re-INVITE or UPDATE, with or without an SDP offer.
     fn on_offer(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
+        // The successor of the linked call's node cannot acknowledge our 2xx to an earlier re-INVITE.
+        if let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.is_link() && !leg.awaits_ack())
+            && leg.is_link_retarget(&message)
+            && leg.unacknowledged.take().is_some()
+        {
+            self.offers.end_exchange(id);
+        }
         self.legs.read_linked_party(id, &message);
         self.follow_up(now);
         let sdp_body = super::messages::sdp_body(&message);
@@ -234,13 +241,8 @@ impl Call {
             return;
         }
         self.follow_up(now);
-        let is_handover_target = self
-            .legs
-            .find_leg(id)
-            .is_some_and(|leg| leg.control.is_handover_target && leg.awaits_confirmation());
-        if (id == self.legs.caller.id && self.legs.is_in_flow())
-            || self.legs.is_transcoded()
-            || is_handover_target
+        let is_confirming = self.legs.find_leg(id).is_some_and(|leg| leg.awaits_confirmation());
+        if (id == self.legs.caller.id && self.legs.is_in_flow()) || self.legs.is_transcoded() || is_confirming
         {
             return self.answer_offer_locally(now, id, key, &message);
         }
