@@ -90,7 +90,18 @@ pub fn follow<'a, 'e>(
     let obsolete = events.clone().any(may_be_obsolete).then(|| cancel_obsolete_originations(ctx));
     let gained = events
         .clone()
-        .filter_map(move |event| gained_call(ctx.node(), event).or_else(|| queue_order(ctx.node(), event)));
+        .filter_map(move |event| gained_call(ctx.node(), event).or_else(|| queue_order(ctx.node(), event)))
+        .flat_map(move |order| {
+            // A supervisor's call can follow the monitored one only once it runs here.
+            let monitor = match &order {
+                Order::TakeOver { call, .. } => {
+                    ctx.view.calls.active().get(call).and_then(|call| call.monitor.as_ref())
+                }
+                _ => None,
+            };
+            let follows = monitor.map(|monitor| follow_monitored_call(&ctx, monitor.call));
+            std::iter::once(order).chain(follows.into_iter().flatten())
+        });
     events
         .flat_map(move |event| orders_for(&ctx, event))
         .chain((!lost.is_empty()).then_some(Order::DropCalls(lost)))

@@ -323,8 +323,14 @@ impl RequestHandler {
         // The emergency service must get through, whatever the tenant's limits and credit are.
         let callback = routing::emergency::callback(ctx.view, user.tenant, &called);
         let is_excused = |cause: &Cause| callback.is_some() && *cause != Cause::NodeShutdown;
-        let refused =
-            refused.or_else(|| self.limit_cause(ctx, user.tenant, None).filter(|cause| !is_excused(cause)));
+        let refused = refused.or_else(|| {
+            // An on-net call goes on with one that this node has already, and can try no other node.
+            let is_refused = ctx.local.is_draining() && trunk_line.is_some();
+            let cause = is_refused
+                .then_some(Cause::NodeShutdown)
+                .or_else(|| self.limit_cause(ctx, user.tenant, None));
+            cause.filter(|cause| !is_excused(cause))
+        });
         let refused = refused.or_else(|| {
             let trunk_line = Arc::make_mut(trunk_line.as_mut()?);
             rating::inbound(ctx, user.tenant, &trunk_line.called)
@@ -368,6 +374,7 @@ impl RequestHandler {
         let is_emergency = ctx.view.is_emergency(user.tenant, &dialled.number);
         let refused = match is_emergency {
             true => None,
+            false if ctx.local.is_draining() => Some(Cause::NodeShutdown),
             false => self.limit_cause(ctx, user.tenant, Some((user.party.number.as_str(), own))),
         };
         if let Some(cause) = refused.or_else(|| unsupported_media_cause(ctx, invite, is_emergency)) {
@@ -410,9 +417,6 @@ impl RequestHandler {
         tenant: TenantId,
         caller: Option<(&str, Option<&Extension>)>,
     ) -> Option<Cause> {
-        if ctx.local.is_draining() {
-            return Some(Cause::NodeShutdown);
-        }
         if ctx.local.calls() >= self.config.calls_max {
             return Some(Cause::Internal);
         }

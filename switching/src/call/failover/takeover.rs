@@ -121,6 +121,7 @@ impl Legs {
         let product = self.settings.product.clone();
         let block = u32::try_from(self.info.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         for (record, path) in ringing_legs {
+            let is_up = is_answered(&record);
             self.discarded_legs.push(record.id);
             let (flow, sent_by) = (path.flow, host_port_of(&record.dialog.contact));
             let Some(sent_by) = sent_by else { continue };
@@ -131,8 +132,8 @@ impl Legs {
                 0,
             );
             (leg.sent_by, leg.dialog.local_cseq) = (sent_by, cseq.saturating_sub(1));
-            if leg.answered.is_some() {
-                // The callee had answered and was in answer confirmation.
+            if is_up {
+                // The party was a transferor, or was in answer confirmation.
                 leg.dialog.local_cseq = block;
                 let reason = crate::call::signalling::messages::reason(Cause::NodeLost);
                 let bye = leg.request(&Method::Bye, None, Some(&reason), &product);
@@ -229,9 +230,7 @@ impl Call {
         }
         call.legs.timeline = record.timeline;
         let mut attempts = record.attempts;
-        for (leg, _) in
-            ringing_legs.iter().filter(|(leg, _)| call.flow.is_running() && leg.answered.is_some())
-        {
+        for (leg, _) in ringing_legs.iter().filter(|(leg, _)| call.flow.is_running() && is_answered(leg)) {
             let is_same_party =
                 |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == leg.party.number;
             let end = AttemptEnd { at: now.cluster, cause: Cause::NodeLost };
@@ -354,4 +353,9 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
     };
     leg.apply_path();
     leg
+}
+
+/// Whether a leg beside the bridge is connected. The record of a caller's leg can be older than its 200.
+pub(in crate::call) fn is_answered(leg: &LegRecord) -> bool {
+    leg.answered.is_some() || leg.direction == LegDirection::In
 }

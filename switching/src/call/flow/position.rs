@@ -421,11 +421,10 @@ impl FlowPosition {
         }
         if program.flow == PARKED {
             let (one, other) = step.id.split_once('/')?;
-            return if one.starts_with('*') {
-                FlowPosition::parked(one, other)
-            } else {
-                FlowPosition::parked(other, one)
-            };
+            let (slot, by) = if one.starts_with('*') { (one, other) } else { (other, one) };
+            let position = FlowPosition::parked(slot, by)?;
+            let progress = Progress::at(&position.flow.steps, &step.id, None)?;
+            return Some(FlowPosition { progress, ..position });
         }
         if program.flow == FREE_SLOT {
             return FlowPosition::free_slot();
