@@ -161,14 +161,8 @@ impl Devices {
         let method = device.dtmf;
         match device.line(&[Connected]).filter(|_| !digits.is_empty()) {
             Some((line, wire)) if method == Dtmf::Info => {
-                for digit in digits.chars() {
-                    let body = format!("Signal={digit}\r\nDuration=100\r\n");
-                    wire.request(
-                        &mut line.dialog,
-                        "INFO",
-                        &Content::default().body("application/dtmf-relay", body),
-                    );
-                }
+                line.digits = digits;
+                line.send_next_digit(wire);
             }
             Some((line, _)) => self.digits.extend(line.session.stream.clone().map(|stream| Digits {
                 stream,

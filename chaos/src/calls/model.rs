@@ -29,6 +29,9 @@ use super::scenario::*;
 /// The most combinations of choices that one step tries.
 const SUCCESSORS_MAX: usize = 600;
 
+/// How long a key takes to reach its call.
+const KEY_IN_FLIGHT_MS: u16 = 20;
+
 #[derive(Debug, Clone)]
 enum Event {
     /// A new call dials this target.
@@ -119,15 +122,34 @@ impl Model {
                 | Action::Resume { .. }
                 | Action::Wait { .. }
         );
-        if !(is_kill && may_be_lost && self.may()) {
+        // "A drain silences each call for one commit and a round trip to its phones."
+        let is_key = matches!(
+            step.action,
+            Action::ToggleRecording { .. } | Action::DtmfTransfer { .. } | Action::Press { .. }
+        );
+        let is_moved =
+            matches!(step.fault, Some(Fault::Drain { after_ms, .. }) if after_ms < KEY_IN_FLIGHT_MS);
+        let is_lost = ((is_kill && may_be_lost) || (is_key && is_moved)) && self.may();
+        // An INVITE that the lost node has not processed reaches another node after the takeover.
+        let is_late =
+            is_kill && matches!(step.action, Action::Dial { .. }) && !self.calls.is_empty() && self.may();
+        if !is_lost && !is_late {
             self.act(&step.action);
             self.settle();
         }
         if let Some(fault) = &step.fault {
             self.survive(fault);
         }
+        if is_late {
+            self.act(&step.action);
+            self.settle();
+        }
         self.run_timers();
         self.lose_monitors();
+        if is_kill {
+            // A call that fails during a takeover may get any status.
+            self.notes.refusals.clear();
+        }
     }
 
     /// One of `0..count`.
@@ -194,6 +216,7 @@ impl Model {
             history: History::default(),
             redirector: None,
             transfer: None,
+            agents: Vec::new(),
             recording: Recording::default(),
             features: Features::default(),
         }
@@ -328,6 +351,7 @@ impl Model {
     }
 
     fn complete_transfer(&mut self, call: &mut Call) {
+        self.allow_wrap_ups(call);
         if let Some(leg) = call.transfer.take().and_then(|transfer| transfer.leg) {
             self.release(&leg, Failure::Unreachable);
         }
@@ -342,8 +366,9 @@ impl Model {
 
     /// A leg leaves its call.
     fn release(&mut self, leg: &Leg, why: Failure) {
-        if let End::Link { other, .. } = leg.end {
-            self.events.push_back(Event::Leaves(other, why));
+        if let End::Link { other, via } = leg.end {
+            // A mobile's carrier does not pass the reason on.
+            self.events.push_back(Event::Leaves(other, if via.is_some() { Failure::NoAnswer } else { why }));
         }
         self.notes.released.extend(leg.extension());
         self.start_wrap_up(leg);
@@ -355,14 +380,17 @@ impl Model {
             call.is_answered = true;
             self.end(call, why);
         } else if call.take_ring(leg).is_some() {
+            self.allow_wrap_ups(call);
             self.on_ring_failed(call, why);
         } else if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
             self.release(&transferor, why);
+            self.allow_wrap_ups(call);
         }
     }
 
     fn end(&mut self, call: &mut Call, why: Failure) {
         self.close_offer(call, None);
+        self.allow_wrap_ups(call);
         self.stop_ringing(call);
         call.legs().for_each(|leg| self.release(leg, why));
         self.notes

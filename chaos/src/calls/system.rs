@@ -44,7 +44,7 @@ pub struct Observation {
     pub calls_begun: usize,
     /// Violations of SIP that devices have noticed, and of the replicated state's invariants.
     pub errors: Vec<String>,
-    /// The devices' requests within calls that were refused.
+    /// The devices' requests and offers within calls that were refused. Only the loss of a node excuses them.
     pub rejections: Vec<String>,
 }
 

@@ -278,7 +278,9 @@ impl Device {
         match (message.method(), &line.stage) {
             (Method::Ack, _) => {
                 let accepted = if line.is_reinviting { Ok(()) } else { line.session.accept(sdp_of(message)) };
-                self.errors.extend(accepted.err().map(|why| format!("{} {why}", self.party)));
+                // A successor that does not know the call has no answer for the ACK before its BYE.
+                let faults = if sdp_of(message).is_some() { &mut self.errors } else { &mut self.rejections };
+                faults.extend(accepted.err().map(|why| format!("{} {why}", self.party)));
             }
             (Method::Cancel, stage) => {
                 let is_ringing = matches!(stage, Stage::Ringing(..));
@@ -325,6 +327,9 @@ impl Device {
                         200..300 => self.acknowledge(line, response),
                         _ => line.session.withdraw_offer(),
                     }
+                }
+                if *method == Method::Info {
+                    line.send_next_digit(&mut self.wire);
                 }
                 let is_temporary = status == 491 || response.header(Header::RetryAfter).is_some();
                 if matches!(status, 408 | 481) {

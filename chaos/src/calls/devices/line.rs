@@ -53,6 +53,8 @@ pub(super) struct Line {
     pub(super) intent: Option<Intent>,
     pub(super) retries: u64,
     pub(super) retry_ms: Option<u64>,
+    /// The digits that are still to be sent by INFO, one after the other.
+    pub(super) digits: String,
     /// When the device answered the call.
     pub(super) answered_ms: Option<u64>,
     /// The Call-ID of the line to which a carrier has forwarded this one, or from which.
@@ -71,6 +73,7 @@ impl Line {
             intent: None,
             retries: 0,
             retry_ms: None,
+            digits: String::new(),
             answered_ms: None,
             partner: None,
         }
@@ -168,6 +171,13 @@ impl Line {
                 wire.request(&mut self.dialog, "REFER", &Content::default().header("Refer-To", to));
             }
             _ => {}
+        }
+    }
+
+    pub(super) fn send_next_digit(&mut self, wire: &mut Wire) {
+        if !self.digits.is_empty() && matches!(self.stage, Stage::Connected) {
+            let body = format!("Signal={}\r\nDuration=100\r\n", self.digits.remove(0));
+            wire.request(&mut self.dialog, "INFO", &Content::default().body("application/dtmf-relay", body));
         }
     }
 

@@ -1,6 +1,5 @@
 //! Which actions make sense at a moment, and what each one does.
 
-use super::routing::History;
 use super::time::PARKED_S;
 use super::*;
 use crate::calls::system::LineState::{self, Calling, Connected, Holding, Ringing};
@@ -395,10 +394,15 @@ impl Model {
             Stage::Talking(peer) => (Some(peer), None),
             step => (None, Some(Box::new(step))),
         };
+        let mut transferee = call.caller.clone();
+        self.keep_agent(call, &mut transferee);
+        call.caller = transferee;
+        call.agents.extend(leg.as_ref().and_then(|leg| leg.agent));
         let recalls = leg.as_ref().and_then(Leg::extension);
         let payer = recalls.or(call.caller.extension().filter(|_| leg.is_some()));
         call.payer = payer.map_or(Payer::Tenant, Payer::Transferor);
-        (call.history, call.redirector, call.caller.is_held) = (History::default(), None, false);
+        (call.history, call.redirector, call.caller.is_held) =
+            (call.history.after_transfer(recalls), None, false);
         call.transfer = Some(Transfer { leg, recalls, origin });
     }
 
@@ -418,12 +422,16 @@ impl Model {
         second.turn_to(own);
         self.release(&second.caller, Failure::Unreachable);
         call.features.merge(second.features);
+        call.agents.append(&mut second.agents);
         let (own, other) = (&mut call.recording, second.recording);
         own.is_by_rule |= other.is_by_rule;
         // A pause wins.
         own.requested = own.requested.into_iter().chain(other.requested).min();
         match second.stage.clone() {
-            Stage::Talking(target) => self.connect(call, target),
+            Stage::Talking(mut target) => {
+                self.keep_agent(call, &mut target);
+                self.connect(call, target);
+            }
             Stage::FreeSlot => self.dial(call, Target::Slot),
             // "An attended transfer to a call flow or a queue starts the step that the transferor had reached."
             step if second.is_answered => {

@@ -186,6 +186,9 @@ pub(super) struct Call {
     /// The extension whose phone has redirected the call. Its forwards may apply if the new target fails.
     pub(super) redirector: Option<Number>,
     pub(super) transfer: Option<Transfer>,
+    /// The agents who have taken the call and then been transferred themselves, or had it again. Their wrap-up may
+    /// begin whenever somebody leaves.
+    pub(super) agents: Vec<Number>,
     pub(super) recording: Recording,
     pub(super) features: Features,
 }

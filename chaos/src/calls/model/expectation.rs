@@ -159,7 +159,9 @@ impl Model {
 
     /// A device that is held sends no audio, so it may be missing for supervisors and in recordings.
     fn has_hold(&self, call: &Call) -> bool {
-        self.linked_legs(call).iter().any(|leg| leg.holds)
+        // A transferee stays on hold until the target answers.
+        let is_transferred = |leg: &Leg| self.call_of(leg.id).is_some_and(|call| call.transfer.is_some());
+        self.linked_legs(call).iter().any(|leg| leg.holds || is_transferred(leg))
     }
 
     fn expect_recording(&self, expected: &mut Expectation, call: &Call) {
@@ -189,8 +191,13 @@ impl Model {
         };
         let certain = voices(Bound::Must).chain(barging(Bound::Must));
         let certain: BTreeSet<Party> = certain.filter(|_| must && !self.has_hold(call)).collect();
-        for party in
-            voices(Bound::May).chain(barging(Bound::May)).filter(|_| may).collect::<BTreeSet<Party>>()
+        let transferor = call.transfer.iter().flat_map(|transfer| &transfer.leg);
+        let transferor = transferor.flat_map(|leg| self.input(leg, Bound::May, LINKS_MAX));
+        for party in voices(Bound::May)
+            .chain(barging(Bound::May))
+            .chain(transferor)
+            .filter(|_| may)
+            .collect::<BTreeSet<Party>>()
         {
             let count = expected.recordings.entry((call.tenant, party)).or_insert(0..=0);
             *count = count.start() + usize::from(certain.contains(&party))..=count.end() + 1;

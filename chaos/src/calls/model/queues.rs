@@ -115,6 +115,17 @@ impl Model {
         }
     }
 
+    /// The manual does not say when the wrap-up of an agent begins who stays in the call with somebody else.
+    pub(super) fn keep_agent(&mut self, call: &mut Call, leg: &mut Leg) {
+        call.agents.extend(leg.agent.into_iter().chain(leg.agent.and(leg.extension())));
+        leg.forwarders.extend(leg.agent.take());
+        self.allow_wrap_ups(call);
+    }
+
+    pub(super) fn allow_wrap_ups(&mut self, call: &Call) {
+        call.agents.iter().for_each(|agent| self.rest(*agent, self.timer(WRAP_UP_S).or_never()));
+    }
+
     fn rest(&mut self, agent: Number, timer: Timer) {
         if self.agents().contains(&agent) {
             self.rests.entry(agent).and_modify(|own| *own = own.and(timer)).or_insert(timer);

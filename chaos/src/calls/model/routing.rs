@@ -11,6 +11,10 @@ enum Hop {
     Mobile(Party),
     /// The call has entered this call flow, queue or conference.
     Flow(Number),
+    /// The extension has transferred the call, at any time.
+    Transfer(Number),
+    /// The call had entered this call flow, queue or conference before a transfer.
+    FormerFlow(Number),
 }
 
 /// The diversions of a call since a person last sent it somewhere.
@@ -20,6 +24,21 @@ pub(super) struct History(Vec<Hop>);
 impl History {
     fn with(&self, hop: Hop) -> History {
         History([self.0.as_slice(), &[hop]].concat())
+    }
+
+    /// A transfer begins a new history.
+    pub(super) fn after_transfer(&self, by: Option<Number>) -> History {
+        let earlier = self.0.iter().filter_map(|hop| match *hop {
+            Hop::Transfer(_) | Hop::FormerFlow(_) => Some(*hop),
+            Hop::Flow(number) => Some(Hop::FormerFlow(number)),
+            _ => None,
+        });
+        History(earlier.chain(by.map(Hop::Transfer)).collect())
+    }
+
+    /// After a carrier, Tandem can only guess from the caller's number who has forwarded the call.
+    fn is_guessed(&self) -> bool {
+        self.certain().len() < self.0.len()
     }
 
     fn count(&self, hop: Hop) -> usize {
@@ -38,7 +57,7 @@ impl History {
     fn forwarders(&self) -> Vec<Number> {
         let extension = |hop: &Hop| match hop {
             Hop::Forward(number) | Hop::Redirect(number) => Some(*number),
-            Hop::Mobile(_) | Hop::Flow(_) => None,
+            Hop::Mobile(_) | Hop::Flow(_) | Hop::Transfer(_) | Hop::FormerFlow(_) => None,
         };
         self.0.iter().filter_map(extension).collect()
     }
@@ -124,6 +143,8 @@ impl Model {
             let is_own = |number| to.within(call.tenant) == Some(number);
             let callers = call.caller.extension().into_iter().chain(call.payer.extension());
             callers.chain(history.forwarders()).any(is_own)
+                || to.within(call.tenant).is_some_and(|number| history.count(Hop::Transfer(number)) > 0)
+                || history.is_guessed()
                 || call.caller.numbers.is_empty()
                 || call.caller.numbers.contains(&to)
                 || history.has_passed(to)
@@ -222,7 +243,8 @@ impl Model {
             // "A call that comes back to the DID of a call flow or a queue gets busy there." Its first round may
             // have come by the internal number.
             let rounds = history.count(Hop::Flow(did));
-            if rounds > 1 || (rounds == 1 && self.may()) {
+            let is_open = rounds == 1 || history.count(Hop::FormerFlow(did)) > 0;
+            if rounds > 1 || (is_open && self.may()) {
                 call.features.add("loop");
                 self.events.push_back(Event::Leaves(leg.id, Failure::Loop));
             } else {
@@ -438,6 +460,7 @@ impl Model {
         let Some(by) = leg.extension() else { return };
         let is_back = call.caller.numbers.contains(&to)
             || to.within(call.tenant) == Some(by)
+            || history.is_guessed()
             || history.forwarders().contains(&by)
             || history.has_passed(to);
         if self.ignores_forwarding(call) {

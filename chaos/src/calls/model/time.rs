@@ -120,13 +120,23 @@ impl Model {
     /// Another node starts a call's current step again. A conversation goes on as it was.
     pub(super) fn survive(&mut self, fault: &Fault) {
         for id in self.calls.keys().copied().collect::<Vec<Id>>() {
+            let mut stopped = None;
             self.change(id, |model, call| {
                 call.features.add(fault.keyword());
                 model.prolong(call);
                 if matches!(fault, Fault::Kill { .. }) && !call.rings.is_empty() && model.may() {
-                    model.restart(call);
+                    stopped = Some(call.timer);
+                    model.stop_ringing(call);
                 }
             });
+            if let Some(timer) = stopped {
+                // The phones are idle until they ring again.
+                let has_waiting = |call: &Call| call.id != id && matches!(call.stage, Stage::Queue { .. });
+                if self.calls.values().any(has_waiting) && self.may() {
+                    self.settle();
+                }
+                self.change(id, |model, call| model.restart(call, timer));
+            }
             self.settle();
         }
     }
@@ -139,9 +149,7 @@ impl Model {
             .for_each(|timer| *timer = timer.or(self.timer(timer.length_ms / 1_000)));
     }
 
-    fn restart(&mut self, call: &mut Call) {
-        let timer = call.timer;
-        self.stop_ringing(call);
+    fn restart(&mut self, call: &mut Call, timer: Option<Timer>) {
         if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
             self.release(&transferor, Failure::Unreachable);
         }

@@ -7,7 +7,7 @@ use tandem_state::config::{ConfigChange, ScheduledCall, ScheduledTarget};
 use tandem_state::{Cause, Command, TenantId};
 use tandem_switching::call::Input;
 
-use super::{Event, Simulation};
+use super::{Event, Simulation, node};
 use crate::calls::scenario::*;
 use crate::calls::system::{AgentState, Charge, Observation};
 
@@ -70,7 +70,7 @@ impl Simulation {
         };
         let order = ControlOrder { legs: vec![leg], action };
         self.call(owner, call).ok_or(ControlRefusal::Unsettled)?.machine.check_control(&order)?;
-        self.send_to_owner(call, Input::Control(Box::new(order)));
+        self.on_node_event(owner, node::Event::Input(call, None, Box::new(Input::Control(Box::new(order)))));
         Ok(())
     }
 

@@ -10,7 +10,7 @@ use tandem_state::config::{Digests, ResourceEnv, Subscription, diff};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
     Batch, CallEpoch, CallId, ClusterTime, Command, DiskProgress, Flow, Incarnation, NodeEpoch, NodeId,
-    NodeRecord, Origin, Outcome, Principal, Proposal, Role, TenantId,
+    NodeRecord, Origin, Outcome, Principal, Proposal, Refusal, Role, TenantId,
 };
 use tandem_switching::call::{self, Input, Settings};
 use tandem_switching::context::NodeContext;
@@ -49,6 +49,11 @@ impl Simulation {
     /// A proposal that has left its node commits, even if the node has died since.
     pub(super) fn commit(&mut self, node: NodeId, incarnation: u64, command: Command, requester: Requester) {
         let outcome = self.apply(node, incarnation, command);
+        if let (Requester::Call(.., kind), Err(refusal @ Refusal::Invalid { .. })) = (&requester, &outcome)
+            && *kind != call::Proposal::Move
+        {
+            self.errors.push(format!("a call's proposal {kind:?} was refused: {refusal}"));
+        }
         let event = match requester {
             Requester::Call(call, epoch, kind) => Some(Event::Input(
                 call,
