@@ -334,6 +334,13 @@ groups:
         annotations:
           summary: "A CDR feed has not delivered a CDR for five minutes"
           runbook: deploy/runbooks/integration-failing.md
+      - alert: TandemDeliveriesSkipped
+        expr: max(tandem_alerts{job="tandem", kind="deliveries_skipped"}) > 0
+        for: 15s
+        labels: {severity: ticket, kind: deliveries_skipped}
+        annotations:
+          summary: "A webhook, CRM or CDR feed lacks skipped items, which wait to be retried or dismissed"
+          runbook: deploy/runbooks/work-lost.md
       - alert: TandemJobFailing
         expr: max(tandem_alerts{job="tandem", kind="job_failing"}) > 0
         for: 15s
