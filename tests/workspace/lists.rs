@@ -100,3 +100,36 @@ fn the_readme_links_each_page_of_the_guide_and_of_operations() {
         }
     }
 }
+
+fn first_word(text: &str) -> &str {
+    text.split(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default()
+}
+
+/// The name of each type that derives `ToSchema`, and each name that an implementation of that trait gives itself.
+fn schema_names(sources: &str) -> Vec<&str> {
+    let (mut names, mut derives, mut alias) = (Vec::new(), false, None);
+    for line in sources.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
+        derives |= !line.starts_with("use ") && (line.contains("ToSchema)]") || line.contains("ToSchema,"));
+        alias = alias.or(line.strip_prefix("#[schema(as = ").map(first_word));
+        let mut words = line.split(' ').take(4).skip_while(|word| !["struct", "enum"].contains(word));
+        if let Some(name) = words.nth(1) {
+            names.extend(derives.then(|| alias.unwrap_or(first_word(name))));
+            (derives, alias) = (false, None);
+        }
+    }
+    let own =
+        sources.split("fn name() -> ").skip(1).filter_map(|rest| rest.lines().nth(1)?.split('"').nth(1));
+    names.into_iter().chain(own).collect()
+}
+
+/// The OpenAPI document has one table of schemas, in which a type silently replaces another of its name.
+#[test]
+fn no_two_schemas_have_one_name() {
+    let sources =
+        ["api/src", "billing/src", "callflow/src", "state/src"].map(|folder| text_of(&root().join(folder)));
+    let mut names: Vec<&str> = sources.iter().flat_map(|text| schema_names(text)).collect();
+    names.sort_unstable();
+    assert!(names.len() > 400 && names.contains(&"Wait"), "the test has missed schemas: {names:?}");
+    let twice: Vec<&str> = names.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0]).collect();
+    assert!(twice.is_empty(), "give one of each of {twice:?} another name with `#[schema(as = …)]`");
+}
