@@ -138,7 +138,10 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
             let provider = json!({"issuer": url, "client_id": "tandem", "domains": ["d#.example"]});
             (None, by_operator("identity-providers/i#", provider))
         }
-        Share::Crms => (None, by_operator("crms/c#", json!({"template": "espocrm", "url": url}))),
+        Share::Crms => {
+            let crm = json!({"template": "espocrm", "url": url, "secrets": {"api_key": secret}});
+            (None, by_operator("crms/c#", crm))
+        }
         Share::MicrosoftApps => {
             let app = json!({"directory_id": "d", "client_id": "c", "client_secret": secret,
                 "login_url": url, "graph_url": url});
