@@ -308,6 +308,13 @@ impl Endpoint {
                 self.keep_forwarded_bye(ctx, &flow, &message);
                 self.forward(ctx, owner, flow, message);
             }
+            MessageOwner::Leg(leg) => {
+                let key = ServerKey::of(&message);
+                self.emit(Output::Deliver {
+                    dialog: leg.into(),
+                    event: Event::Request { key, message, flow },
+                });
+            }
             MessageOwner::Drop => {}
         }
     }

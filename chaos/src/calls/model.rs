@@ -11,6 +11,7 @@
 mod actions;
 mod call;
 mod expectation;
+mod history;
 mod queues;
 mod routing;
 mod time;
@@ -21,7 +22,7 @@ use std::rc::Rc;
 pub(super) use expectation::{Expectation, ExpectedLine};
 
 use self::call::*;
-use self::routing::History;
+use self::history::History;
 use self::time::Timer;
 use super::coverage::Features;
 use super::scenario::*;
@@ -146,6 +147,7 @@ impl Model {
         }
         self.run_timers();
         self.lose_monitors();
+        self.close_rooms();
         if is_kill {
             // A call that fails during a takeover may get any status.
             self.notes.refusals.clear();
@@ -215,6 +217,7 @@ impl Model {
             failure: Failure::Unreachable,
             history: History::default(),
             redirector: None,
+            restart: None,
             transfer: None,
             agents: Vec::new(),
             recording: Recording::default(),
@@ -353,6 +356,7 @@ impl Model {
     fn complete_transfer(&mut self, call: &mut Call) {
         self.allow_wrap_ups(call);
         if let Some(leg) = call.transfer.take().and_then(|transfer| transfer.leg) {
+            call.agents.extend(leg.agent.into_iter().chain(leg.agent.and(leg.extension())));
             self.release(&leg, Failure::Unreachable);
         }
     }
@@ -383,6 +387,8 @@ impl Model {
             self.allow_wrap_ups(call);
             self.on_ring_failed(call, why);
         } else if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
+            call.agents
+                .extend(transferor.agent.into_iter().chain(transferor.agent.and(transferor.extension())));
             self.release(&transferor, why);
             self.allow_wrap_ups(call);
         }
@@ -414,6 +420,20 @@ impl Model {
         for other in self.calls.values_mut() {
             if let Stage::Monitor { call, .. } = &mut other.stage {
                 call.take_if(|monitored| *monitored == of);
+            }
+        }
+    }
+
+    /// A conference may end for an outside party "because the tenant's last extension left".
+    fn close_rooms(&mut self) {
+        let is_left = |call: &&Call| {
+            let is_own = |other: &Call| other.stage == call.stage && other.caller.extension().is_some();
+            matches!(call.stage, Stage::Room(_)) && !self.calls.values().any(is_own)
+        };
+        for id in self.calls.values().filter(is_left).map(|call| call.id).collect::<Vec<Id>>() {
+            if !self.notes.released.is_empty() && self.may() {
+                self.change(id, |model, call| model.end(call, Failure::Unreachable));
+                self.settle();
             }
         }
     }

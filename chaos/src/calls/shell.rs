@@ -196,6 +196,11 @@ impl Simulation {
         }
     }
 
+    fn has_timeout_soon(&self) -> bool {
+        let soon_ms = self.scheduler.now_ms() + QUIET_MS;
+        self.processes.values().any(|process| process.call_timeout_ms().is_some_and(|at| at <= soon_ms))
+    }
+
     fn fire_timers(&mut self, now_ms: u64) {
         if self.next_tick_ms <= now_ms {
             self.next_tick_ms = now_ms + TICK_MS;
@@ -298,10 +303,9 @@ impl System for Simulation {
         // Agents whose wrap-up has ended get their offers before anybody looks.
         self.next_tick_ms = self.scheduler.now_ms();
         for _ in 0..20 {
+            let was_due = self.has_timeout_soon();
             let active_ms = self.run_until(self.scheduler.now_ms() + QUIET_MS);
-            let soon_ms = self.scheduler.now_ms() + QUIET_MS;
-            let is_due = |process: &Process| process.call_timeout_ms().is_some_and(|at| at <= soon_ms);
-            if active_ms + 3 * ACCESS_MS < self.scheduler.now_ms() && !self.processes.values().any(is_due) {
+            if active_ms + 3 * ACCESS_MS < self.scheduler.now_ms() && !was_due && !self.has_timeout_soon() {
                 break;
             }
         }

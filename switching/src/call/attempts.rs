@@ -110,8 +110,12 @@ impl Attempts {
             return;
         }
         let cause = phones().filter_map(|leg| leg.failed).max_by_key(|cause| refusal::weight(*cause));
-        let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
-        if let (Some(attempt), Some(cause)) = (self.others.iter_mut().rfind(is_match), cause) {
+        // An earlier answered attempt to this number is that of a party who is still in the call.
+        let attempts = self.others.iter_mut().rev().filter(|attempt| attempt.to.number == number);
+        let own = attempts
+            .enumerate()
+            .find(|(newer, attempt)| attempt.end.is_none() && (*newer == 0 || attempt.answer.is_none()));
+        if let (Some((_, attempt)), Some(cause)) = (own, cause) {
             attempt.end = Some(AttemptEnd { at: now.cluster, cause });
         }
     }

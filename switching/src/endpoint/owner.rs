@@ -24,6 +24,8 @@ pub(super) enum MessageOwner {
     Here,
     /// Another node, which owns the dialog or call.
     At(NodeId),
+    /// A retransmitted INVITE for this leg, which this node has taken over without its transaction.
+    Leg(LegId),
     /// Drop the message, as a lossy link would: its call has just moved to this node and has no state machine yet.
     Drop,
 }
@@ -154,8 +156,11 @@ impl Endpoint {
         }
         let has_leg = |leg: &LegId| ctx.local.has_dialog((*leg).into());
         let is_cancel = *message.method() == Method::Cancel;
-        match call::call_of_invite(ctx.view, message) {
-            None => match feature_codes::pickup_call_of(ctx.view, flow, message)
+        let picked_up = call::leg_of_pickup(ctx.view, message).filter(|_| !is_cancel);
+        match (call::call_of_invite(ctx.view, message), picked_up) {
+            (None, Some((call, _))) if call.owner != ctx.node() => MessageOwner::At(call.owner),
+            (None, Some((_, leg))) if has_leg(&leg) => MessageOwner::Leg(leg),
+            (None, None) => match feature_codes::pickup_call_of(ctx.view, flow, message)
                 .or_else(|| Some(linked_calls::replaced_leg(ctx.view, message)?.0))
                 // The CANCEL of a link that has joined a ringing call.
                 .or_else(|| {
@@ -164,10 +169,10 @@ impl Endpoint {
                 Some(call) if call.owner != ctx.node() => MessageOwner::At(call.owner),
                 _ => MessageOwner::Here,
             },
-            Some(call) if call.owner != ctx.node() => MessageOwner::At(call.owner),
+            (Some(call), _) if call.owner != ctx.node() => MessageOwner::At(call.owner),
             // The CANCEL is too late, and gets a response that says so.
-            Some(call) if is_cancel && call.legs.iter().any(has_leg) => MessageOwner::Here,
-            Some(_) => MessageOwner::Drop,
+            (Some(call), _) if is_cancel && call.legs.iter().any(has_leg) => MessageOwner::Here,
+            _ => MessageOwner::Drop,
         }
     }
 

@@ -1,6 +1,6 @@
 //! A call as its parties see it.
 
-use super::routing::History;
+use super::history::History;
 use super::time::Timer;
 use crate::calls::coverage::Features;
 use crate::calls::scenario::{Number, Party, Target, Tenant};
@@ -185,6 +185,8 @@ pub(super) struct Call {
     pub(super) payer: Payer,
     /// The extension whose phone has redirected the call. Its forwards may apply if the new target fails.
     pub(super) redirector: Option<Number>,
+    /// After a redirect, a successor may ring the extension again or its new target. This is the other of the two.
+    pub(super) restart: Option<(Target, History, Payer)>,
     pub(super) transfer: Option<Transfer>,
     /// The agents who have taken the call and then been transferred themselves, or had it again. Their wrap-up may
     /// begin whenever somebody leaves.

@@ -1,67 +1,8 @@
 //! How a call reaches its target: forwards, redirects, groups and loops (`docs/guide/calling-features.md`).
 
+use super::history::Hop;
 use super::time::{ORIGINATE_RING_S, PARK_RECALL_S, PARKED_S, RING_S};
 use super::*;
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Hop {
-    Forward(Number),
-    Redirect(Number),
-    /// The mobile's carrier has forwarded the call back.
-    Mobile(Party),
-    /// The call has entered this call flow, queue or conference.
-    Flow(Number),
-    /// The extension has transferred the call, at any time.
-    Transfer(Number),
-    /// The call had entered this call flow, queue or conference before a transfer.
-    FormerFlow(Number),
-}
-
-/// The diversions of a call since a person last sent it somewhere.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct History(Vec<Hop>);
-
-impl History {
-    fn with(&self, hop: Hop) -> History {
-        History([self.0.as_slice(), &[hop]].concat())
-    }
-
-    /// A transfer begins a new history.
-    pub(super) fn after_transfer(&self, by: Option<Number>) -> History {
-        let earlier = self.0.iter().filter_map(|hop| match *hop {
-            Hop::Transfer(_) | Hop::FormerFlow(_) => Some(*hop),
-            Hop::Flow(number) => Some(Hop::FormerFlow(number)),
-            _ => None,
-        });
-        History(earlier.chain(by.map(Hop::Transfer)).collect())
-    }
-
-    /// After a carrier, Tandem can only guess from the caller's number who has forwarded the call.
-    fn is_guessed(&self) -> bool {
-        self.certain().len() < self.0.len()
-    }
-
-    fn count(&self, hop: Hop) -> usize {
-        self.0.iter().filter(|other| **other == hop).count()
-    }
-
-    /// The hops since the last carrier, which need not pass the earlier ones on.
-    fn certain(&self) -> &[Hop] {
-        self.0.rsplit(|hop| matches!(hop, Hop::Mobile(_))).next().unwrap_or_default()
-    }
-
-    fn has_passed(&self, to: Target) -> bool {
-        matches!(to, Target::Outside(mobile) if self.0.contains(&Hop::Mobile(mobile)))
-    }
-
-    fn forwarders(&self) -> Vec<Number> {
-        let extension = |hop: &Hop| match hop {
-            Hop::Forward(number) | Hop::Redirect(number) => Some(*number),
-            Hop::Mobile(_) | Hop::Flow(_) | Hop::Transfer(_) | Hop::FormerFlow(_) => None,
-        };
-        self.0.iter().filter_map(extension).collect()
-    }
-}
 
 /// One of the ways in which a call looks for somebody to answer it.
 #[derive(Debug, Clone)]
@@ -85,6 +26,7 @@ impl Model {
     /// Sends the caller to this target alone, so that all forwards apply.
     pub(super) fn dial(&mut self, call: &mut Call, to: Target) {
         self.stop_ringing(call);
+        call.restart = None;
         match (to, to.within(call.tenant)) {
             (_, Some(number)) if is_extension(number) => self.dial_extension(call, number),
             (_, Some(number)) => self.enter_flow(call, number),
@@ -246,7 +188,10 @@ impl Model {
             let is_open = rounds == 1 || history.count(Hop::FormerFlow(did)) > 0;
             if rounds > 1 || (is_open && self.may()) {
                 call.features.add("loop");
-                self.events.push_back(Event::Leaves(leg.id, Failure::Loop));
+                self.events.push_back(Event::Leaves(
+                    leg.id,
+                    if via.is_some() { Failure::Loop } else { Failure::Busy },
+                ));
             } else {
                 let onward = self.new_call(tenant_of(did), caller);
                 let onward = Call { history, features: call.features, ..onward };
@@ -475,12 +420,15 @@ impl Model {
         // The extension's other phone rings on, or the whole call follows.
         if is_direct && (call.rings.is_empty() || self.may()) {
             let timer = call.timer.filter(|_| self.setup.forward(by, &Condition::NoAnswer).is_some());
+            let former = (Target::Internal(by), call.history.clone(), call.payer);
             (call.history, call.payer, call.redirector) = (branch.history, branch.payer, Some(by));
             self.dial(call, to);
+            call.restart = Some(former);
             call.timer =
                 call.timer.map(|new| timer.filter(|_| !call.rings.is_empty()).map_or(new, |own| own.or(new)));
             return;
         }
+        call.restart = is_direct.then(|| (to, branch.history.clone(), branch.payer));
         if self.ring_instead(call, to, branch) {
             self.decide_confirmations(call);
             // The new target may get a ring time of its own.
@@ -496,7 +444,9 @@ impl Model {
 
     /// Goes on to what comes next, unless somebody still rings.
     pub(super) fn on_ring_failed(&mut self, call: &mut Call, why: Failure) {
-        call.failure = call.failure.max(why);
+        // The manual does not say what counts if one target is busy and another does not answer.
+        let is_mixed = call.failure.min(why) == Failure::Busy && call.failure != why;
+        call.failure = if is_mixed && self.may() { Failure::Busy } else { call.failure.max(why) };
         if !call.rings.is_empty() {
             return;
         }

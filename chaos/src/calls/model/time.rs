@@ -153,6 +153,10 @@ impl Model {
         if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
             self.release(&transferor, Failure::Unreachable);
         }
+        let is_direct = matches!(call.stage, Stage::Extension(_) | Stage::Outside(_));
+        if let Some((to, history, payer)) = call.restart.take().filter(|_| is_direct && self.may()) {
+            (call.history, call.payer, call.stage) = (history, payer, Stage::Outside(to));
+        }
         match &mut call.stage {
             Stage::Queue { offered, .. } => offered.clear(),
             &mut Stage::Extension(number) => self.dial(call, Target::Internal(number)),

@@ -100,15 +100,17 @@ impl Legs {
         }
     }
 
-    /// Resends the caller's 200, which may be missing, with this node's Contact. It is retransmitted until the caller
+    /// Resends an inbound leg's 200, which may be missing, with this node's Contact. It is retransmitted until the phone
     /// sends an ACK or accepts the re-INVITE.
-    fn resend_answer(&mut self, now: Now, invite: Message) {
-        let (sdp, flow) = (self.caller.renewed_offer(), self.caller.flow.clone());
-        let response = self.caller.response(&invite, 200, None, sdp.as_deref(), &self.settings.product);
+    pub(in crate::call) fn resend_answer(&mut self, now: Now, id: LegId, invite: Message) {
+        let product = self.settings.product.clone();
+        let Some(leg) = self.leg_mut(id) else { return };
+        let (sdp, flow) = (leg.renewed_offer(), leg.flow.clone());
+        let response = leg.response(&invite, 200, None, sdp.as_deref(), &product);
         let Some(response) = response else { return };
         let (key, cseq) = (ServerKey::of(&invite), invite.cseq().number);
-        self.caller.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
-        if let Some(wait) = &mut self.caller.unacknowledged {
+        leg.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
+        if let Some(wait) = &mut leg.unacknowledged {
             wait.is_first = false;
         }
         self.emit(Output::Adopt { invite, flow });
@@ -257,7 +259,9 @@ impl Call {
             }
             // After a transfer, the INVITE may belong to the transferor, who has left.
             let is_callers = |invite: &Message| invite.call_id() == call.legs.caller.dialog.call_id;
-            invite.filter(is_callers).into_iter().for_each(|invite| call.legs.resend_answer(now, invite));
+            if let Some(invite) = invite.filter(is_callers) {
+                call.legs.resend_answer(now, call.legs.caller.id, invite);
+            }
         }
         match is_unanswered {
             true => call.offers.begin_refresh_with_caller(&mut call.legs, now),
@@ -301,6 +305,20 @@ pub fn call_of_invite<'a>(view: &'a State, request: &Message) -> Option<&'a stat
     view.calls
         .calls_by_sip_call_id(request.call_id())
         .find(|call| invite_of(call).as_ref().is_some_and(is_same_transaction))
+}
+
+/// Finds the replicated call and leg that this INVITE to a pickup code has made. Such an INVITE is not replicated.
+pub(crate) fn leg_of_pickup<'a>(view: &'a State, invite: &Message) -> Option<(&'a state::Call, LegId)> {
+    let is_code = Uri::parse(invite.request_uri()).ok()?.number()?.starts_with('*');
+    let call = view.calls.calls_by_sip_call_id(invite.call_id()).next().filter(|_| is_code)?;
+    let is_own = |leg: &&LegRecord| {
+        let tag = NameAddr::parse(&leg.dialog.remote).ok().and_then(|remote| remote.tag());
+        leg.direction == LegDirection::In
+            && leg.dialog.call_id == invite.call_id()
+            && leg.dialog.remote_cseq == invite.cseq().number
+            && tag == invite.from().tag()
+    };
+    Some((call, legs_of(view, call).find(is_own)?.id))
 }
 
 /// The `host:port` of a local Contact.

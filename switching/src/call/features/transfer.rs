@@ -20,7 +20,7 @@ use super::in_call_codes::InCallCode;
 use crate::call::attempts::Attempts;
 use crate::call::failover::retarget::SignallingPath;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Hold, Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Consultation, Creation, Phase, ResolveRequest};
 use crate::machine::Now;
@@ -446,6 +446,12 @@ impl Call {
                     until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now),
                 };
                 self.legs.update_hold();
+                // Tandem has answered both parties' offers itself meanwhile, so a hold may have ended unnoticed.
+                for (id, peer) in [(winner, self.legs.caller.id), (self.legs.caller.id, winner)] {
+                    if self.legs.find_leg(peer).is_some_and(|peer| peer.hold == Hold::Active) {
+                        self.offers.take_off_hold(&mut self.legs, now, id);
+                    }
+                }
                 self.set_media();
                 self.checkpoint(None);
             }

@@ -6,6 +6,7 @@ use tandem_sip::transaction::ServerKey;
 use tandem_state::{Attempt, Cause, Flow, LegId};
 
 use crate::call::Call;
+use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::Stage;
 use crate::call::signalling::carrier_rejection::CarrierRejection;
 use crate::call::signalling::session_timer;
@@ -178,6 +179,13 @@ impl Call {
             // The transaction layer handles both; neither gets a response here.
             return;
         }
+        if *message.method() == Method::Invite && message.to().tag().is_none() {
+            // The 200 for a pickup was lost with the previous owner.
+            if leg.refresh != TargetRefresh::Done {
+                self.legs.resend_answer(now, id, message);
+            }
+            return;
+        }
         if !leg.matches_dialog(&message) {
             return self.legs.respond_without_body(id, key, &message, 481, None);
         }
@@ -215,13 +223,7 @@ impl Call {
 
     /// Handles a re-INVITE or UPDATE, with or without an SDP offer.
     fn on_offer(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
-        // The successor of the linked call's node cannot acknowledge our 2xx to an earlier re-INVITE.
-        if let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.is_link() && !leg.awaits_ack())
-            && leg.is_link_retarget(&message)
-            && leg.unacknowledged.take().is_some()
-        {
-            self.offers.end_exchange(id);
-        }
+        self.offers.supersede_exchange(&mut self.legs, id, &message);
         self.legs.read_linked_party(id, &message);
         self.follow_up(now);
         let sdp_body = super::messages::sdp_body(&message);
@@ -242,7 +244,10 @@ impl Call {
         }
         self.follow_up(now);
         let is_confirming = self.legs.find_leg(id).is_some_and(|leg| leg.awaits_confirmation());
-        if (id == self.legs.caller.id && self.legs.is_in_flow()) || self.legs.is_transcoded() || is_confirming
+        if (id == self.legs.caller.id && self.legs.is_in_flow())
+            || self.legs.is_transcoded()
+            || is_confirming
+            || (self.transfers.is_transferor(id) && self.legs.is_in_flow())
         {
             return self.answer_offer_locally(now, id, key, &message);
         }

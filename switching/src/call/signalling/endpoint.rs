@@ -56,7 +56,8 @@ impl Call {
             Output::Respond { key, message } => vec![Input::Respond { key, message, under: Some(under) }],
             Output::Request { message, flow } => vec![Input::Request { message, flow, under }],
             Output::Adopt { invite, flow } => {
-                vec![Input::Adopt { dialog: self.legs.caller.id.into(), invite, flow, under }]
+                let leg = self.legs.bridged_legs().find(|leg| leg.dialog.call_id == invite.call_id());
+                vec![Input::Adopt { dialog: leg.unwrap_or(&self.legs.caller).id.into(), invite, flow, under }]
             }
             Output::Forward { requests } => {
                 let forward = |(key, message, flow)| Input::Forward { key, message, flow };

@@ -272,6 +272,19 @@ impl OfferAnswer {
         }
     }
 
+    /// Stops waiting for the ACK of a completed exchange when its sender begins another. If the sender is a call whose
+    /// node has failed, that ACK never comes.
+    pub(in crate::call) fn supersede_exchange(&mut self, legs: &mut Legs, id: LegId, request: &Message) {
+        let is_complete = |exchange: &mut Exchange| {
+            exchange.from == id && exchange.stage == ExchangeStage::Answered && super::messages::sdp_body(&exchange.request).is_some()
+// A successor begins a new block of CSeqs.
+&& request.cseq().number / CSEQ_BLOCK > exchange.request.cseq().number / CSEQ_BLOCK
+        };
+        if let Some(leg) = self.exchange.take_if(is_complete).and_then(|_| legs.leg_mut(id)) {
+            leg.unacknowledged = None;
+        }
+    }
+
     /// Ends the exchange, and returns its request if that still needs a response.
     pub(in crate::call) fn take_pending_exchange(&mut self) -> Option<(LegId, ServerKey, Message)> {
         let exchange = self.exchange.take()?;
