@@ -29,8 +29,8 @@ use std::sync::Arc;
 
 pub(crate) use diagnosis::faults_of_refused_invite;
 pub use failover::retarget::SignallingPath;
-pub(crate) use failover::takeover::leg_of_pickup;
 pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
+pub(crate) use failover::takeover::{is_answer_to_previous_owner, leg_of_pickup};
 pub use features::confirmation::{CALLER_NAME_SOURCE, name_recording_id};
 pub use features::monitoring::Monitoring;
 pub use features::pickup::Pickup;

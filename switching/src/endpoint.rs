@@ -384,6 +384,11 @@ impl Endpoint {
             }
             // Our error response was never ACKed, and nothing waits for that.
             TransactionOutput::Timeout { key: Key::Server(_) } => {}
+            TransactionOutput::Stray { message, .. }
+                if crate::call::is_answer_to_previous_owner(ctx.view, &message) =>
+            {
+                self.deliver_to_dialog(&message.clone(), Event::Response(message));
+            }
             TransactionOutput::Stray { message, .. } => self.emit(Output::Stray(message)),
         }
     }

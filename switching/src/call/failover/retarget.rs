@@ -311,6 +311,9 @@ impl Call {
             481 if tries == 0 && self.legs.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) => {
                 self.legs.schedule_refresh_retry(now, id, tries, None);
             }
+            481 if self.transfers.is_transferor(id) => {
+                self.transfers.on_transferor_hangup(&mut self.legs, &mut self.attempts, now, id);
+            }
             // The phone hung up during the outage.
             481 => {
                 if tries > 0 && self.legs.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) {
@@ -471,6 +474,20 @@ impl Leg {
         }
     }
 
+    /// Returns whether our SDP had put the leg on hold.
+    pub(in crate::call) fn end_hold_in_local_sdp(&mut self) -> bool {
+        let Some(mut sdp) = self.media.local.as_deref().and_then(|text| Sdp::parse(text).ok()) else {
+            return false;
+        };
+        let is_held = |line: &Media| matches!(sdp.direction(line), Direction::SendOnly | Direction::Inactive);
+        let Some(at) = relay::main_line(&sdp).filter(|at| sdp.media.get(*at).is_some_and(is_held)) else {
+            return false;
+        };
+        sdp.media.get_mut(at).into_iter().for_each(|line| line.set_direction(Direction::SendRecv));
+        self.set_local_sdp(sdp);
+        true
+    }
+
     /// The last SDP sent on this leg, rewritten as an offer with this node's address and the negotiated formats.
     pub(in crate::call) fn renewed_offer(&mut self) -> Option<SdpText> {
         let last = Sdp::parse(self.media.local.as_deref()?).ok()?;
@@ -495,15 +512,9 @@ impl OfferAnswer {
     /// Lets a party send audio and DTMF again after the phone that had put it on hold has left the call.
     pub(in crate::call) fn take_off_hold(&mut self, legs: &mut Legs, now: Now, id: LegId) {
         let Some(leg) = legs.leg_mut(id) else { return };
-        let Some(mut sdp) = leg.media.local.as_deref().and_then(|text| Sdp::parse(text).ok()) else {
+        if !leg.end_hold_in_local_sdp() {
             return;
-        };
-        let is_held = |line: &Media| matches!(sdp.direction(line), Direction::SendOnly | Direction::Inactive);
-        let Some(at) = relay::main_line(&sdp).filter(|at| sdp.media.get(*at).is_some_and(is_held)) else {
-            return;
-        };
-        sdp.media.get_mut(at).into_iter().for_each(|line| line.set_direction(Direction::SendRecv));
-        leg.set_local_sdp(sdp);
+        }
         leg.reinvite_is_optional = true;
         leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
         self.send_due_refreshes(legs, now);

@@ -26,6 +26,7 @@ use crate::call::legs::{CallInfo, Legs};
 use crate::call::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
 use crate::call::signalling::dial::Dialling;
 use crate::call::{Call, Creation, Effect, Monitoring, Output, Phase, Settings};
+use crate::endpoint::dialog::DialogId;
 use crate::machine::Now;
 use crate::routing::caller_id;
 use crate::routing::trunks::TrunkLine;
@@ -248,6 +249,11 @@ impl Call {
                 leg.restore_srtp_key();
                 leg.restore_webrtc(&settings);
             }
+            // The re-INVITE that ended the hold of a phone that has left may have been lost with the node.
+            let peer = call.legs.peer_of(id).and_then(|peer| call.legs.find_leg(peer)?.media.remote_sdp());
+            if peer.is_some_and(|sdp| !sdp.is_hold()) {
+                call.legs.leg_mut(id).map(Leg::end_hold_in_local_sdp);
+            }
             let local_sdp = call.legs.leg_mut(id).and_then(|leg| leg.media.local.clone());
             local_sdp.into_iter().for_each(|local_sdp| call.legs.assign_extra_streams(id, &local_sdp));
         }
@@ -319,6 +325,16 @@ pub(crate) fn leg_of_pickup<'a>(view: &'a State, invite: &Message) -> Option<(&'
             && tag == invite.from().tag()
     };
     Some((call, legs_of(view, call).find(is_own)?.id))
+}
+
+/// Whether this is a 2xx to a previous owner's INVITE in an established dialog. Without an ACK the phone would hang up
+/// after 32 s.
+pub(crate) fn is_answer_to_previous_owner(view: &State, response: &Message) -> bool {
+    let is_answer = response.status().is_some_and(|status| (200..300).contains(&status))
+        && *response.method() == Method::Invite;
+    let leg = DialogId::of_incoming(response).filter(|_| is_answer).map(LegId::from);
+    leg.and_then(|leg| view.calls.call_of(leg).filter(|call| call.bridge.contains_key(&leg)))
+        .is_some_and(|call| u64::from(response.cseq().number / CSEQ_BLOCK) < call.epoch.0)
 }
 
 /// The `host:port` of a local Contact.

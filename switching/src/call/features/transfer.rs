@@ -305,9 +305,15 @@ impl Transfers {
             self.current = Some(transfer.paid_by(payer.clone().unwrap_or_default()));
             return;
         }
-        let Some(position) = position.filter(|position| position.only_dials()) else { return };
         let present = ringing_legs.iter().find(|(leg, _)| crate::call::failover::takeover::is_answered(leg));
+        let is_phone = present.is_some_and(|(leg, _)| leg.trunk.is_empty());
         let present = present.map(|(leg, _)| Transfer::by(leg.id, leg.party.clone()));
+        if is_phone && position.is_some_and(|position| position.forwarder().is_some()) {
+            // The target has forwarded the call, and is the position's payer.
+            self.current = present;
+            return;
+        }
+        let Some(position) = position.filter(|position| position.only_dials()) else { return };
         let present = present.map(|transfer| match &position.payer {
             Some(payer) => transfer.paid_by(payer.clone()),
             None => transfer,

@@ -61,7 +61,11 @@ impl FlowRunner {
         let mut position = position.following(&forward.diversions).paid_by(Some(&forward.by));
         // Mark the only step as started, or it would dial the number again after a failure.
         position.progress.handle_event(&position.flow.steps, Event::Started);
-        let caller_identity = caller_id::of_caller(&legs.info.from, &domain, invite);
+        // After a semi-attended transfer, the caller is no longer the party that made the call.
+        let caller_identity = match legs.caller.is_transfer_link() {
+            true => legs.caller.identity(&domain),
+            false => caller_id::of_caller(&legs.info.from, &domain, invite),
+        };
         self.running = Some(Box::new(FlowState::new(position, caller_identity, domain)));
         true
     }

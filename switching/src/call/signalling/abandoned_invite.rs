@@ -2,6 +2,7 @@
 //! 3261 sections 9.1 and 13.2.2.4). Otherwise a phone would keep ringing, or a carrier would bill for an orphaned call.
 
 use tandem_sip::message::Message;
+use tandem_sip::name_addr::NameAddr;
 use tandem_state::{Cause, Flow, LegId};
 
 use crate::call::leg::{Leg, Stage};
@@ -46,6 +47,9 @@ impl Legs {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return false };
         let Some(nth) = leg.abandoned_index(message.cseq().number) else { return false };
+        // A phone that had already answered may take the next INVITE for a re-INVITE of that dialog.
+        let is_in_use = leg.stage == Stage::Confirmed
+            && NameAddr::parse(&leg.dialog.remote).is_ok_and(|remote| remote.tag() == message.to().tag());
         let Some(one) = leg.abandoned_invites.get_mut(nth) else { return false };
         match message.status().unwrap_or(500) {
             ..=199 if !std::mem::replace(&mut one.is_cancelled, true) => {
@@ -61,7 +65,7 @@ impl Legs {
                 let left = leg.fork_ack_and_bye(&invite, &sent_by, message, nth, Cause::Cancelled, &product);
                 if let Some((ack, bye)) = left {
                     self.emit(Effect::Send { message: ack, flow: flow.clone() });
-                    if !is_bye_sent {
+                    if !is_bye_sent && !is_in_use {
                         self.emit(Output::Request { message: bye, flow });
                     }
                 }
