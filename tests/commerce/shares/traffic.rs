@@ -127,7 +127,7 @@ pub(super) fn recordings(greedy: &mut Greedy<'_>) {
     let (ann, bob) = (greedy.recording_account(), greedy.account());
     let (caller, _callee) = (greedy.baresip(&ann), greedy.baresip(&bob));
     caller.dial(&bob);
-    hang_up_after(&caller, 3.0);
+    hang_up_after(&caller, 7.0);
     greedy.await_full(Share::Recordings);
     let account = greedy.recording_account();
     let mut call = ConnectedCall::between(Phone::registered(greedy.demo, &account, 1), greedy.phone());
