@@ -154,7 +154,8 @@ fn a_program_controls_a_call_at_every_node_and_hands_it_over_to_a_mobile_and_bac
     let counted =
         ["call.held", "call.muted", "call.handover_failed", "call.handed_over", "recording.started"]
             .map(count);
-    assert_eq!(counted, [1, 2, 1, 2, 1], "{names:?}");
+    // The recording that the rule of 102 has started stops for the bot, and resumes with 103.
+    assert_eq!(counted, [1, 2, 1, 2, 2], "{names:?}");
     assert_eq!(["call.transfer_failed", "call.transferred"].map(count), [1, 2], "{names:?}");
 }
 
