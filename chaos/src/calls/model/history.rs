@@ -30,6 +30,8 @@ impl History {
         let earlier = self.0.iter().filter_map(|hop| match *hop {
             Hop::Transfer(_) | Hop::FormerFlow(_) => Some(*hop),
             Hop::Flow(number) => Some(Hop::FormerFlow(number)),
+            // Call control may transfer a forwarded call in the name of its forwarder.
+            Hop::Forward(number) if by.is_none() => Some(Hop::Transfer(number)),
             _ => None,
         });
         History(earlier.chain(by.map(Hop::Transfer)).collect())

@@ -153,6 +153,12 @@ impl Model {
         if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
             self.release(&transferor, Failure::Unreachable);
         }
+        // A semi-attended transfer starts again as a blind one.
+        if let Payer::Caller(by) = call.payer
+            && call.transfer.is_some()
+        {
+            call.payer = Payer::Transferor(by);
+        }
         let is_direct = matches!(call.stage, Stage::Extension(_) | Stage::Outside(_));
         if let Some((to, history, payer)) = call.restart.take().filter(|_| is_direct && self.may()) {
             (call.history, call.payer, call.stage) = (history, payer, Stage::Outside(to));
