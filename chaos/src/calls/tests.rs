@@ -12,15 +12,17 @@ use crate::seeds::{seed_from_env, seeds};
 /// The number of scenarios, unless `CALL_SEEDS` sets another.
 const SEEDS: u64 = 500;
 
-/// The seeds whose scenarios show a fault that is not fixed yet.
-const EXPECTED_FAILURES: &[u64] = &[];
+fn expected_failures() -> impl Iterator<Item = u64> {
+    let lines = include_str!("expected_failures.txt").lines().filter(|line| !line.starts_with('#'));
+    lines.flat_map(str::split_whitespace).map(|seed| seed.parse().unwrap())
+}
 
 fn shrunk(failure: Failure, mutant: Mutant) -> Failure {
     shrink(failure, |scenario| simulate(scenario, mutant))
 }
 
 #[test]
-#[ignore = "some scenarios still fail"]
+
 fn features_work_in_any_combination() {
     let count = std::env::var("CALL_SEEDS").ok().and_then(|count| count.parse().ok()).unwrap_or(SEEDS);
     let (seeds, threads) =
@@ -47,18 +49,22 @@ fn features_work_in_any_combination() {
         }
     });
     let failed: BTreeSet<u64> = failures.iter().map(|(seed, _)| *seed).collect();
-    if let Some((seed, failure)) = failures.into_iter().find(|(seed, _)| !EXPECTED_FAILURES.contains(seed)) {
+    let expected: BTreeSet<u64> = expected_failures().filter(|seed| seeds.contains(seed)).collect();
+    // One seed alone always shows its failure.
+    let is_shown = |seed: &u64| !expected.contains(seed) || seed_from_env().is_some();
+    if let Some((seed, failure)) = failures.into_iter().find(|(seed, _)| is_shown(seed)) {
         let failure = shrunk(failure, Mutant::None);
         if seed_from_env().is_some() {
             let mut simulation = Simulation::new(&failure.scenario.setup, Mutant::None).with_trace();
             let _ = replay(&mut simulation, &failure.scenario);
             println!("{}", simulation.trace());
         }
-        panic!("the seeds {failed:?} fail; for a trace: make sim SEED={seed}\n{failure}");
+        let new: Vec<&u64> = failed.iter().filter(|seed| is_shown(seed)).collect();
+        panic!("the seeds {new:?} fail; for a trace: make sim SEED={seed}\n{failure}");
     }
-    let expected: BTreeSet<u64> =
-        EXPECTED_FAILURES.iter().copied().filter(|seed| seeds.contains(seed)).collect();
-    assert_eq!(failed, expected, "remove the seeds that pass from the expected failures");
+
+    let passed: Vec<&u64> = expected.difference(&failed).collect();
+    assert!(passed.is_empty(), "the seeds {passed:?} pass; remove them from expected_failures.txt");
     if seed_from_env().is_none() {
         println!("{coverage}");
         assert_eq!(coverage.unused(), [""; 0], "no call has had these features");
