@@ -16,8 +16,8 @@ type OnGone = (ids: number[]) => void;
 export const typeOf = (entry: Entry) => entry.kind.replaceAll("_", " ");
 export const nameOf = (entry: Entry) => `${typeOf(entry)} ${entry.key}`;
 
-/** One failure does not stop the others. The error names the first, and counts the rest. */
-async function actOnEach(entries: Entry[], act: (id: number) => Promise<unknown>, onGone: OnGone) {
+/** One failure does not stop the others. The error counts what was `done`, and names the first failure. */
+async function actOnEach(entries: Entry[], done: string, act: (id: number) => Promise<unknown>, onGone: OnGone) {
   const gone: number[] = [];
   const failures: { entry: Entry; error: unknown }[] = [];
   for (const entry of entries) {
@@ -32,8 +32,11 @@ async function actOnEach(entries: Entry[], act: (id: number) => Promise<unknown>
   const [first] = failures;
   if (!first) return;
   if (entries.length === 1) throw first.error;
-  const summary = `${failures.length} of ${plural(entries.length, "item")} failed, first the ${nameOf(first.entry)}`;
-  throw new Error(`${summary}. ${errorText(first.error)}`);
+  const others = failures.length > 1 ? ` and ${plural(failures.length - 1, "other")}` : "";
+  // The API speaks of its one entry.
+  const why = errorText(errorText(first.error).replace(/^Nothing was restored: /, ""));
+  const summary = `${done} ${gone.length} of ${entries.length} items, but not the ${nameOf(first.entry)}${others}`;
+  throw new Error(`${summary}. ${why}`);
 }
 
 /** A resource is deleted before those that it refers to, so the newest goes first. Returns what was left out. */
@@ -43,7 +46,7 @@ export async function restoreAll(entries: Entry[], actions: Actions, skipConflic
     leftOut.push(...(await actions.restore(id, skipConflicts)).left_out);
   };
   const newestFirst = [...entries].sort((one, other) => other.id - one.id);
-  await actOnEach(newestFirst, restore, onGone);
+  await actOnEach(newestFirst, "Restored", restore, onGone);
   return leftOut;
 }
 
@@ -53,5 +56,5 @@ export function purgeAll(entries: Entry[], actions: Actions, onGone: OnGone) {
     actions.purge(id).catch((error: unknown) => {
       if (!isNotFound(error)) throw error;
     });
-  return actOnEach(entries, purge, onGone);
+  return actOnEach(entries, "Purged", purge, onGone);
 }

@@ -33,7 +33,8 @@ test("selected items return in order, and one that conflicts stays", async ({ pa
   await page.getByRole("button", { name: "Restore 3 items" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("button", { name: "Restore" }).click();
-  await expect(dialog).toContainText("1 of 3 items failed, first the contact dana");
+  await expect(dialog).toContainText("Restored 2 of 3 items, but not the contact dana");
+  await expect(dialog).not.toContainText("Nothing was restored");
   await dialog.getByRole("button", { name: "Cancel" }).click();
   expect(await api.get(`${base}/numbers/600`)).toMatchObject({ to: { extension: "301" } });
 
