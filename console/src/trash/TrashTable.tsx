@@ -2,7 +2,7 @@ import { Button, Checkbox, Group } from "@mantine/core";
 import { Trash2 } from "lucide-react";
 import { useState } from "react";
 import { useSearch } from "wouter";
-import { apiUrl, fetchAll, useSession } from "../api";
+import { apiUrl, fetchAll, useIsFrozen, useSession } from "../api";
 import { type Column, ConfirmButton, UrlTable, formatDateTime, formatNumber, plural, useAction } from "../kit";
 import { RestoreButton } from "./RestoreButton";
 import { type Actions, type Entry, nameOf, purgeAll, restoreAll, typeOf } from "./entries";
@@ -30,7 +30,8 @@ function PurgeButton({ name, label, purge }: { name: string; label?: string; pur
 
 export function TrashTable({ url, actions, showsTenant = false }: Props) {
   const isOperator = useSession().role === "operator";
-  const mayActOn = (entry: Entry) => isOperator || !entry.needs_operator;
+  const isFrozen = useIsFrozen();
+  const mayActOn = (entry: Entry) => !isFrozen && (isOperator || !entry.needs_operator);
   const [selected, setSelected] = useState<Entry[]>([]);
   const deselect = (ids: number[]) => setSelected((before) => before.filter(({ id }) => !ids.includes(id)));
   const q = new URLSearchParams(useSearch()).get("q")?.trim() ?? "";
@@ -61,7 +62,7 @@ export function TrashTable({ url, actions, showsTenant = false }: Props) {
     { header: "Deleted", secondary: true, cell: (entry) => formatDateTime(entry.deleted) },
     { header: "Deleted by", secondary: true, cell: (entry) => entry.deleted_by?.replace(/^user:/, "") },
     { header: "Kept until", secondary: true, cell: (entry) => formatDateTime(entry.expires) },
-    { header: "", cell: (entry) => (mayActOn(entry) ? buttons(entry) : "Ask your provider") },
+    !isFrozen && { header: "", cell: (entry) => (mayActOn(entry) ? buttons(entry) : "Ask your provider") },
   ];
   const count = plural(selected.length, "item");
   const toolbar =
@@ -89,7 +90,7 @@ export function TrashTable({ url, actions, showsTenant = false }: Props) {
       search={showsTenant ? "Name, type, tenant or user" : "Name, type or user"}
       rowKey={({ id }) => String(id)}
       columns={columns}
-      toolbar={toolbar}
+      toolbar={!isFrozen && toolbar}
       empty={{ icon: Trash2, title: "The trash is empty", description: "Deleted items stay here until they expire." }}
     />
   );

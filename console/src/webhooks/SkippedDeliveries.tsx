@@ -2,7 +2,7 @@
 
 import { Button, Code, Group, Text } from "@mantine/core";
 import { CircleCheck } from "lucide-react";
-import { type Schemas, errorText, fetchAll, request } from "../api";
+import { type Schemas, errorText, fetchAll, request, useIsFrozen } from "../api";
 import { type Column, ConfirmButton, Page, StatusBadge, UrlTable, formatDateTime, useAction } from "../kit";
 import { useOwnedList } from "./owner";
 
@@ -83,11 +83,12 @@ const OWNER: Column<Item> = { header: "Customer", sort: "tenant", cell: (item) =
 
 export default function SkippedDeliveries() {
   const { tenant, url } = useOwnedList("skipped-deliveries");
+  const isFrozen = useIsFrozen();
   return (
     <Page
       title="Skipped deliveries"
       description="A receiver has refused these items, and Tandem has gone on with the later ones."
-      actions={<ListActions url={url} />}
+      actions={!isFrozen && <ListActions url={url} />}
     >
       <UrlTable<Item>
         url={url}
@@ -101,7 +102,7 @@ export default function SkippedDeliveries() {
           { header: "Item", cell: itemOf },
           { header: "Skipped", sort: "at", secondary: true, cell: (item) => formatDateTime(item.at) },
           { header: "Last error", cell: lastError },
-          { header: "", cell: (item) => <ItemActions url={url} item={item} /> },
+          !isFrozen && { header: "", cell: (item) => <ItemActions url={url} item={item} /> },
         ]}
         empty={{
           icon: CircleCheck,

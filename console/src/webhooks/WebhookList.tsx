@@ -1,6 +1,7 @@
 import { Button, Code, Group, Text } from "@mantine/core";
 import { Plus, Webhook as WebhookIcon } from "lucide-react";
 import { useState } from "react";
+import { useIsFrozen } from "../api";
 import { Page, UrlTable, formatNumber, useNavigate } from "../kit";
 import { useOwnedList } from "./owner";
 import { type Webhook, WebhookBadge, WebhookDialog } from "./webhook";
@@ -27,12 +28,13 @@ export default function WebhookList() {
   const { tenant, url, pageOf } = useOwnedList("webhooks");
   const [isAdding, setAdding] = useState(false);
   const navigate = useNavigate();
+  const isFrozen = useIsFrozen();
   return (
     <Page
       title="Webhooks"
       description={`Tandem posts the events of ${tenant ? "this phone system" : "all customers and of the cluster"} to your URLs, signed and in order.`}
       actions={
-        <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
+        <Button leftSection={<Plus size={16} />} disabled={isFrozen} onClick={() => setAdding(true)}>
           Add webhook
         </Button>
       }

@@ -71,8 +71,13 @@ test("an operator sees why a tenant cannot be restored", async ({ page, api, mak
 
 test("a frozen tenant's administrator sees the freeze on any page", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
+  await api.put(`/v1/tenants/${tenant}/rooms/board`, {});
+  await api.delete(`/v1/tenants/${tenant}/rooms/board`);
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/trash` });
-  await api.post(`/v1/tenants/${tenant}/standing/freeze`, {});
+  await api.post(`/v1/tenants/${tenant}/standing/freeze`, { reason: "abuse report" });
   await page.reload();
   await expect(page.getByText("The account is frozen")).toBeVisible();
+  await expect(page.getByText("Reason: Abuse report. Contact your provider.")).toBeVisible();
+  await expect(page.getByRole("checkbox", { name: "board" })).toBeDisabled();
+  await expect(page.getByRole("button", { name: /Restore|Purge|Select all/ })).toHaveCount(0);
 });

@@ -1,13 +1,16 @@
 // Tells a frozen tenant's administrator on every page why changes are refused.
 
 import { Alert } from "@mantine/core";
-import { FROZEN, useStanding } from "./StandingBadge";
+import { errorText } from "../../api";
+import { useStanding } from "./StandingBadge";
 
 export default function FreezeBanner({ tenant }: { tenant: string }) {
-  if (!useStanding(tenant)?.frozen) return null;
+  const standing = useStanding(tenant);
+  if (!standing?.frozen) return null;
   return (
-    <Alert color="yellow" role="status" title="The account is frozen" mb="md">
-      {FROZEN}
+    <Alert color="red" role="status" title="The account is frozen" mb="md">
+      You can only read and pay. {standing.freeze?.reason && `Reason: ${errorText(standing.freeze.reason)} `}
+      Contact your provider.
     </Alert>
   );
 }

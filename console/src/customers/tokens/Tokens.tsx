@@ -3,7 +3,7 @@
 import { Button } from "@mantine/core";
 import { KeyRound, Plus } from "lucide-react";
 import { useState } from "react";
-import { type Schemas, api, useTenant } from "../../api";
+import { type Schemas, api, useIsFrozen, useTenant } from "../../api";
 import { ConfirmButton, DataTable, Page, ROLE_LABELS, formatDate } from "../../kit";
 import { NewTokenDialog } from "./NewTokenDialog";
 
@@ -30,12 +30,13 @@ function Revoke({ tenant, id }: { tenant: string; id: string }) {
 export default function Tokens() {
   const tenant = useTenant();
   const [isOpen, setOpen] = useState(false);
+  const isFrozen = useIsFrozen();
   const actions = (
     <>
       <Button component="a" href="/v1/docs" target="_blank" variant="default">
         API reference
       </Button>
-      <Button leftSection={<Plus size={16} />} onClick={() => setOpen(true)}>
+      <Button leftSection={<Plus size={16} />} disabled={isFrozen} onClick={() => setOpen(true)}>
         Add token
       </Button>
     </>

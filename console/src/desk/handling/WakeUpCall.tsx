@@ -1,6 +1,6 @@
 import { Button, Group, Text, TextInput } from "@mantine/core";
 import { type ReactElement, useState } from "react";
-import { api, useAll } from "../../api";
+import { api, useAll, useIsFrozen } from "../../api";
 import { Section, formatDateTime, useAction } from "../../kit";
 import type { ExtensionRef } from "./save";
 
@@ -17,6 +17,7 @@ function nextOccurrence(time: string): string {
 
 export function WakeUpCall({ tenant, extension }: ExtensionRef): ReactElement {
   const [time, setTime] = useState("07:00");
+  const isFrozen = useIsFrozen();
   const path = { tenant, id: `wake-up-${extension}` };
   const scheduled = useAll("/v1/tenants/{tenant}/appointments", { path: { tenant } });
   const current = scheduled.data?.find(({ id }) => id === path.id);
@@ -26,10 +27,10 @@ export function WakeUpCall({ tenant, extension }: ExtensionRef): ReactElement {
     <Section title="Wake-up call" description="The call rings up to three times, five minutes apart, even during DND.">
       <Group gap="xs" align="flex-end">
         <TextInput type="time" label="Time" value={time} onChange={(event) => setTime(event.currentTarget.value)} />
-        <Button variant="default" disabled={!time} loading={set.isPending} onClick={() => set.run()}>
+        <Button variant="default" disabled={!time || isFrozen} loading={set.isPending} onClick={() => set.run()}>
           Set wake-up call
         </Button>
-        {current && (
+        {current && !isFrozen && (
           <Button variant="default" loading={cancel.isPending} onClick={() => cancel.run()}>
             Cancel wake-up call
           </Button>
