@@ -12,9 +12,6 @@ use crate::seeds::{seed_from_env, seeds};
 /// The number of scenarios, unless `CALL_SEEDS` sets another.
 const SEEDS: u64 = 500;
 
-/// The expected failures are listed up to this seed. Of the seeds beyond it, at most one in a hundred may fail.
-const LISTED_SEEDS: u64 = 14_000;
-
 fn expected_failures() -> impl Iterator<Item = u64> {
     let lines = include_str!("expected_failures.txt").lines().filter(|line| !line.starts_with('#'));
     lines.flat_map(str::split_whitespace).map(|seed| seed.parse().unwrap())
@@ -25,7 +22,6 @@ fn shrunk(failure: Failure, mutant: Mutant) -> Failure {
 }
 
 #[test]
-
 fn features_work_in_any_combination() {
     let count = std::env::var("CALL_SEEDS").ok().and_then(|count| count.parse().ok()).unwrap_or(SEEDS);
     let (seeds, threads) =
@@ -55,7 +51,7 @@ fn features_work_in_any_combination() {
     let expected: BTreeSet<u64> = expected_failures().filter(|seed| seeds.contains(seed)).collect();
     // One seed alone always shows its failure.
     let is_shown =
-        |seed: &u64| (*seed <= LISTED_SEEDS && !expected.contains(seed)) || seed_from_env().is_some();
+        |seed: &u64| !expected.contains(seed) || seed_from_env().is_some();
     if let Some((seed, failure)) = failures.into_iter().find(|(seed, _)| is_shown(seed)) {
         let failure = shrunk(failure, Mutant::None);
         if seed_from_env().is_some() {
@@ -70,9 +66,7 @@ fn features_work_in_any_combination() {
     let passed: Vec<&u64> = expected.difference(&failed).collect();
     assert!(passed.is_empty(), "the seeds {passed:?} pass; remove them from expected_failures.txt");
     if seed_from_env().is_none() {
-        let unlisted: Vec<&u64> = failed.range(LISTED_SEEDS + 1..).collect();
-        println!("expected failures: {expected:?}; not listed yet: {unlisted:?}");
-        assert!(100 * u64::try_from(unlisted.len()).unwrap() <= count.saturating_sub(LISTED_SEEDS));
+        println!("expected failures: {expected:?}");
         println!("{coverage}");
         assert_eq!(coverage.unused(), [""; 0], "no call has had these features");
         let met = coverage.pairs().filter(|(.., has_met)| *has_met).count();
