@@ -50,8 +50,7 @@ fn features_work_in_any_combination() {
     let failed: BTreeSet<u64> = failures.iter().map(|(seed, _)| *seed).collect();
     let expected: BTreeSet<u64> = expected_failures().filter(|seed| seeds.contains(seed)).collect();
     // One seed alone always shows its failure.
-    let is_shown =
-        |seed: &u64| !expected.contains(seed) || seed_from_env().is_some();
+    let is_shown = |seed: &u64| !expected.contains(seed) || seed_from_env().is_some();
     if let Some((seed, failure)) = failures.into_iter().find(|(seed, _)| is_shown(seed)) {
         let failure = shrunk(failure, Mutant::None);
         if seed_from_env().is_some() {
