@@ -305,3 +305,26 @@ async fn a_stream_adds_to_the_cost_of_its_call_and_is_no_call_in_a_traffic_repor
     assert_eq!(fields(&rows, &["attempts", "answered", "minutes", "revenue"]), json!([[1, 1, 0.5, "0.25"]]));
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn neither_a_consultation_nor_a_mailbox_counts_as_an_answer_to_the_caller() {
+    let node = Node::with_tenants().await;
+    let connected = |second: u64, number: &str| (second, Decision::by(Kind::Connected, number));
+    let answered =
+        Call::inbound(&node, 1).answers("101", 0, 5, 60).attempt("102", (40, None, 50), Cause::Failed);
+    let consultation =
+        Call::inbound(&node, 1).answers("102", 20, 25, 50).timeline(vec![connected(25, "102")]).with(|cdr| {
+            (cdr.call, cdr.id, cdr.from) = (CallId(99), format!("{}-1", CallId(99)), party("101"));
+        });
+    let mailbox =
+        Call::inbound(&node, 2).rings("101", Cause::NoAnswer).answers("101", 0, 20, 25).timeline(Vec::new());
+    let calls = [answered.timeline(vec![connected(5, "101")]), consultation, mailbox];
+    node.archive(calls.into_iter().flat_map(|call| call.cdrs)).await;
+    let call = node.get(&path_of(1)).await.body;
+    assert_eq!(json!([call["answered_by"], call["handled_by"]]), json!(["101", ["101"]]));
+    let expected = json!([["dialled"], ["attempt"], ["connected"], ["consulted"], ["attempt"], ["ended"]]);
+    assert_eq!(fields(&call["timeline"], &["kind"]), expected);
+    let missed = node.get(&path_of(2)).await.body;
+    assert_eq!(fields(&missed["timeline"], &["result"]), json!([[null], ["no_answer"], [null]]));
+    node.stop().await;
+}

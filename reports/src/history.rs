@@ -39,6 +39,8 @@ pub struct Interaction {
     pub outcome: CallOutcome,
     /// The last party that the caller was connected to.
     pub answered_by: Option<Party>,
+    /// The extensions that answered, in order.
+    pub handled_by: Vec<String>,
     /// The mailbox that took a message.
     pub mailbox: Option<String>,
     pub talk_s: u32,
@@ -129,6 +131,9 @@ impl<'a> History<'a> {
             None if cdrs.iter().any(is_missed) => CallOutcome::Missed,
             None => CallOutcome::Failed,
         };
+        let own = talks.iter().filter(|cdr| self.is_extension(cdr));
+        let mut handled_by: Vec<String> = own.map(|cdr| cdr.to.number.clone()).collect();
+        handled_by.dedup();
         if outcome == CallOutcome::Answered && talks.is_empty() {
             talks.extend(cdrs.iter().filter(|cdr| is_answered(cdr)).max_by_key(|cdr| cdr.answer));
         }
@@ -143,6 +148,7 @@ impl<'a> History<'a> {
             dialled,
             outcome,
             answered_by,
+            handled_by,
             mailbox,
             talk_s,
             cdrs,
@@ -216,8 +222,8 @@ impl<'a> History<'a> {
 
     /// After an attended transfer, the caller is the last party to join the second call, and does not count.
     fn last_party(&self, cdrs: &[Cdr], talks: &[&Cdr], caller: &Party) -> Option<Party> {
-        let connected =
-            cdrs.iter().flat_map(decisions).filter(|(_, one)| one.kind == DecisionKind::Connected);
+        let joined = cdrs.iter().filter(|cdr| !is_failed_consultation(cdrs, cdr, caller));
+        let connected = joined.flat_map(decisions).filter(|(_, one)| one.kind == DecisionKind::Connected);
         let others =
             connected.filter(|(_, one)| one.party != caller.number && !is_call_flow(cdrs, &one.party));
         if let Some((_, last)) = others.max_by_key(|(at, _)| *at) {
@@ -232,6 +238,31 @@ impl<'a> History<'a> {
         let all = talks.iter().copied().chain(heard).filter(|cdr| cdr.to.number != caller.number);
         all.max_by_key(order).map(|cdr| cdr.to.clone())
     }
+}
+
+/// Whether this CDR has the timeline of a call that began during another one, as for an attended transfer.
+pub fn is_consultation(cdrs: &[Cdr], timed: &Cdr) -> bool {
+    let is_during =
+        |other: &Cdr| other.call != timed.call && other.start < timed.start && timed.start < other.end;
+    let is_first = cdrs.first().is_some_and(|first| first.call == timed.call);
+    timed.summary.is_some() && !is_first && cdrs.iter().any(is_during)
+}
+
+/// Whether this CDR has the timeline of a consultation that the caller was never transferred to.
+fn is_failed_consultation(cdrs: &[Cdr], timed: &Cdr, caller: &Party) -> bool {
+    let is_target =
+        |number: &str| cdrs.iter().any(|other| other.call != timed.call && has_connected(other, number));
+    is_consultation(cdrs, timed)
+        && !has_connected(timed, &caller.number)
+        && !decisions(timed).any(|(_, one)| one.kind == DecisionKind::Transfer)
+        && !cdrs.iter().any(|cdr| cdr.call == timed.call && is_target(&cdr.to.number))
+}
+
+/// Whether Tandem answered this attempt itself, for a call flow, a mailbox or a forward. Only a timeline shows that.
+pub fn is_answered_locally(cdrs: &[Cdr], cdr: &Cdr) -> bool {
+    let is_unconnected =
+        with_timeline(cdrs, cdr.call).is_some_and(|timed| !has_connected(timed, &cdr.to.number));
+    is_answered(cdr) && cdr.direction != CallDirection::Outbound && is_unconnected
 }
 
 /// The CDR that has a call's timeline.

@@ -27,8 +27,9 @@ function outcomeOf(call: Interaction, extension: string): string {
   if (outcome !== "answered") {
     return `${outcome === "voicemail" ? "Voicemail" : "Missed"}${call.called_back ? ", called back" : ""}`;
   }
-  const isOwn = !answeredBy || answeredBy === extension;
-  return isOwn ? `Incoming, ${talk}` : `Answered by ${call.answered_by_name || answeredBy}`;
+  if (!answeredBy || answeredBy === extension) return `Incoming, ${talk}`;
+  const other = call.answered_by_name || answeredBy;
+  return call.handled_by.includes(extension) ? `Incoming, transferred to ${other}` : `Answered by ${other}`;
 }
 
 function Entry({ call, extension }: { call: Interaction; extension: string }): ReactElement {

@@ -1,5 +1,6 @@
 //! The call history: one item for each interaction.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -172,11 +173,14 @@ fn read(
         budget: SEARCH_BUDGET,
     };
     let (reader, history) = (archive.history()?, History::new(&session.view, tenant));
+    // A consultation ends before the call that it belongs to.
+    let own_calls = session.view.calls.active().values().filter(|call| call.tenant == tenant);
+    let active: BTreeSet<InteractionId> = own_calls.map(|call| call.interaction).collect();
     let mut items: Vec<InteractionView> = Vec::new();
     let next_cursor = reader.walk(&query, &mut |cdrs| {
         let Some(call) = history.interaction(cdrs) else { return Ok(true) };
         let visible = Visible { call: &call, extension };
-        if !filter.matches(visible) {
+        if active.contains(&call.id) || !filter.matches(visible) {
             return Ok(true);
         }
         let view = visible.view(callback(&reader, tenant, &call)?);

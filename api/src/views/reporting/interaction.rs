@@ -62,6 +62,8 @@ pub struct InteractionView {
     pub answered_by: Option<String>,
     /// Name of the answering party. Empty if it is unknown. Example: `"Bob Jones"`.
     pub answered_by_name: String,
+    /// Handled by. The extensions that answered, in order, such as a transferor and its target. Example: `["101", "102"]`.
+    pub handled_by: Vec<String>,
     /// Mailbox. The mailbox that took the message, if the outcome is `voicemail`. Example: `"101"`.
     pub mailbox: Option<String>,
     /// Talk time. The seconds with a person or in a conference, without ringing, menus and queues. Example: `61`.
@@ -175,6 +177,7 @@ impl<'a> Visible<'a> {
             outcome: call.outcome.into(),
             answered_by: answered_by.map(|party| party.number.clone()),
             answered_by_name: answered_by.map(|party| party.name.clone()).unwrap_or_default(),
+            handled_by: call.handled_by.clone(),
             mailbox: call.mailbox.clone(),
             talk_s: call.talk_s,
             cost: costs.reduce(|sum, cost| Money(sum.0.saturating_add(cost.0))).map(|sum| sum.to_string()),

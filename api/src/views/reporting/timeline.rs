@@ -1,8 +1,8 @@
 //! The timeline of an interaction: its stored decisions, merged with the attempts and carriers in its CDRs.
 
 use serde::{Deserialize, Serialize};
-use tandem_cluster::archive::decisions;
-use tandem_state::calls::Decision;
+use tandem_cluster::archive::{decisions, is_answered_locally, is_consultation};
+use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::privacy::Person;
 use tandem_state::{CarrierResponse, Cdr, ClusterTime};
 use utoipa::ToSchema;
@@ -17,8 +17,8 @@ pub struct TimelineEntryView {
     #[schema(format = DateTime)]
     pub at: String,
     /// Kind. `dialled`, `flow`, `schedule`, `menu`, `step`, `forward`, `skipped`, `queue`, `callback`, `conference`,
-    /// `attempt`, `carrier`, `connected`, `pickup`, `transfer`, `parked`, `mailbox`, `message` or `ended`. Later
-    /// releases may add kinds. Example: `"menu"`.
+    /// `attempt`, `carrier`, `connected`, `consulted`, `pickup`, `transfer`, `parked`, `mailbox`, `message` or `ended`.
+    /// Later releases may add kinds. Example: `"menu"`.
     pub kind: String,
     /// Name. The call flow, step, queue, conference, parking slot or trunk. Example: `"main-menu"`.
     pub name: Option<String>,
@@ -42,9 +42,15 @@ fn entry(at: ClusterTime, kind: &str, [name, party, to, result]: [&str; 4]) -> T
 pub(crate) fn timeline(visible: Visible<'_>, is_operator: bool) -> Vec<TimelineEntryView> {
     let call = visible.call;
     let mut entries = vec![entry(call.start, "dialled", ["", &call.from.number, &call.dialled.number, ""])];
-    let noted = call.cdrs.iter().flat_map(decisions).filter(|(_, decision)| is_shown(visible, decision));
-    entries.extend(noted.map(|(at, decision)| decided(at.min(call.end).max(call.start), decision)));
-    for cdr in visible.cdrs().filter(|cdr| !cdr.is_stream()) {
+    for cdr in &call.cdrs {
+        entries.extend(decisions(cdr).filter_map(|(at, decision)| noted(visible, cdr, at, decision)));
+    }
+    for cdr in visible.cdrs().filter(|cdr| !cdr.is_stream() && !is_answered_locally(&call.cdrs, cdr)) {
+        let is_consulted = |timed: &Cdr| timed.call == cdr.call && is_consultation(&call.cdrs, timed);
+        if cdr.answer.is_some() && cdr.carriers.is_empty() && call.cdrs.iter().any(is_consulted) {
+            // The entry `consulted` stands for this attempt.
+            continue;
+        }
         let result = if cdr.answer.is_some() { "answered".to_owned() } else { variant_name(cdr.cause) };
         entries.push(entry(cdr.start, "attempt", ["", "", &cdr.to.number, &result]));
         let carriers = cdr.carriers.iter().filter(|one| is_operator || one.trunk == cdr.trunk);
@@ -53,6 +59,24 @@ pub(crate) fn timeline(visible: Visible<'_>, is_operator: bool) -> Vec<TimelineE
     entries.push(entry(call.end, "ended", [""; 4]));
     entries.sort_by_key(|(at, _)| *at);
     entries.into_iter().map(|(_, view)| view).collect()
+}
+
+/// The entry for a decision of this CDR's call. Before its transfer, a consultation does not connect the caller.
+fn noted(visible: Visible<'_>, cdr: &Cdr, at: ClusterTime, decision: &Decision) -> Option<Timed> {
+    let call = visible.call;
+    let at = at.min(call.end).max(call.start);
+    if decision.kind == DecisionKind::Connected && is_consultation(&call.cdrs, cdr) {
+        if decision.party == call.from.number {
+            return None;
+        }
+        let mut all = call.cdrs.iter().flat_map(decisions);
+        if !all.any(|(when, one)| one.kind == DecisionKind::Transfer && (cdr.start..=at).contains(&when)) {
+            let consulted = entry(at, "consulted", ["", &cdr.from.number, &decision.party, ""]);
+            let is_own = |own: &str| own == cdr.from.number || own == decision.party;
+            return visible.extension.is_none_or(is_own).then_some(consulted);
+        }
+    }
+    is_shown(visible, decision).then(|| decided(at, decision))
 }
 
 /// The entries of a CDR's timeline that name a person, for the export of personal data.

@@ -40,6 +40,7 @@ export function describe(entry: Entry, party: (number?: string | null) => string
     attempt: [result === "answered" ? `Reached ${to}` : `Tried ${to}: ${causeOf(result).label}`],
     carrier: [`Carrier ${name}: ${Number(result) ? sipStatus(Number(result)) : "no final response"}`],
     connected: [`Connected to ${who}`, "good"],
+    consulted: [`${who} consulted ${to}`],
     pickup: [`${who} picked up the call`],
     transfer: [`${who} transferred the call to ${to}${rule}`],
     parked: [`${who} parked the call in slot ${entry.name ?? ""}`],
