@@ -4,9 +4,9 @@
 //! |---|---|
 //! | [`scenario`] | The settings and steps of a scenario, its transcript and its apply file |
 //! | [`Generator`] | Makes a scenario from a seed |
-//! | `model`, `checks` | What must happen, and its comparison with what does |
+//! | `model`, `checks` | The expected behaviour, and its comparison with the actual one |
 //! | [`devices`] | Phones, PBXs and carriers, without I/O |
-//! | [`system`] | What a scenario needs from a cluster |
+//! | [`system`] | A scenario's interface to a cluster |
 //! | [`Simulation`] | Such a cluster: three nodes with the production `switching` and `state` code |
 //!
 //! Only the simulation knows Tandem's code, so [`replay`] can run a scenario on real processes too.

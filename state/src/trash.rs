@@ -97,7 +97,7 @@ pub struct TrashEntry {
     /// The files that `rows` refer to.
     #[n(9)]
     pub(crate) files: Vec<FileHash>,
-    /// Who deleted it. `None` after that person's erasure.
+    /// The user or token that deleted it. `None` after that person's erasure.
     #[n(10)]
     pub deleted_by: Option<Principal>,
 }

@@ -1,10 +1,10 @@
-//! Which features have met in one call.
+//! The features that have met in one call.
 
 use std::fmt;
 
 use super::scenario::{Action, Fault, Number, Party, Setting, Setup};
 
-/// What can happen in a call, besides the settings, actions and faults that have a keyword.
+/// The events of a call, besides the settings, actions and faults that have a keyword.
 const SITUATIONS: &[&str] = &[
     "group",
     "queue",

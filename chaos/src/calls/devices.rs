@@ -54,7 +54,7 @@ impl Network {
 pub struct LineStream<'a> {
     pub party: Party,
     pub stream: &'a Stream,
-    /// For a call that a carrier forwards: the stream on which it sends on what it receives. Nobody talks on such a
+    /// For a call that a carrier forwards: the stream on which it sends on what it receives. No user talks on such a
     /// line.
     pub relays_to: Option<Option<&'a Stream>>,
 }
@@ -236,7 +236,7 @@ impl Devices {
         streams
     }
 
-    /// What the devices show, and what they have noticed since the last time.
+    /// The devices' displays, and their events since the last time.
     pub fn observe(&mut self) -> Observation {
         let mut seen = Observation::default();
         for (party, device) in &mut self.devices {

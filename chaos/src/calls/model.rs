@@ -1,4 +1,4 @@
-//! What users expect of a call, according to the manual. The model shares no code with Tandem, and knows neither SIP
+//! The behaviour of calls, according to the manual. The model shares no code with Tandem, and knows neither SIP
 //! nor nodes.
 //!
 //! Where the manual leaves something open, such as which idle agent is offered a call or the exact moment of a timeout,
@@ -50,7 +50,7 @@ struct Choices {
     next: usize,
 }
 
-/// What has happened in the last step.
+/// The events of the last step.
 #[derive(Debug, Clone, Default)]
 struct Notes {
     refusals: Vec<(Party, Failure)>,
@@ -63,7 +63,7 @@ struct Notes {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Model {
     setup: Rc<Setup>,
-    /// What happens in a step does so between these two times.
+    /// The events of a step lie between these two times.
     since_ms: u64,
     now_ms: u64,
     calls: BTreeMap<Id, Call>,

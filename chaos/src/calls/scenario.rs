@@ -118,7 +118,7 @@ lines! {
 }
 
 lines! {
-    /// What a user or a program does. A party acts on the line that it talks on, or else on the one that it holds.
+    /// An action of a user or a program. A party acts on the line that it talks on, or else on the one that it holds.
     Action {
         "dial" Dial { by: Party, to: Target },
         "answer" Answer { by: Party },
@@ -160,7 +160,7 @@ lines! {
 }
 
 lines! {
-    /// What happens to a node, some milliseconds after a step's action has begun.
+    /// A node's fault, some milliseconds after a step's action has begun.
     Fault {
         /// `kill -9` of the worker, which its watchdog starts again.
         "kill" Kill { node: u16, after_ms: u16 },

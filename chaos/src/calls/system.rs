@@ -17,11 +17,11 @@ pub trait System {
     /// Ends the remaining calls, as an operator does. Two call flows that a transfer has joined never hang up.
     fn hang_up_all(&mut self);
 
-    /// What is left, some time after the last call.
+    /// The resources still in use, some time after the last call.
     fn remains(&mut self) -> Remains;
 }
 
-/// What users, carriers and the API show at one moment.
+/// The view of users, carriers and the API at one moment.
 #[derive(Debug, Clone, Default)]
 pub struct Observation {
     pub lines: BTreeMap<Party, Vec<SeenLine>>,

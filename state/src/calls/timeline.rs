@@ -206,7 +206,7 @@ impl Timeline {
     }
 }
 
-/// What the attempts of a call do not show. The call's first CDR has it.
+/// The facts about a call that its attempts lack. The call's first CDR has it.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CallSummary {
     /// When the INVITE arrived. The timeline counts from here.

@@ -48,7 +48,7 @@ pub(super) struct FlowRunner {
     left_queue: Option<Box<agent_drop::LeftQueue>>,
 }
 
-/// What the call must do to complete a step's action.
+/// The call's part in a step's action.
 enum FlowOutput {
     Answer,
     Dial {

@@ -1,4 +1,4 @@
-//! What all parts of a call share: its legs, how they are bridged, and the queue of its outputs.
+//! The state that all parts of a call share: its legs, how they are bridged, and the queue of its outputs.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -20,7 +20,7 @@ use crate::call::leg::{Hold, Stage};
 use crate::call::{Effect, Ringing};
 use crate::machine::Now;
 
-/// What a call is, and who owns it.
+/// A call's identity and owner.
 #[derive(Debug, Clone)]
 pub(super) struct CallInfo {
     pub(super) id: CallId,

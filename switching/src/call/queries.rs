@@ -1,4 +1,4 @@
-//! What the node asks a call about its legs and its owner.
+//! The node's queries about a call's legs and owner.
 
 use tandem_media::plan::EndId;
 use tandem_sip::message::Message;

@@ -5,7 +5,7 @@ use tandem_state::{Refusal, State, TenantId};
 
 use super::recording::{is_outdated, store_command};
 
-/// What a node does with audio for which there is no room.
+/// The handling of audio for which there is no room.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Overflow {
     /// It stays on disk until there is room. It is not proposed, because its idempotency key would keep the refusal.

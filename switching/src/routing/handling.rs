@@ -35,7 +35,7 @@ pub(crate) struct Approach<'a> {
     pub(crate) rejected_by: &'a [String],
 }
 
-/// What an extension does with a call.
+/// An extension's handling of a call.
 #[derive(Debug)]
 pub(super) struct Handling {
     /// The extension's own phones, or why none rings.

@@ -26,7 +26,7 @@ pub enum Dtmf {
     Tones,
 }
 
-/// What a device does with a call before its user can.
+/// A device's automatic response to a call.
 #[derive(Debug, Clone, Copy)]
 enum Reflex {
     Ring,

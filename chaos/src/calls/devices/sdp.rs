@@ -91,7 +91,7 @@ impl Media {
     }
 }
 
-/// What a device can negotiate.
+/// A device's media capabilities.
 #[derive(Debug, Clone)]
 pub(super) struct Abilities {
     pub(super) formats: Vec<(u8, &'static str)>,

@@ -1,4 +1,4 @@
-//! Which actions make sense at a moment, and what each one does.
+//! The actions that are possible at a moment, and their effects.
 
 use super::time::PARKED_S;
 use super::*;

@@ -73,7 +73,7 @@ pub(super) enum Confirmation {
     Pending(Timer),
 }
 
-/// Who sends the call to its next target, and pays for that.
+/// The party that sends the call to its next target, and pays for that.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Payer {
     Caller(Number),
@@ -109,7 +109,7 @@ pub(super) enum Mode {
     Barge,
 }
 
-/// What the caller is connected to, or waits for.
+/// The caller's present or pending destination.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Stage {
     Talking(Leg),

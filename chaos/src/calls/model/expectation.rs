@@ -1,4 +1,4 @@
-//! What devices and the API must show in a state of the model.
+//! The expected view of devices and the API in a state of the model.
 
 use std::ops::RangeInclusive;
 

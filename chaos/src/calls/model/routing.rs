@@ -534,7 +534,7 @@ fn caller_ids(call: &Call, payer: Payer, shows_caller: bool) -> Vec<Target> {
     match payer {
         Payer::Tenant => Vec::new(),
         Payer::Caller(own) => vec![Target::Did(own)],
-        // The manual names the number only for a caller from outside.
+        // The manual names the number only for a PSTN caller.
         Payer::Forwarder(own) | Payer::Transferor(own)
             if !shows_caller && call.caller.extension().is_none() =>
         {

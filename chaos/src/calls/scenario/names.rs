@@ -12,7 +12,7 @@ pub type Tenant = u16;
 
 pub const TENANTS: [Tenant; 2] = [1, 2];
 
-/// What the last two digits of a number stand for.
+/// The meaning of a number's last two digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// 01 to 04. The extension 01 has two phones. The user of 04 is a supervisor, whose phone has BLF keys.

@@ -1,4 +1,4 @@
-//! What a program does and sees through the API.
+//! A program's requests to the simulated API.
 
 use std::collections::BTreeMap;
 

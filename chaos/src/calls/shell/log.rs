@@ -30,7 +30,7 @@ pub(super) const COMMIT_MS: u64 = 4;
 /// A draining node tries again after this time to hand over the calls that could not move.
 const HANDOVER_RETRY_MS: u64 = 500;
 
-/// Who gets a proposal's outcome.
+/// The receiver of a proposal's outcome.
 pub(super) enum Requester {
     Call(CallId, CallEpoch, call::Proposal),
     /// With the inputs for failure and for success.
@@ -142,7 +142,7 @@ impl Simulation {
         self.settle(node);
     }
 
-    /// Nobody lets a lease expire here, so a node renews it only at its start and before its death.
+    /// No lease expires here, so a node renews it only at its start and before its death.
     pub(super) fn renew(&mut self, node: NodeId) {
         let (attempt, mark) = (self.proposals, DiskProgress::default());
         let Some(Process { incarnation, epoch, .. }) = self.processes.get(&node) else { return };

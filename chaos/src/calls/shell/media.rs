@@ -135,7 +135,7 @@ struct Packet {
     from: SocketAddr,
     to: SocketAddr,
     number: u8,
-    /// What the payload really is.
+    /// The actual content of the payload.
     codec: String,
     key: Option<Vec<u8>>,
 }

@@ -296,7 +296,7 @@ impl Simulation {
             Effect::SetMedia(plan) => self.set_media(node, call, plan),
             Effect::Record { recording, .. } => media.begin_recording(recording),
             Effect::RecordingEnded(recording) => media.end_recording(recording),
-            // Whoever answers says something.
+            // A party that answers sends RTP.
             Effect::CountPackets(_) => self.reply(node, call, 1, Input::PacketCount(u64::MAX)),
             Effect::CloseMedia => {
                 media.close();

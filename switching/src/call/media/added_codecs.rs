@@ -1,4 +1,4 @@
-//! What Tandem adds to an SDP that it relays, because it can convert that for the other party.
+//! The formats that Tandem adds to a relayed SDP, because it can convert them for the other party.
 
 use std::borrow::Cow;
 

@@ -12,7 +12,7 @@ use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::machine::Now;
 
-/// Whether the caller's audio reaches the callee before the answer. Nobody pays for that time.
+/// Whether the caller's audio reaches the callee before the answer. That time is not billed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum EarlyAudio {
     /// No early media has begun on a trunk.
