@@ -125,16 +125,18 @@ fn field_refusal(ValidationError { field, why }: ValidationError) -> Refusal {
 }
 
 impl State {
-    /// Runs a change, and undoes it and its events if it is refused.
+    /// Runs a change, and undoes it and its events if it is refused. Only the refusal's `limit.hit` stays.
     pub(crate) fn atomically<T>(
         &mut self,
         step: &mut ApplyStep<'_>,
         change: impl FnOnce(&mut State, &mut ApplyStep<'_>) -> Result<T, Refusal>,
     ) -> Result<T, Refusal> {
         let (before, effects) = (self.clone(), step.effects.len());
-        change(self, step).inspect_err(|_| {
+        change(self, step).inspect_err(|refusal| {
             *self = before;
-            step.effects.truncate(effects);
+            let mut undone = step.effects.split_off(effects.min(step.effects.len()));
+            undone.retain(|effect| crate::shares::is_event_of(&self.common, refusal, effect));
+            step.effects.append(&mut undone);
         })
     }
 }
