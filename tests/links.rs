@@ -4,21 +4,29 @@
 #[path = "support/markdown.rs"]
 mod markdown;
 
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
 use markdown::Page;
 
-fn resolves(page: &Page, link: &str) -> bool {
+/// `anchors` keeps those of each page that was read: the reference has many links to one long page.
+fn resolves(page: &Page, link: &str, anchors: &mut BTreeMap<PathBuf, Vec<String>>) -> bool {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let target = if file.is_empty() { page.path.clone() } else { page.path.with_file_name("").join(file) };
-    target.exists() && (anchor.is_empty() || Page::read(&target).anchors.iter().any(|known| known == anchor))
+    let Ok(target) = target.canonicalize() else { return false };
+    if anchor.is_empty() {
+        return true;
+    }
+    anchors.entry(target).or_insert_with_key(|path| Page::read(path).anchors).iter().any(|known| known == anchor)
 }
 
 #[test]
 fn every_relative_link_has_a_target() {
-    let (mut checked, mut broken) = (0, Vec::new());
+    let (mut checked, mut broken, mut anchors) = (0, Vec::new(), BTreeMap::new());
     for page in markdown::pages() {
         for link in page.links.iter().filter(|link| !link.contains("://")) {
             checked += 1;
-            if !resolves(&page, link) {
+            if !resolves(&page, link, &mut anchors) {
                 broken.push(format!("{}: {link}", page.path.display()));
             }
         }
