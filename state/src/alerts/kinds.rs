@@ -121,7 +121,7 @@ kinds! {
     FeedBacklog "feed_backlog" "TandemFeedBacklog" Ticket 0 "integration-failing"
         "A CDR feed has not delivered a CDR for five minutes",
     DeliveriesSkipped "deliveries_skipped" "TandemDeliveriesSkipped" Ticket 0 "work-lost"
-        "A webhook, CRM or CDR feed lacks skipped items, which wait to be retried or dismissed",
+        "A webhook, CRM or CDR feed has skipped deliveries, which wait to be retried or dismissed",
     JobFailing "job_failing" "TandemJobFailing" Ticket 0 "integration-failing"
         "A background job, such as invoicing or e-mail, keeps failing",
     SpendCap "spend_cap" "TandemSpendCap" Page 15 "account-blocked"

@@ -222,8 +222,8 @@ pub(crate) fn alerts(state: &State, is_wanted: impl Fn(Option<TenantId>) -> bool
     }
     let mut alerts = Vec::new();
     for (Counterpart { tenant, kind, key }, (count, since)) in by_receiver {
-        let (noun, items) = (kind.noun(), if count == 1 { "item" } else { "items" });
-        let message = format!("The {noun} {key} lacks {count} skipped {items}. Retry or dismiss each.");
+        let (noun, deliveries) = (kind.noun(), if count == 1 { "delivery" } else { "deliveries" });
+        let message = format!("The {noun} {key} has {count} skipped {deliveries}. Retry or dismiss each.");
         let alert = Alert::warning(AlertKind::DeliveriesSkipped, key, message).since(since).of(*tenant);
         alerts.push(Alert { resource: noun.to_owned(), is_tenants_own: alert.tenant.is_some(), ..alert });
     }

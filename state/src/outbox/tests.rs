@@ -230,6 +230,8 @@ fn a_skipped_item_has_an_alert_until_it_is_delivered_or_dismissed() {
         skip(&mut state, ACME, "a", position).unwrap();
     }
     assert_eq!(state.outbox.skipped_of(ACME).collect::<Vec<_>>(), [1, 2]);
+    let alerts = crate::alerts::of_state(&state, |_| true);
+    assert!(alerts.iter().any(|alert| alert.message.contains(" a has 2 skipped deliveries.")));
     commit(&mut state, SkippedAction::Retry(vec![1, 2, 99]).into()).unwrap();
     assert_eq!((state.outbox.redeliveries().count(), &reloaded(&state)), (2, &state));
     let refusal = report(&state, Task::Redelivery(ACME, 1), TaskResult::GivenUp("410".into()));
