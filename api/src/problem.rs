@@ -261,6 +261,8 @@ impl From<Refusal> for Problem {
             Refusal::Conflict(why) | Refusal::PaymentRequired(why) => {
                 (why.text().unwrap_or(why).to_owned(), why.code())
             }
+            // The name is a plural. The refusal's own text cannot change, because failed orders store it.
+            Refusal::LimitReached { name, limit: 1 } => (format!("the limit of 1 for {name} is reached"), None),
             _ => (refusal.to_string(), None),
         };
         let code = match refusal {
@@ -429,6 +431,13 @@ mod tests {
             let text = format!(r#"{{{code} "type": "t", "title": "T", "status": 409, "detail": "d"}}"#);
             assert_eq!(serde_json::from_str::<Problem>(&text).unwrap().code, ErrorCode::Unknown);
         }
+    }
+
+    #[test]
+    fn a_limit_of_one_does_not_stand_before_a_plural() {
+        let detail = |limit| Problem::from(Refusal::LimitReached { name: "rooms".into(), limit }).detail;
+        assert!(detail(1).contains("limit of 1 for rooms is reached"), "{}", detail(1));
+        assert!(detail(2).contains("limit of 2 rooms is reached"), "{}", detail(2));
     }
 
     #[test]
