@@ -46,7 +46,7 @@ deb: build ## the Debian package, into target/debian
 	@deploy/install/deb.sh
 	@deploy/debian/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/debian
 
-test: ## format, lints, unit, simulation, end to end with SIPp and baresip; the seconds of each
+test: ## format, lints, unit, simulation, the core end-to-end tests with SIPp and baresip; the seconds of each
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
 	@tests/run all
@@ -64,7 +64,7 @@ sim: ## the simulations, with 400 seeds of real nodes (NODES_SEEDS=n) and 50,000
 	@deploy/install/linker.sh
 	@tests/run sim
 
-chaos: ## real processes: all of chaos/scripts into chaos-report/index.html (SEED=n), the long tests, 200 leader kills, the package under systemd
+chaos: ## every test, all of chaos/scripts into chaos-report/index.html (SEED=n), 200 leader kills, the package under systemd
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
 	@deploy/install/phones.sh

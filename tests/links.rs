@@ -17,7 +17,11 @@ fn resolves(page: &Page, link: &str, anchors: &mut BTreeMap<PathBuf, Vec<String>
     if anchor.is_empty() {
         return true;
     }
-    anchors.entry(target).or_insert_with_key(|path| Page::read(path).anchors).iter().any(|known| known == anchor)
+    anchors
+        .entry(target)
+        .or_insert_with_key(|path| Page::read(path).anchors)
+        .iter()
+        .any(|known| known == anchor)
 }
 
 #[test]

@@ -262,7 +262,9 @@ impl From<Refusal> for Problem {
                 (why.text().unwrap_or(why).to_owned(), why.code())
             }
             // The name is a plural. The refusal's own text cannot change, because failed orders store it.
-            Refusal::LimitReached { name, limit: 1 } => (format!("the limit of 1 for {name} is reached"), None),
+            Refusal::LimitReached { name, limit: 1 } => {
+                (format!("the limit of 1 for {name} is reached"), None)
+            }
             _ => (refusal.to_string(), None),
         };
         let code = match refusal {

@@ -33,7 +33,7 @@ use run::{Failure, Mutant, Options, Report, run};
 use world::World;
 
 /// The seeds of `make test`. `NODES_SEEDS` overrides it: `make sim` and `make chaos` run 400.
-const SEEDS: u64 = 20;
+const SEEDS: u64 = 5;
 /// A mutant must be caught within this number of seeds.
 const MUTANT_SEEDS: u64 = 80;
 
