@@ -123,6 +123,11 @@ impl Calls {
         self.legs_per_number.get(&row) > links
     }
 
+    /// Whether the number has more than one leg, as it does if it is in two calls.
+    pub(crate) fn has_several_legs(&self, tenant: TenantId, number: &str) -> bool {
+        self.legs_per_number.get(&(tenant, TextKey::from(number))).is_some_and(|legs| *legs > 1)
+    }
+
     /// The tenant's unanswered outbound attempts that a forward or transfer has made, each with its call.
     pub fn forwarded_out(&self, tenant: TenantId) -> impl Iterator<Item = (&Call, &Attempt)> {
         let rows = self.forwarding.range((tenant, CallId(0))..=(tenant, CallId(u128::MAX)));

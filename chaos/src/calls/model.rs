@@ -190,6 +190,7 @@ impl Model {
             holds: false,
             is_held: false,
             is_muted: false,
+            has_called_in: false,
             forwarders: Vec::new(),
             agent: None,
         }
@@ -205,6 +206,8 @@ impl Model {
     }
 
     fn new_call(&mut self, tenant: Tenant, caller: Leg) -> Call {
+        let caller =
+            Leg { has_called_in: caller.extension().is_none() && caller.end != End::Nobody, ..caller };
         Call {
             id: self.new_id(),
             tenant,
@@ -344,6 +347,22 @@ impl Model {
         if is_due {
             call.features.add("record");
         }
+    }
+
+    /// "While an extension is in a call whose recording is paused, no rule records its other calls, except those of
+    /// outside callers."
+    fn is_recorded(&self, call: &Call) -> bool {
+        let has_paused = |number: Number| {
+            let mut paused = self.calls.values().filter(|other| other.recording.requested == Some(false));
+            paused.any(|other| {
+                let transferor = other.transfer.as_ref().and_then(|transfer| transfer.leg.as_ref());
+                other.parties().chain(transferor).any(|leg| leg.extension() == Some(number))
+            })
+        };
+        let people = call.parties().filter_map(Leg::party).filter(|party| !party.is_pbx());
+        let is_covered = people.filter_map(|party| party.extension()).any(has_paused)
+            && !call.parties().any(|leg| leg.has_called_in);
+        call.recording.is_on && (call.recording.requested.is_some() || !is_covered)
     }
 
     fn answer_caller(&mut self, call: &mut Call) {

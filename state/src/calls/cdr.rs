@@ -110,7 +110,11 @@ pub(super) fn close_call(
     let room = call.participant.as_ref().map(|participant| participant.room.clone());
     state.conferences.leave_conference(&state.common, &state.calls, step, &mut call);
     room.iter().for_each(|room| state.start_conference_recording(step, call.tenant, room));
+    let was_paused = crate::recordings::pause::is_paused(&call);
     state.recordings.end_recording(step, &mut call);
+    if was_paused {
+        crate::recordings::conversation::follow_pauses(state, step, call.tenant);
+    }
     let took_inbound_call = call.monitor.as_ref().is_some_and(|monitor| monitor.is_inbound);
     state.end_monitor(step, &mut call);
     // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.

@@ -5,24 +5,45 @@
 
 use std::collections::BTreeSet;
 
-use super::RecordingStatus;
 use super::policy::{is_always_recorded, queue_of};
+use super::{RecordingStatus, pause};
 use crate::apply::ApplyStep;
 use crate::calls::links::INTERACTIONS_SINCE;
 use crate::calls::{Call, Calls};
 use crate::config::Common;
-use crate::ids::{CallId, LegId};
+use crate::ids::{CallId, LegId, TenantId};
 use crate::tables::State;
 
 /// Starts or stops the recording of a conversation after one of its calls has been stored.
 pub(crate) fn sync(state: &mut State, step: &mut ApplyStep<'_>, id: CallId) {
+    sync_conversation(state, step, id);
+    if let Some(tenant) =
+        state.calls.active().get(&id).filter(|call| pause::is_paused(call)).map(|call| call.tenant)
+    {
+        follow_pauses(state, step, tenant);
+    }
+}
+
+/// Stops and resumes the recordings that other calls' pauses cover, after a pause or a paused call has changed.
+pub(crate) fn follow_pauses(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    if state.apply_version >= INTERACTIONS_SINCE {
+        for id in pause::affected_calls(state, tenant) {
+            sync_conversation(state, step, id);
+        }
+    }
+}
+
+fn sync_conversation(state: &mut State, step: &mut ApplyStep<'_>, id: CallId) {
     let Some(call) = state.calls.active().get(&id) else { return };
     let quota = state.recording_quota(call.tenant);
     if quota.is_none() && call.recording.is_none() {
         return;
     }
     for (mut call, mut wanted, is_recorder) in changes(state, call, quota.is_some()) {
-        let is_same_talk = call.recording.as_ref().is_some_and(|status| status.legs == wanted.legs);
+        let is_same_talk = call
+            .recording
+            .as_ref()
+            .is_some_and(|status| status.legs == wanted.legs && status.is_suspended == wanted.is_suspended);
         if is_same_talk {
             wanted.since = call.recording.as_ref().and_then(|status| status.since);
         } else {
@@ -60,7 +81,9 @@ fn changes(state: &State, call: &Call, may_record: bool) -> Vec<(Call, Recording
             conversation.calls().iter().find(|call| is_always_recorded(&state.common, &state.calls, call));
         shared.rule = ruled.map(|call| queue_of(call).unwrap_or_default().to_owned());
     }
-    let is_wanted = !shared.legs.is_empty() && shared.requested.unwrap_or(shared.rule.is_some());
+    let is_by_rule = !shared.legs.is_empty() && shared.requested.is_none() && shared.rule.is_some();
+    shared.is_suspended = is_by_rule && pause::covers(state, call.tenant, &conversation);
+    let is_wanted = !shared.legs.is_empty() && shared.requested.unwrap_or(is_by_rule && !shared.is_suspended);
     let mut changes = Vec::new();
     for (nth, call) in conversation.calls().iter().copied().enumerate() {
         let records_room =

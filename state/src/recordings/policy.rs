@@ -53,7 +53,9 @@ impl State {
             return Err(invalid("by", reason!(NotAllowed, "may not record calls")));
         }
         let on = on.unwrap_or(status.since.is_none());
-        call.recording.iter_mut().for_each(|status| status.requested = Some(on));
+        call.recording
+            .iter_mut()
+            .for_each(|status| (status.requested, status.is_suspended) = (Some(on), false));
         if by.is_none() {
             let verb = if on { "record" } else { "stop recording" };
             step.effects.push(Publication::Audit(format!("{verb} call {id}")));
@@ -69,8 +71,10 @@ impl State {
             ),
             _ => self.recordings.pause_recording(step, &mut call),
         }
+        let tenant = call.tenant;
         self.put_call(call);
         super::conversation::share_request(self, recorder, on);
+        super::conversation::follow_pauses(self, step, tenant);
         Ok(Reply::Done)
     }
 
@@ -126,6 +130,7 @@ impl Recordings {
             since: None,
             requested,
             rule,
+            is_suspended: false,
         });
         if is_connected
             && (conferences.records_conference(common, calls, call)

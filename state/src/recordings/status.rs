@@ -24,6 +24,9 @@ pub struct RecordingStatus {
     /// transfer. It is the queue's name, or empty.
     #[n(4, since = 5)]
     pub rule: Option<String>,
+    /// The rule does not apply at present, because one of the parties has paused the recording of another call.
+    #[n(5, since = 5)]
+    pub is_suspended: bool,
 }
 
 impl RecordingStatus {

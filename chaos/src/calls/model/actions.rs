@@ -360,7 +360,10 @@ impl Model {
                 let own = call.party_mut(leg);
                 (own.end, own.holds) = (End::Party(by), false);
             }
-            Action::ToggleRecording { .. } => call.request_recording(!call.recording.is_on),
+            Action::ToggleRecording { .. } => {
+                let is_on = self.is_recorded(call);
+                call.request_recording(!is_on);
+            }
             Action::ApiRecord { .. } => call.request_recording(true),
             Action::ApiPauseRecording { .. } => call.request_recording(false),
             Action::Press { key, .. } => self.on_key(call, leg, key),

@@ -168,7 +168,7 @@ impl Model {
         let records = |of| self.setup.has(&Setting::Record { of });
         let (must, may) = match call.stage {
             Stage::Room(room) if records(room) => (true, true),
-            Stage::Talking(_) => (call.recording.is_on, call.recording.is_on),
+            Stage::Talking(_) => (self.is_recorded(call), self.is_recorded(call)),
             // The manual does not say whether a recording goes on while its party waits, or is in a conference.
             Stage::Room(room) => {
                 let is_recorded =

@@ -82,3 +82,47 @@ fn the_first_call_stops_recording_while_the_linked_one_is_in_a_call_flow() {
     bridge(&mut state, vec![link(LegDirection::In), phone(33, 3, "102")], "");
     assert_eq!(recorders(&state), [1]);
 }
+
+/// 101, who is always recorded, pauses the caller's recording and then calls `number` in call 3.
+fn consult_in_a_pause(number: &str, direction: LegDirection) -> State {
+    let mut state = recording("101");
+    commit(&mut state, create_call_with(1, CallChange::default()));
+    bridge(&mut state, vec![phone(10, 1, CALLER), phone(11, 1, "101")], "");
+    toggle(&mut state, 1, "101");
+    commit(&mut state, create_call(3));
+    bridge(&mut state, vec![phone(31, 3, "101"), LegRecord { direction, ..phone(32, 3, number) }], "");
+    state
+}
+
+#[test]
+fn a_consultation_is_not_recorded_while_the_first_call_is_paused() {
+    for number in ["102", "+441632960222"] {
+        let mut state = consult_in_a_pause(number, LegDirection::Out);
+        assert!(recorders(&state).is_empty());
+        toggle(&mut state, 1, "101");
+        assert_eq!(recorders(&state), [1, 3]);
+        toggle(&mut state, 1, "101");
+        assert!(recorders(&state).is_empty(), "a later pause covers it too");
+        commit(&mut state, end_call(1, CallChange::default()));
+        assert_eq!(recorders(&state), [3]);
+    }
+}
+
+#[test]
+fn a_consultation_in_a_pause_can_be_recorded_on_demand() {
+    let mut state = consult_in_a_pause("102", LegDirection::Out);
+    toggle(&mut state, 3, "101");
+    assert_eq!(recorders(&state), [3]);
+}
+
+#[test]
+fn a_pause_does_not_cover_another_outside_caller() {
+    assert_eq!(recorders(&consult_in_a_pause("+441632960222", LegDirection::In)), [3]);
+}
+
+#[test]
+fn a_pause_ends_for_an_extension_that_has_left_the_paused_call() {
+    let mut state = consult_in_a_pause("102", LegDirection::Out);
+    bridge(&mut state, vec![phone(10, 1, CALLER)], "(parked)");
+    assert_eq!(recorders(&state), [3]);
+}
