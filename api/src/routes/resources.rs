@@ -79,7 +79,7 @@ pub(super) fn list_with<'a, T: ResourceTable, V>(
     Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
 }
 
-fn is_visible<T: ResourceTable>(session: &Session, one: &T) -> bool {
+pub(super) fn is_visible<T: ResourceTable>(session: &Session, one: &T) -> bool {
     session.only_extension().is_none_or(|extension| one.concerns_extension(extension))
         && one.queue().is_none_or(|queue| session.identity.can_see_queue(queue))
 }

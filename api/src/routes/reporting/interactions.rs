@@ -9,6 +9,7 @@ use tandem_cluster::archive::{
     ArchiveError, CallOutcome, Candidates, History, HistoryQuery, HistoryReader, Interaction, party_has_text,
     plain_number,
 };
+use tandem_state::config::Recording;
 use tandem_state::{CallDirection, Cdr, ClusterTime, InteractionId, TenantId};
 use utoipa::IntoParams;
 
@@ -21,11 +22,11 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::routes::{Shared, blocking};
+use crate::routes::{Shared, blocking, resources};
 use crate::session::Session;
 use crate::views::reporting::interaction::Visible;
 use crate::views::reporting::timeline::timeline;
-use crate::views::{InteractionDetailView, InteractionOutcome, InteractionView};
+use crate::views::{InteractionDetailView, InteractionOutcome, InteractionView, RecordingView};
 
 /// A search returns a short page after this time.
 const SEARCH_BUDGET: Duration = Duration::from_millis(150);
@@ -244,7 +245,17 @@ fn detail(
         timeline: timeline(visible, session.is_operator()),
         timeline_truncated: summaries.any(|summary| summary.timeline.is_truncated()),
         cdrs: visible.cdrs().map(|cdr| cdr_view(session, cdr.clone())).collect(),
+        recordings: recordings(session, tenant, &call),
     })
+}
+
+/// A consultation is recorded before a transfer gives it the call's interaction, so its files are found by their call.
+fn recordings(session: &Session, tenant: TenantId, call: &Interaction) -> Vec<RecordingView> {
+    let is_own =
+        |one: &&Recording| one.interaction == call.id || call.cdrs.iter().any(|cdr| cdr.call == one.call);
+    let own = session.view.all_of::<Recording>(tenant).filter(is_own);
+    let visible = own.filter(|one| resources::is_visible(session, *one));
+    visible.map(|one| RecordingView::of(&session.view, tenant, one)).collect()
 }
 
 fn unknown() -> Problem {

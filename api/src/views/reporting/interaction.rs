@@ -7,7 +7,7 @@ use tandem_state::{CallDirection, Cdr, Party};
 use utoipa::ToSchema;
 
 use super::timeline::TimelineEntryView;
-use crate::views::{CdrView, variant_name};
+use crate::views::{CdrView, RecordingView, variant_name};
 
 /// How a call ended for its caller.
 ///
@@ -107,6 +107,8 @@ pub struct InteractionDetailView {
     pub timeline_truncated: bool,
     /// CDRs. One for each attempt, oldest first.
     pub cdrs: Vec<CdrView>,
+    /// Recordings. The files that you may see, oldest first, with those of a consultation before a transfer.
+    pub recordings: Vec<RecordingView>,
 }
 
 /// The unanswered inbound calls to one number, in one hour of the day, or both.

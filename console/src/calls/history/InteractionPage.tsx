@@ -4,7 +4,7 @@ import { Code, SimpleGrid, Text, Timeline } from "@mantine/core";
 import { type Schemas, useGet, useTenant } from "../../api";
 import { type Column, DescriptionList, Loaded, Page, Section, SimpleTable, useParam } from "../../kit";
 import { formatDateTime, formatDuration, formatMoney, formatTime, humanize, tenantPath } from "../../kit";
-import { CallRecordings } from "../call/CallRecordings";
+import { Recordings } from "../call/CallRecordings";
 import { type Cdr, Outcome, Party, partyText } from "../display";
 import { OutcomeBadge, callbackText } from "./display";
 import { describe } from "./timelineText";
@@ -93,7 +93,7 @@ export default function InteractionPage() {
                 />
               </Section>
             )}
-            <CallRecordings tenant={tenant} filter={`interaction:${id}`} />
+            <Recordings tenant={tenant} recordings={loaded.recordings} />
           </>
         )}
       </Loaded>
