@@ -7,6 +7,7 @@ pub(crate) mod cause_response;
 pub(crate) mod cdr;
 pub(crate) mod control;
 pub(crate) mod control_order;
+mod dtmf;
 pub(crate) mod event_parties;
 pub(crate) mod failover;
 mod index;
@@ -45,6 +46,7 @@ pub use control_order::{
     ControlAction, ControlOrder, ControlRefusal, DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET,
     VOICEMAIL_TARGET,
 };
+pub use dtmf::DtmfFallback;
 pub use invite::Invite;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use links::Conversation;

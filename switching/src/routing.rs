@@ -75,6 +75,8 @@ pub struct Target {
     /// The `Replaces` header: the target's dialog that the new one replaces (RFC 3891).
     pub replaces: Option<String>,
     pub srtp: bool,
+    /// Without RFC 4733 events, the phone gets DTMF as tones.
+    pub takes_tones: bool,
     /// The target has a channel limit, so the INVITE waits until a channel is reserved through the Raft log.
     pub has_channel_limit: bool,
     /// Ask the phone to auto-answer.
@@ -99,6 +101,7 @@ impl Target {
             trunk_line: None,
             replaces: None,
             srtp: false,
+            takes_tones: false,
             has_channel_limit: false,
             is_intercom: false,
             push: None,
@@ -137,6 +140,13 @@ impl Route {
 pub(crate) fn wants_srtp(state: &State, tenant: TenantId, number: &str, flow: &tandem_state::Flow) -> bool {
     !crate::features::linked_calls::is_loopback_flow(flow)
         && state.extension(tenant, number).is_some_and(|own| own.srtp)
+}
+
+/// Whether this extension's phone on this flow gets DTMF as tones, unless it negotiates RFC 4733 events.
+pub(crate) fn takes_tones(state: &State, tenant: TenantId, number: &str, flow: &tandem_state::Flow) -> bool {
+    let fallback = state.extension(tenant, number).and_then(|own| own.dtmf_fallback);
+    fallback == Some(tandem_state::calls::DtmfFallback::Inband)
+        && !crate::features::linked_calls::is_loopback_flow(flow)
 }
 
 /// Routes `dialled` within the tenant.

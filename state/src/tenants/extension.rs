@@ -11,6 +11,7 @@ use tandem_encoding::{DecodeError, Reader, Record, Shape, Writer};
 use utoipa::ToSchema;
 
 use crate::bounds::DISPLAY_NAME_MAX;
+use crate::calls::DtmfFallback;
 use crate::config::{
     Calendar, Forward, Kind, LiveField, NumberTarget, Pbx, RecordingMode, Reference, Resource, ResourceEnv,
     Secret, StatField, ValidationError, check_e164, check_email, check_name, is_number,
@@ -162,6 +163,12 @@ pub struct Extension {
     #[n(30, since = 4)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub mobile: String,
+    /// DTMF fallback. How Tandem sends DTMF if RFC 4733 events are not negotiated: `info`, which is the default, or
+    /// `inband` for a phone that accepts SIP INFO but ignores it. If omitted, an existing extension keeps its setting.
+    /// Example: `"inband"`.
+    #[n(60, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dtmf_fallback: Option<DtmfFallback>,
 }
 
 /// The entry in [`Extension::refuses`] that matches callers without a number.
@@ -341,6 +348,8 @@ impl Resource for Extension {
         domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
+        self.dtmf_fallback =
+            DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
         complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
         if let Some(pbx) = &mut self.pbx {
             pbx.address =

@@ -21,6 +21,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::{NAME_MAX, TRUNKS_MAX, URI_MAX, excerpt};
+use crate::calls::DtmfFallback;
 use crate::config::credentials::{self, Login};
 use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError};
 use crate::registrations::Transport;
@@ -204,6 +205,12 @@ pub struct Trunk {
     #[n(46, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub follow_redirects: Option<bool>,
+    /// DTMF fallback. How Tandem sends DTMF if RFC 4733 events are not negotiated: `info`, which is the default, or
+    /// `inband` for a carrier that accepts SIP INFO but ignores it. If omitted, an existing trunk keeps its setting.
+    /// Example: `"inband"`.
+    #[n(60, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dtmf_fallback: Option<DtmfFallback>,
 }
 
 /// How an INVITE carries the address of an emergency caller.
@@ -426,6 +433,8 @@ impl Resource for Trunk {
     ) -> Result<(), ValidationError> {
         credentials::complete(&mut self.auth, former.and_then(|former| former.auth.as_ref()));
         self.complete_teams();
+        self.dtmf_fallback =
+            DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
         self.follow_redirects = self.follow_redirects.or_else(|| former?.follow_redirects).filter(|is| !*is);
         let known = former.and_then(|former| former.emergency_caller_id.as_ref());
         crate::emergency::location::complete_name(&mut self.emergency_caller_id, known);

@@ -79,13 +79,13 @@ fn commands() -> Vec<Command> {
         ),
         put::<Extension>(
             "acme",
-            json!({"number": "101", "location": "leeds",
+            json!({"number": "101", "location": "leeds", "dtmf_fallback": "inband",
                 "password_digest": {"md5": "0".repeat(32), "sha256": "0".repeat(64)}}),
         ),
         put::<Trunk>(
             "",
             json!({"name": "psap", "proxy": "sip:psap.example", "emergency_location": "pidf_lo",
-                "emergency_preferred": true, "follow_redirects": false}),
+                "emergency_preferred": true, "follow_redirects": false, "dtmf_fallback": "inband"}),
         ),
         put::<MailRelay>(
             "",

@@ -83,6 +83,8 @@ pub struct Setup {
     pub replicates_invite: bool,
     /// The caller is offered SRTP if its INVITE has no offer.
     pub wants_srtp: bool,
+    /// Without RFC 4733 events, the phone gets DTMF as tones.
+    pub takes_tones: bool,
     /// Set when Tandem originates the call. The first leg to answer enters this call flow.
     pub originate_to: Option<FlowPosition>,
 }
@@ -282,6 +284,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     leg.filter_trunk_codecs();
     leg.first_offer = leg.media.remote.clone();
     leg.wants_srtp = setup.wants_srtp;
+    leg.set_takes_tones(setup.takes_tones);
     leg.enable_srtp_if_offered(&setup.settings.secret);
     leg.init_webrtc(&setup.settings);
     leg.stage = Stage::Invited { key: setup.key.clone(), invite: setup.invite.clone() };
@@ -322,6 +325,7 @@ pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, t
     (leg.fallbacks, leg.replaces, leg.wants_srtp, leg.has_channel_limit) =
         (fallbacks.into(), replaces, srtp, has_channel_limit);
     leg.is_intercom = is_intercom;
+    leg.set_takes_tones(target.target.takes_tones);
     leg.forwards.clone_from(&target.target.forwards);
     leg.push = target.target.push.clone().map(super::signalling::push::PushWait::new);
     target.target.teams.iter().for_each(|line| leg.address_teams(Arc::clone(line), caller_identity));

@@ -195,7 +195,8 @@ fn resume_answered(
             .map(|((record, signalling_paths), media)| {
                 let trunk_line = trunk_line(ctx, &record);
                 let teams = routing::teams::line_of(ctx.view, tenant, &record.flow);
-                TakeoverLeg { record, media: *media, paths: signalling_paths, trunk_line, teams }
+                let takes_tones = routing::takes_tones(ctx.view, tenant, &record.party.number, &record.flow);
+                TakeoverLeg { record, media: *media, paths: signalling_paths, trunk_line, teams, takes_tones }
             })
             .collect(),
         node: ctx.node(),
@@ -282,6 +283,7 @@ fn resume_ringing(
     // A lost caller's leg needs an address too, or the call could not be built to cancel its ringing legs.
     let signalling_path = signalling_path.unwrap_or_else(|| self::signalling_path(ctx, &caller.flow));
     let setup = Setup {
+        takes_tones: routing::takes_tones(ctx.view, record.tenant, &caller.party.number, &caller.flow),
         wants_srtp: caller.trunk.is_empty()
             && routing::wants_srtp(ctx.view, record.tenant, &caller.party.number, &caller.flow),
         id: record.id,

@@ -513,6 +513,7 @@ impl RequestHandler {
             return None;
         };
         Some(Pickup {
+            takes_tones: routing::takes_tones(ctx.view, user.tenant, &user.party.number, &request.flow),
             wants_srtp: routing::wants_srtp(ctx.view, user.tenant, &user.party.number, &request.flow),
             teams: routing::teams::line_of(ctx.view, user.tenant, &request.flow),
             leg: ctx.generate_leg_id(),
@@ -550,6 +551,7 @@ impl RequestHandler {
         let pbx = ctx.view.extension(user.tenant, &user.party.number).and_then(|own| own.pbx.as_deref());
         let has_channel_limit = originate.is_none() && pbx.is_some_and(|pbx| pbx.channels.is_some());
         let setup = Setup {
+            takes_tones: routing::takes_tones(ctx.view, user.tenant, &user.party.number, &request.flow),
             wants_srtp: trunk_line.is_none()
                 && routing::wants_srtp(ctx.view, user.tenant, &user.party.number, &request.flow),
             id,

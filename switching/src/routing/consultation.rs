@@ -73,7 +73,13 @@ fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) ->
     let is_phone = is_phone && super::teams::line_of(ctx.view, call.tenant, &other.flow).is_none();
     let target = match ctx.view.extension(call.tenant, &other.party.number).filter(|_| is_phone) {
         Some(extension) => {
-            Target { fallbacks: link.into_iter().collect(), srtp: extension.srtp, ..phone(ctx, other)? }
+            let takes_tones = super::takes_tones(ctx.view, call.tenant, &extension.number, &other.flow);
+            Target {
+                fallbacks: link.into_iter().collect(),
+                srtp: extension.srtp,
+                takes_tones,
+                ..phone(ctx, other)?
+            }
         }
         None => link?,
     };

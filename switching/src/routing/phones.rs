@@ -26,13 +26,17 @@ pub(super) fn targets_of(
         phone.srtp = extension.srtp;
         phone.fallbacks.iter_mut().for_each(|next| next.srtp = extension.srtp);
     });
-    match extension.pbx.as_deref() {
+    let mut targets = match extension.pbx.as_deref() {
         Some(pbx) => pbx::targets(state, here, (tenant, extension, pbx), called, phones),
         None => {
             phones.extend(teams::target(state, here, tenant, extension));
             phones
         }
+    };
+    for target in &mut targets {
+        target.takes_tones = super::takes_tones(state, tenant, &extension.number, &target.flow);
     }
+    targets
 }
 
 /// Whether the extension has a usable target and a free channel.

@@ -66,6 +66,8 @@ pub struct TrunkLine {
     pub(crate) early_media_ms: Option<u64>,
     /// How many more of the carrier's redirects are followed.
     pub(crate) redirects_left: u8,
+    /// Without RFC 4733 events, the carrier gets DTMF as tones.
+    pub(crate) takes_tones: bool,
     pub stir: routing::stir::StirLine,
     pub(crate) emergency: Option<routing::emergency::EmergencyLine>,
 }
@@ -354,6 +356,7 @@ fn trunk_line(trunk: &Trunk) -> TrunkLine {
         codecs: trunk.codecs.clone(),
         headers: trunk.headers.clone(),
         networks: trunk.from.clone(),
+        takes_tones: trunk.dtmf_fallback == Some(tandem_state::calls::DtmfFallback::Inband),
         redirects_left: if trunk.follow_redirects == Some(false) { 0 } else { redirect::REDIRECTS_MAX },
         early_media_ms: Some(trunk.early_media.map_or(EARLY_MEDIA_MS, |limit| limit.0)),
         ..TrunkLine::empty()
@@ -376,6 +379,7 @@ impl TrunkLine {
             networks: Vec::new(),
             early_media_ms: None,
             redirects_left: 0,
+            takes_tones: false,
             stir: Default::default(),
             emergency: None,
         }

@@ -23,6 +23,7 @@ use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::{Hold, Leg, LegMedia, Stage};
 use crate::call::legs::{CallInfo, Legs};
+use crate::call::media::dtmf::GeneratedDtmf;
 use crate::call::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
 use crate::call::signalling::dial::Dialling;
 use crate::call::{Call, Creation, Effect, Monitoring, Output, Phase, Settings};
@@ -70,6 +71,8 @@ pub struct TakeoverLeg {
     pub trunk_line: Option<Arc<TrunkLine>>,
     /// Set if the peer is in Microsoft Teams.
     pub teams: Option<Arc<crate::routing::teams::TeamsLine>>,
+    /// Without RFC 4733 events, the phone gets DTMF as tones.
+    pub takes_tones: bool,
 }
 
 /// For this long after the answer, the 2xx or its ACK may still be missing (RFC 3261 section 13.3.1.4: 64*T1).
@@ -130,7 +133,14 @@ impl Legs {
             let Some(sent_by) = sent_by else { continue };
             let (media, cseq) = (self.caller.media.local_address, record.dialog.local_cseq);
             let mut leg = restore_leg(
-                TakeoverLeg { record, media, paths: Vec::new(), trunk_line: None, teams: None },
+                TakeoverLeg {
+                    record,
+                    media,
+                    paths: Vec::new(),
+                    trunk_line: None,
+                    teams: None,
+                    takes_tones: false,
+                },
                 EndId(0),
                 0,
             );
@@ -346,7 +356,7 @@ fn host_port_of(contact: &str) -> Option<String> {
 
 /// Rebuilds a leg from its record, with the CSeq and SDP version blocks of this call epoch.
 fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
-    let TakeoverLeg { record, media, paths, trunk_line, teams } = taken;
+    let TakeoverLeg { record, media, paths, trunk_line, teams, takes_tones } = taken;
     let block = epoch.saturating_mul(CSEQ_BLOCK);
     let text = |text: String| (!text.is_empty()).then(|| text.into());
     let dialog = Dialog {
@@ -383,6 +393,7 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
         answered: record.answered,
         control: record.control.map(|control| *control).unwrap_or_default(),
         user_agent: record.user_agent,
+        generated_dtmf: GeneratedDtmf::new(takes_tones),
         ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)
     };
     leg.apply_path();

@@ -42,6 +42,8 @@ pub struct Pickup {
     pub replaces_leg: Option<LegId>,
     /// The phone is offered SRTP if its INVITE has no offer.
     pub wants_srtp: bool,
+    /// Without RFC 4733 events, the phone gets DTMF as tones.
+    pub takes_tones: bool,
     /// Set if the INVITE comes from Microsoft Teams.
     pub teams: Option<std::sync::Arc<crate::routing::teams::TeamsLine>>,
 }
@@ -264,8 +266,19 @@ impl Leg {
 
 /// Builds the new leg. Returns `None` if the INVITE cannot form a dialog.
 fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
-    let Pickup { leg: id, party, invite, key, flow, sent_by, media: (end, here), teams, wants_srtp, .. } =
-        pickup;
+    let Pickup {
+        leg: id,
+        party,
+        invite,
+        key,
+        flow,
+        sent_by,
+        media: (end, here),
+        teams,
+        wants_srtp,
+        takes_tones,
+        ..
+    } = pickup;
     let mut dialog = Dialog::uas(&invite, &id.to_string()).ok()?;
     dialog.local_cseq = CSEQ_BLOCK;
     let flow = request_flow(&flow, &invite, &dialog.remote_target);
@@ -273,6 +286,7 @@ fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
     leg.media.remote = messages::sdp_body(&invite);
     leg.first_offer = leg.media.remote.clone();
     leg.set_teams(teams);
+    leg.set_takes_tones(takes_tones);
     leg.is_private = caller_id::requests_privacy(&invite);
     leg.connected.read_allow(&invite);
     leg.read_user_agent(&invite);

@@ -18,7 +18,7 @@ const LATEST_MAX: usize = tandem_state::calls::DTMF_DIGITS_MAX;
 pub(in crate::call) struct GeneratedDtmf {
     total: u32,
     latest: String,
-    /// The peer has refused a digit by INFO, or has sent one as tones.
+    /// The peer is configured for tones, has refused a digit by INFO, or has sent one as tones.
     takes_tones: bool,
     /// The peer has sent a digit by INFO, so its audio need not be searched for tones.
     sends_info: bool,
@@ -26,14 +26,26 @@ pub(in crate::call) struct GeneratedDtmf {
     pending_infos: Vec<(u32, char)>,
 }
 
+impl GeneratedDtmf {
+    pub(in crate::call) fn new(takes_tones: bool) -> GeneratedDtmf {
+        GeneratedDtmf { takes_tones, ..GeneratedDtmf::default() }
+    }
+}
+
 impl Leg {
+    pub(in crate::call) fn set_takes_tones(&mut self, takes_tones: bool) {
+        self.generated_dtmf.takes_tones = takes_tones;
+    }
+
     fn event_payloads(&self) -> Vec<PayloadType> {
         self.payloads().into_iter().filter(|payload| payload.codec.is_event()).collect()
     }
 
     /// Whether a digit goes to this leg in its media stream instead of by INFO.
     pub(in crate::call) fn takes_dtmf_in_media(&self) -> bool {
-        self.generated_dtmf.takes_tones || !self.event_payloads().is_empty()
+        self.generated_dtmf.takes_tones
+            || self.trunk_line.as_ref().is_some_and(|line| line.takes_tones)
+            || !self.event_payloads().is_empty()
     }
 
     pub(in crate::call) fn outgoing_dtmf(&self) -> Option<OutgoingDtmf> {

@@ -41,6 +41,7 @@ impl Harness {
                 paths: vec![signalling_path(node, &record.flow)],
                 trunk_line: None,
                 teams: None,
+                takes_tones: false,
             });
         let (legs, settings): (Vec<TakeoverLeg>, _) = (legs.collect(), self.settings.clone());
         let call = call.clone();
@@ -141,6 +142,7 @@ impl Harness {
         let flow = self.flow(phone);
         let pickup = Pickup {
             wants_srtp: false,
+            takes_tones: false,
             teams: None,
             leg: phone.leg,
             party: Party { number: name[..3].into(), name: String::new() },

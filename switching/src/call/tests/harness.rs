@@ -274,6 +274,7 @@ impl Harness {
                     (Some(trunk_line("second")), words.has("channels"));
             }
         }
+        setup.takes_tones = words.has("inband");
         self.add_push_targets(&mut setup, words);
         let beside = words.value("beside").into_iter().flat_map(|names| names.split(','));
         for (name, nth) in beside.zip(0_u8..) {
@@ -322,6 +323,7 @@ impl Harness {
             is_emergency: false,
             replicates_invite: self.replicates_invite,
             wants_srtp: false,
+            takes_tones: false,
             originate_to: None,
         }
     }

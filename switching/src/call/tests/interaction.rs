@@ -234,3 +234,15 @@ fn the_timeline_survives_a_takeover() {
     let kinds: Vec<DecisionKind> = timeline.entries().iter().map(|entry| entry.decision.kind).collect();
     assert_eq!(kinds, [DecisionKind::Flow, DecisionKind::Menu, DecisionKind::Schedule]);
 }
+
+#[test]
+fn a_phone_that_is_configured_for_tones_gets_no_info() {
+    for (setting, sign) in [("", '+'), ("inband", '-')] {
+        play(&format!(
+            "0 start sdp targets=102a {setting}
+            {TALKING}
+            1000 api 101 dtmf 5
+            {sign} 101 < INFO"
+        ));
+    }
+}

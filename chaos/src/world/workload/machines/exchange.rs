@@ -86,6 +86,7 @@ impl SimulatedCall {
             is_emergency: false,
             replicates_invite: false,
             wants_srtp: false,
+            takes_tones: false,
             originate_to: None,
         };
         let machine = Call::new(now, setup).ok()?;
