@@ -16,6 +16,7 @@ pub(crate) mod leg;
 pub(crate) mod lifecycle;
 pub(crate) mod links;
 pub(crate) mod media_fault;
+mod merged;
 pub(crate) mod monitor;
 pub(crate) mod monitoring;
 pub(crate) mod parties;

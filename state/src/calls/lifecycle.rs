@@ -82,6 +82,9 @@ impl State {
         let change = validate_change(self, &call, &new_call.change, step.now);
         let change = change.inspect_err(|refusal| limit_hit(step, new_call.tenant, refusal))?;
         let is_emergency = self.is_emergency(new_call.tenant, &new_call.to.number);
+        if !is_emergency && self.calls.has_copy_of(&self.common, &call, &new_call.change.legs) {
+            return Err(Refusal::merged_invite());
+        }
         if self.commerce.is_call_suspended(
             &self.common,
             &self.emergency,

@@ -201,6 +201,9 @@ impl Call {
 
     fn propose_end(&mut self) {
         self.legs.phase = Phase::Ending { has_stats: true, retry_ms: None };
+        if self.legs.is_end_committed {
+            return self.legs.complete_if_done();
+        }
         let command = match self.legs.creation {
             Creation::Created => Command::EndCall {
                 call: self.legs.info.id,

@@ -121,6 +121,15 @@ impl Legs {
         address.into_iter().for_each(|address| self.emit(Effect::AvoidAddress(address)));
     }
 
+    /// Responds to an INVITE whose other copy has begun a call at another node (RFC 3261 section 8.2.2.2).
+    fn reject_merged_invite(&mut self) {
+        if let Stage::Invited { key, invite } = self.caller.stage.clone() {
+            let id = self.caller.id;
+            self.respond_without_body(id, key, &invite, 482, None);
+            self.terminate_leg(id);
+        }
+    }
+
     /// Handles the caller's CANCEL. Also releases a callee that has answered, if the caller has no 200 yet.
     pub(in crate::call) fn on_cancel(&mut self) {
         if !matches!(self.caller.stage, Stage::Invited { .. }) {
@@ -463,6 +472,12 @@ impl Call {
             },
             refused if self.legs.info.is_emergency => {
                 self.emergency.on_create_failed(&mut self.legs, now, refused)
+            }
+            Some(Err(refused)) if refused == Refusal::merged_invite() => {
+                self.legs.reject_merged_invite();
+                self.finish(now, Cause::AnsweredElsewhere);
+                // The other copy's call has the CDR.
+                self.legs.is_end_committed = true;
             }
             Some(Err(refused)) => self.finish(now, refusal::cause_of_refusal(&refused)),
             None => self.finish(now, Cause::Internal),

@@ -356,6 +356,7 @@ impl Harness {
             "full-first" => Some(Err(Refusal::TrunkFull("first".into()))),
             "full-second" => Some(Err(Refusal::TrunkFull("second".into()))),
             "nocall" => Some(Err(Refusal::NoCall)),
+            "merged" => Some(Err(Refusal::merged_invite())),
             "exists" => Some(Err(Refusal::Exists("call 1".into()))),
             "lapsed" => Some(Err(Refusal::StaleNodeEpoch { current: NodeEpoch(2) })),
             "fenced" => Some(Err(Refusal::NoLease { epoch: NodeEpoch(2) })),

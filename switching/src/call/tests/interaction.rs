@@ -246,3 +246,18 @@ fn a_phone_that_is_configured_for_tones_gets_no_info() {
         ));
     }
 }
+
+#[test]
+fn an_invite_that_another_node_has_too_gets_482_and_no_cdr() {
+    play(
+        "0 start sdp targets=102a
+        2 102a > 100
+        5 log create merged
+        + 101 < SIP/2.0 482
+        + 102a < CANCEL
+        10 102a > 487
+        20 media figures
+        + over
+        - propose End",
+    );
+}
