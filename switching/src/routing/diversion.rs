@@ -6,6 +6,7 @@
 //! | a PBX, or a carrier with `shows: caller` | public numbers |
 //! | another tenant's call | the whole history, with the parameter `by` that only a node's INVITE to itself can have |
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tandem_sip::header::Header;
@@ -16,12 +17,16 @@ use tandem_state::config::{Extension, ForwardedCallerId, Number, NumberTarget, T
 use tandem_state::numbers::caller_id::presented;
 use tandem_state::{Attempt, Call, Cause, State, TenantId};
 
+use super::caller_id::requests_privacy;
 use super::numbering_plan::NumberingPlan;
+use crate::call::invite_of;
 
 /// The most entries in a header to or from a carrier or a phone. The INVITE should fit into one datagram.
 const SHOWN_MAX: usize = 4;
 /// The longest number that is taken from a header.
 const NUMBER_MAX: usize = 32;
+/// An anonymous call to a DID counts as a loop if this many anonymous calls to that DID ring outside already.
+const ANONYMOUS_ROUNDS_MAX: usize = 3;
 
 /// The forwards around a leg to a phone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -197,11 +202,15 @@ pub(crate) fn on_arrival(
 ) -> Result<Vec<Diversion>, Cause> {
     let mut has_returned = history.iter().any(|one| is_did_of(one, tenant) && one.number == did);
     let mut forwarders: Vec<&str> = Vec::new();
+    let mut anonymous_rounds = BTreeSet::new();
     for (call, attempt) in state.calls.forwarded_out(tenant) {
         let Some((by, is_certain)) = echo_of(state, call, attempt, caller, &history) else { continue };
         forwarders.push(by);
-        has_returned |= is_certain && [call.timeline.dialled(), call.to.number.as_str()].contains(&did);
+        let is_same_did = [call.timeline.dialled(), call.to.number.as_str()].contains(&did);
+        has_returned |= is_certain && is_same_did;
+        anonymous_rounds.extend((is_same_did && is_anonymous(caller)).then_some(call.id));
     }
+    has_returned |= anonymous_rounds.len() >= ANONYMOUS_ROUNDS_MAX;
     match state.find::<Number>(tenant, did).filter(|_| has_returned).map(|number| &number.to) {
         Some(NumberTarget::Extension(extension)) => forwarders.push(extension),
         Some(_) => return Err(Cause::Busy),
@@ -237,7 +246,16 @@ fn echo_of<'a>(
     let shows_caller =
         caller.starts_with('+') && trunk.is_some_and(|trunk| trunk.shows == ForwardedCallerId::Caller);
     let is_certain = mentions(&attempt.to.number) || (shows_caller && public(by).is_some_and(mentions));
+    if is_anonymous(caller) {
+        let is_withheld = || invite_of(call).is_some_and(|invite| requests_privacy(&invite));
+        return (is_anonymous(&call.from.number) || is_withheld()).then_some((by, is_certain));
+    }
     (call.from.number == caller && (is_certain || shows_caller)).then_some((by, is_certain))
+}
+
+/// Carriers present `anonymous`, `unavailable`, `restricted` or nothing.
+fn is_anonymous(number: &str) -> bool {
+    !number.bytes().any(|byte| byte.is_ascii_digit())
 }
 
 #[cfg(test)]

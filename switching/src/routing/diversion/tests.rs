@@ -66,13 +66,12 @@ fn a_loop_through_another_tenant_ends_after_one_round() {
     );
 }
 
-#[test]
-fn a_mobile_that_forwards_back_is_recognised_without_any_header() {
-    let mut state = office();
-    fixture::add_call(&mut state, CallId(1), LegId(1), NodeId(1), CallEpoch(1));
+/// Adds a call from `caller` to `SALES` that 101 has forwarded to the mobile.
+fn ring_mobile(state: &mut State, id: u128, caller: &str) {
+    fixture::add_call(state, CallId(id), LegId(id), NodeId(1), CallEpoch(1));
     let party = |number: &str| Party { number: number.into(), name: String::new() };
-    let call = state.calls.edit().active.get_mut(&CallId(1)).unwrap();
-    (call.from, call.to) = (party(CALLER), party(SALES));
+    let call = state.calls.edit().active.get_mut(&CallId(id)).unwrap();
+    (call.from, call.to) = (party(caller), party(SALES));
     let attempt = Attempt {
         number: 1,
         to: party(MOBILE),
@@ -86,7 +85,26 @@ fn a_mobile_that_forwards_back_is_recognised_without_any_header() {
         carriers: Vec::new(),
     };
     call.attempts.insert(1, attempt);
-    state.calls.edit().forwarding.insert((ACME, CallId(1)), ());
+    state.calls.edit().forwarding.insert((ACME, CallId(id)), ());
+}
+
+#[test]
+fn an_anonymous_call_that_comes_back_without_any_header_is_not_forwarded_again() {
+    let mut state = office();
+    ring_mobile(&mut state, 1, CALLER);
+    assert!(is_forwarded(&state, &on_arrival(&state, ACME, DESK, "anonymous", Vec::new()).unwrap()));
+    for id in 2..5 {
+        assert!(on_arrival(&state, ACME, SALES, "anonymous", Vec::new()).is_ok(), "it may be another caller");
+        ring_mobile(&mut state, id, "anonymous");
+        assert!(!is_forwarded(&state, &on_arrival(&state, ACME, DESK, "unavailable", Vec::new()).unwrap()));
+    }
+    assert_eq!(on_arrival(&state, ACME, SALES, "anonymous", Vec::new()), Err(Cause::Busy));
+}
+
+#[test]
+fn a_mobile_that_forwards_back_is_recognised_without_any_header() {
+    let mut state = office();
+    ring_mobile(&mut state, 1, CALLER);
     assert!(!is_forwarded(&state, &on_arrival(&state, ACME, DESK, DESK, Vec::new()).unwrap()));
     assert_eq!(on_arrival(&state, ACME, SALES, DESK, Vec::new()), Err(Cause::Busy));
     assert!(on_arrival(&state, ACME, SALES, CALLER, Vec::new()).is_ok(), "another call from the same number");
