@@ -24,11 +24,14 @@ pub(super) struct Attempts {
     /// not billed.
     pub(super) outage_ms: u64,
     pub(super) credit: Credit,
+    /// The number of an attempt whose phone has redirected the call.
+    redirected: Option<u32>,
 }
 
 impl Attempts {
     pub(super) fn new(current: Attempt, inbound: Option<Box<Attempt>>) -> Attempts {
         Attempts {
+            redirected: None,
             current: current.into(),
             others: Vec::new(),
             inbound,
@@ -89,7 +92,7 @@ impl Attempts {
             // A callee who is being transferred is still in the call.
             Some(number) => self.end_answered(legs, now.cluster, |to| to.number == number),
             None if self.current.answer.is_none() => {
-                self.end_current(now.cluster, Cause::AnsweredElsewhere);
+                self.end_current(now.cluster, self.cause_of_replacement());
             }
             // Tandem originated this attempt, and its party is the caller.
             None if legs.caller.direction == LegDirection::Out && legs.caller.party == self.current.to => {}
@@ -100,6 +103,18 @@ impl Attempts {
         }
         let own = std::mem::replace(&mut *self.current, taken);
         self.others.extend(Some(own).filter(|own| own.number != UNNUMBERED));
+    }
+
+    /// Notes that a phone of this party has redirected the call.
+    pub(super) fn note_redirect(&mut self, by: &Party) {
+        if self.current.to.number == by.number {
+            self.redirected = Some(self.current.number);
+        }
+    }
+
+    /// The cause of the unanswered current attempt when another one takes its place.
+    fn cause_of_replacement(&self) -> Cause {
+        if self.redirected == Some(self.current.number) { Cause::NoAnswer } else { Cause::AnsweredElsewhere }
     }
 
     /// Ends an extension's attempt with the most significant cause, once its last phone has failed.
@@ -278,9 +293,10 @@ impl Attempts {
             charge: None,
             carriers: Vec::new(),
         };
+        let cause = self.cause_of_replacement();
         let mut former = std::mem::replace(&mut *self.current, own);
         if former.answer.is_none() {
-            former.end.get_or_insert(AttemptEnd { at: now.cluster, cause: Cause::AnsweredElsewhere });
+            former.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
         self.others.extend(Some(former).filter(|former| former.number != UNNUMBERED));
     }

@@ -109,6 +109,7 @@ impl Call {
             return false;
         }
         self.legs.terminate_leg(id);
+        self.attempts.note_redirect(&forward.by);
         self.flow.divert(&mut self.legs, now, forward);
         true
     }
