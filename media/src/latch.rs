@@ -11,7 +11,7 @@
 //!    the call's previous owner is accepted without the wait and the probation, but is still unknown. So is a host
 //!    whose packets pass SRTP authentication, or have the SSRC that a known host's RTCP names as its own. Once such
 //!    RTCP has arrived, an unknown host with another SSRC is refused, and loses its latch. There is no probation while
-//!    the party may not send.
+//!    the party may not send. A host in the /24 of a NAT's public address has the probation without the wait.
 //! 4. After latching, packets from other addresses are strays, with three exceptions. The exact SDP address always
 //!    wins. A packet that continues the stream (same SSRC, next sequence number) is accepted after a short silence,
 //!    because the NAT may have changed the port. Any other valid packet from a known host is accepted after a long
@@ -251,8 +251,19 @@ impl Latch {
             || (quiet_us >= REBIND_US && continues())
     }
 
+    /// Whether the party is behind NAT, and the host is next to the NAT's public address. A carrier-grade NAT without
+    /// paired pooling (RFC 4787 section 4.1) takes each flow's address from such a range.
+    fn is_in_nat_pool(&self, host: IpAddr) -> bool {
+        let (Some(IpAddr::V4(source)), IpAddr::V4(host)) = (self.signalled.sip_source, host) else {
+            return false;
+        };
+        let is_behind_nat = self.signalled.sdp_address.is_some_and(|sdp| sdp.ip() != IpAddr::V4(source));
+        let is_public = !source.is_private() && !source.is_loopback();
+        is_behind_nat && is_public && source.to_bits() >> 8 == host.to_bits() >> 8
+    }
+
     fn passes_probation(&mut self, now_us: u64, from: SocketAddr, header: Header) -> bool {
-        if now_us.saturating_sub(self.since_us) < UNKNOWN_HOST_US {
+        if now_us.saturating_sub(self.since_us) < UNKNOWN_HOST_US && !self.is_in_nat_pool(from.ip()) {
             return false;
         }
         match self
@@ -317,7 +328,7 @@ mod tests {
         let mut times = (0..).map(|number| start_us + number * step_us);
         sequences.iter().position(|sequence| {
             let now_us = times.next().expect("the iterator is endless");
-            latch.accept(now_us, address("192.0.2.66:5"), packet(1, *sequence), || true)
+            latch.accept(now_us, address("203.0.113.66:5"), packet(1, *sequence), || true)
         })
     }
 
@@ -332,7 +343,7 @@ mod tests {
     fn a_host_that_passed_at_the_previous_owner_is_accepted_at_once_but_yields_to_a_known_one() {
         let mut latch = symmetric("10.0.0.5:4000");
         assert_eq!(accepted(&mut latch, 0, 20_000, &[1]), None);
-        latch.expect_host(Some(address("192.0.2.66:5").ip()));
+        latch.expect_host(Some(address("203.0.113.66:5").ip()));
         assert_eq!(accepted(&mut latch, 20_000, 20_000, &[2]), Some(0));
         assert!(latch.accept(30_000, address("192.0.2.7:9"), packet(2, 1), || false));
         assert_eq!(accepted(&mut latch, 40_000, 20_000, &[3]), None);
@@ -361,11 +372,11 @@ mod tests {
         let mut latch = symmetric("10.0.0.1:4000");
         assert_eq!(latch.target(), Some(address("10.0.0.1:4000")));
         assert!(
-            !latch.accept(0, address("192.0.2.66:5"), packet(1, 1), || true),
+            !latch.accept(0, address("203.0.113.66:5"), packet(1, 1), || true),
             "an unknown host is rejected even if it sends first"
         );
         assert!(latch.accept(0, address("192.0.2.7:61000"), packet(1, 1), || false));
-        assert!(!latch.accept(20_000, address("192.0.2.66:5"), packet(1, 1), || false));
+        assert!(!latch.accept(20_000, address("203.0.113.66:5"), packet(1, 1), || false));
         assert_eq!(latch.target(), Some(address("192.0.2.7:61000")));
     }
 
@@ -379,8 +390,25 @@ mod tests {
         let late_us = UNKNOWN_HOST_US + 1_000_000;
         assert_eq!(accepted(&mut latch, late_us, 20_000, &sequences), Some(11));
         assert!(latch.accept(late_us + 300_000, address("192.0.2.7:61000"), packet(2, 1), || false));
-        assert!(!latch.accept(late_us + 300_001, address("192.0.2.66:5"), packet(1, 13), || false));
+        assert!(!latch.accept(late_us + 300_001, address("203.0.113.66:5"), packet(1, 13), || false));
         assert_eq!(latch.target(), Some(address("192.0.2.7:61000")));
+    }
+
+    #[test]
+    fn another_address_of_the_partys_nat_needs_only_the_probation() {
+        let first = |latch: &mut Latch, from: &str, step_us: u64| {
+            (0..100_u16)
+                .find(|nth| latch.accept(u64::from(*nth) * step_us, address(from), packet(1, *nth), || true))
+        };
+        let mut latch = symmetric("10.0.0.1:4000");
+        assert_eq!(first(&mut latch, "192.0.2.8:5", 20_000), Some(11));
+        assert!(
+            latch.accept(300_000, address("192.0.2.7:9"), packet(2, 1), || false),
+            "a known host still wins"
+        );
+        assert_eq!(first(&mut symmetric("10.0.0.1:4000"), "192.0.2.8:5", 100_000), None, "sprayed packets");
+        assert_eq!(first(&mut symmetric("10.0.0.1:4000"), "198.51.100.8:5", 20_000), None);
+        assert_eq!(first(&mut symmetric("192.0.2.7:4000"), "192.0.2.8:5", 20_000), None, "there is no NAT");
     }
 
     #[test]
@@ -408,7 +436,7 @@ mod tests {
         latch.note_reporter(1);
         assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(0));
         latch.note_reporter(1);
-        assert_eq!(latch.target(), Some(address("192.0.2.66:5")));
+        assert_eq!(latch.target(), Some(address("203.0.113.66:5")));
     }
 
     #[test]
@@ -455,9 +483,9 @@ mod tests {
         let accepted = (0..100_u16).find(|number| {
             let now_us = UNKNOWN_HOST_US + u64::from(*number) * 60_000;
             if number % 8 == 0 {
-                assert!(!latch.accept(now_us, address("192.0.2.99:9"), packet(9, *number), || true));
+                assert!(!latch.accept(now_us, address("203.0.113.99:9"), packet(9, *number), || true));
             }
-            latch.accept(now_us + 1, address("192.0.2.66:5"), packet(1, *number), || true)
+            latch.accept(now_us + 1, address("203.0.113.66:5"), packet(1, *number), || true)
         });
         assert!(accepted.is_some_and(|number| number < 40), "the stream is accepted within 40 packets");
     }
@@ -468,7 +496,7 @@ mod tests {
         assert!(latch.accept(0, address("192.0.2.7:1"), packet(1, 1), || false));
         for quiet_s in [3, 60, 3_600] {
             assert!(
-                !latch.accept(quiet_s * 1_000_000, address("192.0.2.66:5"), packet(1, 1), || false),
+                !latch.accept(quiet_s * 1_000_000, address("203.0.113.66:5"), packet(1, 1), || false),
                 "{quiet_s}"
             );
         }
