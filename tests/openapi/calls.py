@@ -59,6 +59,7 @@ def call_control(api: Api) -> None:
     act("dtmf", digits="1#")
     # Neither party is an extension.
     act("handover", refused=422)
+    act("transfer", refused=422, consultation=call)
     act("transfer", flow="main-menu")
     api.call("delete_tenants_tenant_calls_id", TENANT, call)
 

@@ -127,6 +127,8 @@ fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
         ControlAction::Hold(_) => Some("api-hold"),
         ControlAction::Mute(_) => Some("api-mute"),
         ControlAction::Transfer { .. } => Some("api-transfer"),
+        // It runs the code of a phone's attended transfer.
+        ControlAction::AttendedTransfer { .. } => None,
         ControlAction::Play(_)
         | ControlAction::Dtmf(_)
         | ControlAction::ToMobile(_)

@@ -206,6 +206,11 @@ impl Common {
     pub fn controls_calls(&self) -> bool {
         self.apply_version >= CONTROL_SINCE
     }
+
+    /// Whether every node takes an order for an attended transfer.
+    pub fn controls_attended_transfers(&self) -> bool {
+        self.apply_version >= super::links::INTERACTIONS_SINCE
+    }
 }
 
 impl Calls {

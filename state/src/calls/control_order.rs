@@ -53,6 +53,19 @@ pub enum ControlAction {
     /// A handover from the mobile to the extension's phones.
     #[n(7)]
     ToPhones,
+    /// A transfer to whatever the other party's consultation call has reached.
+    #[n(8, since = 5)]
+    AttendedTransfer {
+        /// The transferor's leg in the consultation call.
+        #[n(1)]
+        consultation: LegId,
+        /// The number to dial if that call has ended.
+        #[n(2)]
+        to: String,
+        /// The tenant's SIP domain.
+        #[n(3)]
+        domain: String,
+    },
 }
 
 /// The reason why a call does not take an order.

@@ -1,5 +1,6 @@
 //! Call control: routes that hold, mute or transfer a party of a live call, play to it, or hand it over to a mobile.
 
+mod attended;
 mod bodies;
 mod order;
 mod originate;
@@ -153,10 +154,10 @@ async fn dtmf(api: Shared, _: Exclusive, Path(path): CallPath, request: JsonRequ
 
 /// Transfer a party
 ///
-/// Makes a blind transfer to a number, a queue, a call flow, a conference room or a mailbox. The default party is the
-/// one that the tenant's extension talks to, or the caller in a call flow. The response comes when the transfer has
-/// begun; `last_move` and the events report its outcome. If the target does not answer, the party returns to the other
-/// party or to its step of the call flow.
+/// Makes a blind transfer to a number, a queue, a call flow, a conference room or a mailbox, or an attended transfer
+/// into a consultation call. The default party is the one that the tenant's extension talks to, or the caller in a call
+/// flow. The response comes when the transfer has begun; `last_move` and the events report its outcome. If the target
+/// does not answer, the party returns to the other party or to its step of the call flow.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/calls/{id}/transfer", tag = "calls",
     params(("tenant" = String, Path), ("id" = String, Path)), request_body = TransferBody,
     responses((status = 202, body = CallView)))]
@@ -168,6 +169,12 @@ async fn transfer(
 ) -> Controlled {
     let call = ControlledCall::find(&api, request.session, path).await?;
     let domain = call.view().tenant(call.tenant()).map(|tenant| tenant.domain.clone()).unwrap_or_default();
+    if let Some(consultation) = request.body.consultation()? {
+        let blind = ControlAction::Transfer { to: String::new(), domain: String::new() };
+        let legs = call.parties(Side::Other, request.body.party.as_deref(), &blind)?;
+        let action = call.attended_transfer(&legs, consultation, domain)?;
+        return call.order(&api, legs, action).await;
+    }
     let action = ControlAction::Transfer { to: request.body.target(call.view(), call.tenant())?, domain };
     call.order(&api, call.parties(Side::Other, request.body.party.as_deref(), &action)?, action).await
 }

@@ -87,7 +87,7 @@ impl Call {
             (ControlAction::Play(Some(_)), _) => {
                 require(parties().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
             }
-            (ControlAction::Transfer { to, .. }, _) => {
+            (ControlAction::Transfer { to, .. } | ControlAction::AttendedTransfer { to, .. }, _) => {
                 // The transferee may be its own payer, and routing would then take the code as dialled by it.
                 let is_setting =
                     matches!(feature_codes::parse(to), Some(FeatureCode::Set(_) | FeatureCode::HotDesk(_)));
@@ -131,7 +131,10 @@ impl Call {
                 self.control.play_to_parties(&mut self.legs, legs, playback.as_ref())
             }
             ControlAction::Dtmf(digits) => legs.iter().for_each(|id| self.legs.send_dtmf(*id, &digits)),
-            ControlAction::Transfer { to, domain } => self.transfer_party(now, first, &to, domain),
+            ControlAction::Transfer { to, domain } => self.transfer_party(now, first, &to, domain, None),
+            ControlAction::AttendedTransfer { consultation, to, domain } => {
+                self.transfer_party(now, first, &to, domain, Some(consultation))
+            }
             ControlAction::ToMobile(number) => self.start_handover(now, first, Some(number)),
             ControlAction::ToPhones => self.start_handover(now, first, None),
         }

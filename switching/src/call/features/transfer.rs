@@ -43,6 +43,8 @@ struct Transfer {
     host: String,
     /// The target did not answer, and the transferor is being recalled.
     is_recall: bool,
+    /// A supervisor takes the place of the leg `replaces`, which is not the supervisor's own.
+    is_by_supervisor: bool,
     /// Semi-attended transfer: the number to dial if the consultation call cannot be joined. Some phones cancel that
     /// call as they send the REFER.
     fallback: Option<String>,
@@ -62,6 +64,7 @@ impl Transfer {
             consultation_tag: String::new(),
             host: String::new(),
             is_recall: false,
+            is_by_supervisor: false,
             fallback: None,
             payer: None,
             origin: None,
@@ -78,7 +81,7 @@ impl Transfer {
     }
 
     fn is_by_supervisor(&self) -> bool {
-        self.replaces.is_some() && self.refer_cseq.is_none()
+        self.replaces.is_some() && self.is_by_supervisor
     }
 }
 
@@ -120,8 +123,12 @@ impl Transfers {
 
     /// Begins a transfer in which the caller replaces `leg` in another call. If it fails, the caller's own call ends.
     pub(in crate::call) fn begin_replacing(&mut self, leg: LegId, transferor: Party) {
-        self.current =
-            Some(Transfer { replaces: Some(leg), is_recall: true, ..Transfer::by(leg, transferor) });
+        self.current = Some(Transfer {
+            replaces: Some(leg),
+            is_recall: true,
+            is_by_supervisor: true,
+            ..Transfer::by(leg, transferor)
+        });
     }
 
     /// Adds the consultation call of an attended transfer to a request of the call `id`.

@@ -29,6 +29,11 @@ fn action(words: &[&str]) -> ControlAction {
         ["stop"] => ControlAction::Play(None),
         ["dtmf", digits] => ControlAction::Dtmf(digits.into()),
         ["transfer", to] => ControlAction::Transfer { to: to.into(), domain: "acme.example".into() },
+        ["join", to] => ControlAction::AttendedTransfer {
+            consultation: tandem_state::LegId(77),
+            to: to.into(),
+            domain: "acme.example".into(),
+        },
         ["mobile", number] => ControlAction::ToMobile(number.into()),
         ["phones"] => ControlAction::ToPhones,
         _ => panic!("no such order: {words:?}"),

@@ -261,3 +261,22 @@ fn an_invite_that_another_node_has_too_gets_482_and_no_cdr() {
         - propose End",
     );
 }
+
+#[test]
+fn call_control_transfers_a_party_into_a_consultation() {
+    let harness = play(&format!(
+        "0 start sdp targets=102a beside=103a
+        {TALKING}
+        1000 api 101 join 103
+        + seek 103
+        1005 found 103=103a
+        1010 log shape ok
+        1015 log shape ok
+        1100 103a > 200 sdp
+        1110 log answer ok
+        + 102a < BYE"
+    ));
+    let entries = harness.call.as_ref().unwrap().legs.timeline.entries();
+    let transfer = entries.iter().find(|entry| entry.decision.kind == DecisionKind::Transfer).unwrap();
+    assert_eq!(transfer.decision.result, "attended");
+}

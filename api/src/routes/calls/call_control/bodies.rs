@@ -70,7 +70,7 @@ pub(super) struct DtmfBody {
     pub(super) party: Option<String>,
 }
 
-/// A blind transfer. Give exactly one of `to`, `queue`, `flow`, `room` and `voicemail`.
+/// A transfer. Give exactly one of `to`, `queue`, `flow`, `room`, `voicemail` and `consultation`.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = CallTransferRequest)]
@@ -85,6 +85,9 @@ pub(super) struct TransferBody {
     pub(super) room: Option<String>,
     /// Voicemail. The extension for which the party leaves a message. Example: `"103"`.
     pub(super) voicemail: Option<String>,
+    /// Consultation call. For an attended transfer: the ID of another call of the extension that leaves this one. The
+    /// party takes the extension's place there. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
+    pub(super) consultation: Option<String>,
     /// Party. The number or the leg ID of the party that is transferred. Example: `"102"`.
     pub(super) party: Option<String>,
 }
@@ -118,7 +121,18 @@ impl DtmfBody {
     }
 }
 
+const ONE_TARGET: &str = "give exactly one of `to`, `queue`, `flow`, `room`, `voicemail` and `consultation`";
+
 impl TransferBody {
+    /// The consultation call's ID, if the transfer is an attended one.
+    pub(super) fn consultation(&self) -> Result<Option<&str>, Problem> {
+        let blind = [&self.to, &self.queue, &self.flow, &self.room, &self.voicemail];
+        if self.consultation.is_some() && blind.iter().any(|target| target.is_some()) {
+            return Err(Problem::invalid("to", ONE_TARGET));
+        }
+        Ok(self.consultation.as_deref())
+    }
+
     /// The target as a call dials it: a number, or a resource's name after its prefix.
     pub(super) fn target(&self, view: &State, tenant: TenantId) -> Result<String, Problem> {
         let given = [
@@ -128,7 +142,7 @@ impl TransferBody {
             named::<Conference>(view, tenant, ("room", ROOM_TARGET), self.room.as_deref()),
             named::<Extension>(view, tenant, ("voicemail", VOICEMAIL_TARGET), self.voicemail.as_deref()),
         ];
-        only_one(given, "give exactly one of `to`, `queue`, `flow`, `room` and `voicemail`")
+        only_one(given, ONE_TARGET)
     }
 }
 

@@ -108,6 +108,9 @@ impl ControlledCall {
             ControlAction::Play(None) => format!("stop the prompt of {parties}"),
             ControlAction::Dtmf(_) => format!("send DTMF to {parties}"),
             ControlAction::Transfer { to, .. } => format!("transfer {parties} to {to}"),
+            ControlAction::AttendedTransfer { to, .. } => {
+                format!("transfer {parties} to {to} after a consultation")
+            }
             ControlAction::ToMobile(number) => format!("hand {parties} over to {number}"),
             ControlAction::ToPhones => format!("hand {parties} over to its phones"),
             ControlAction::Hold(_) | ControlAction::Mute(_) => format!("{} {parties}", name_of(action)),
@@ -149,14 +152,21 @@ fn shows(view: &State, before: &LegRecord, action: &ControlAction) -> bool {
         ControlAction::Mute(on) => control.is_muted == *on,
         ControlAction::Play(playback) => control.playback == *playback,
         ControlAction::Dtmf(_) => true,
-        ControlAction::Transfer { .. } | ControlAction::ToMobile(_) | ControlAction::ToPhones => {
-            control.moves() > before.control().moves()
-        }
+        ControlAction::Transfer { .. }
+        | ControlAction::AttendedTransfer { .. }
+        | ControlAction::ToMobile(_)
+        | ControlAction::ToPhones => control.moves() > before.control().moves(),
     }
 }
 
 fn is_move(action: &ControlAction) -> bool {
-    matches!(action, ControlAction::Transfer { .. } | ControlAction::ToMobile(_) | ControlAction::ToPhones)
+    matches!(
+        action,
+        ControlAction::Transfer { .. }
+            | ControlAction::AttendedTransfer { .. }
+            | ControlAction::ToMobile(_)
+            | ControlAction::ToPhones
+    )
 }
 
 /// The last segment of the action's route.
@@ -169,7 +179,7 @@ fn name_of(action: &ControlAction) -> &'static str {
         ControlAction::Play(Some(_)) => "play",
         ControlAction::Play(None) => "stop",
         ControlAction::Dtmf(_) => "dtmf",
-        ControlAction::Transfer { .. } => "transfer",
+        ControlAction::Transfer { .. } | ControlAction::AttendedTransfer { .. } => "transfer",
         ControlAction::ToMobile(_) | ControlAction::ToPhones => "handover",
     }
 }

@@ -1,4 +1,4 @@
-//! A blind transfer that call control orders. It works like a phone's, and also takes a caller out of a call flow.
+//! A transfer that call control orders. It works like a phone's, and also takes a caller out of a call flow.
 
 use tandem_callflow::Event;
 use tandem_state::calls::MoveKind;
@@ -36,8 +36,15 @@ impl Legs {
 }
 
 impl Call {
-    /// Transfers the party on leg `id` to the target `to`.
-    pub(in crate::call) fn transfer_party(&mut self, now: Now, id: LegId, to: &str, domain: String) {
+    /// Transfers the party on leg `id` to the target `to`, or else to the peer of the transferor's leg `replaces`.
+    pub(in crate::call) fn transfer_party(
+        &mut self,
+        now: Now,
+        id: LegId,
+        to: &str,
+        domain: String,
+        replaces: Option<LegId>,
+    ) {
         let Some(position) = FlowPosition::transfer(to) else { return };
         self.legs.leg_mut(id).into_iter().for_each(|leg| leg.begin_move(MoveKind::Transfer, to));
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
@@ -53,7 +60,7 @@ impl Call {
             || self.flow.responsible_party(&self.legs, &self.attempts, &self.transfers),
             |leg| leg.party.clone(),
         );
-        self.transfers.current = Some(Transfer::by(peer, transferor).paid_by(payer));
+        self.transfers.current = Some(Transfer { replaces, ..Transfer::by(peer, transferor) }.paid_by(payer));
         self.transfers.note_start(&mut self.legs, now, to);
         if peer == self.legs.caller.id {
             self.legs.swap_with_caller(id);
