@@ -335,6 +335,10 @@ impl Machine for Call {
         }
         self.follow_up(now);
         self.resume_dial(now);
+        if let Some(order) = self.control.follow_codec_change(&mut self.legs, &mut self.offers, now) {
+            self.on_control(now, order);
+            self.follow_up(now);
+        }
         self.flow.follow_hold(&self.legs, now);
         self.update_handover(now);
         self.update_connected_lines(now);

@@ -333,7 +333,7 @@ impl Call {
                     .set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries + 1 });
             }
             // The phone refuses every codec in which it could hear its new peer.
-            _ if is_optional && self.legs.has_no_usable_codec(id) => {
+            _ if is_optional && self.legs.has_no_usable_codec(id) && !self.control.is_changing_codec() => {
                 self.finish(now, Cause::MediaNotAcceptable)
             }
             // The re-INVITE only asked for another codec or for T.38. The phone already has the right target.

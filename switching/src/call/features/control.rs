@@ -3,6 +3,7 @@
 //! Hold and mute change only the media plan, so they need no SIP and work alike with every phone and carrier. Their
 //! state is in each leg's [`LegControl`], which checkpoints replicate.
 
+mod codec_change;
 mod plan;
 
 use tandem_sip::sdp::own;
@@ -25,6 +26,9 @@ pub(in crate::call) struct Control {
     playbacks: u32,
     /// The number of the last playback of each bridged leg.
     last_playbacks: Vec<(LegId, u32)>,
+    codec_change: Option<Box<codec_change::CodecChange>>,
+    /// A party has refused a change of codec, and is not asked again.
+    is_codec_refused: bool,
 }
 
 /// Playbacks have clip IDs from here upwards. Call flows count theirs from 1.
@@ -83,10 +87,12 @@ impl Call {
             || self.legs.bridged_legs().filter(|leg| order.legs.contains(&leg.id) && !leg.is_over());
         require(parties().count() == order.legs.len(), ControlRefusal::PartyGone)?;
         require(!self.flow.is_faxing() && self.legs.caller.t38().is_none(), ControlRefusal::Fax)?;
+        require(!self.control.is_changing_codec(), ControlRefusal::Unsettled)?;
+        if codec_change::is_needed(&self.legs, order) {
+            self.control.check_codec_change(&self.legs)?;
+            require(!self.is_unsettled(), ControlRefusal::Unsettled)?;
+        }
         match (&order.action, parties().next()) {
-            (ControlAction::Play(Some(_)), _) => {
-                require(parties().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
-            }
             (ControlAction::Transfer { to, .. } | ControlAction::AttendedTransfer { to, .. }, _) => {
                 // The transferee may be its own payer, and routing would then take the code as dialled by it.
                 let is_setting =
@@ -114,8 +120,7 @@ impl Call {
 
     fn check_handover(&self) -> Result<(), ControlRefusal> {
         self.check_move()?;
-        require(self.legs.winner().is_some(), ControlRefusal::InFlow)?;
-        require(self.legs.bridged_legs().all(Leg::has_own_codec), ControlRefusal::RelayedCodec)
+        require(self.legs.winner().is_some(), ControlRefusal::InFlow)
     }
 
     /// Carries out an order, unless the call has changed so that it does not take it any more.
@@ -123,6 +128,9 @@ impl Call {
         let Some(first) = order.legs.first().copied().filter(|_| self.check_control(&order).is_ok()) else {
             return;
         };
+        if codec_change::is_needed(&self.legs, &order) {
+            return self.control.begin_codec_change(&mut self.legs, &mut self.offers, now, order);
+        }
         let legs = &order.legs;
         match order.action {
             ControlAction::Hold(on) => self.legs.change_controls(legs, |control| control.is_on_hold = on),

@@ -140,6 +140,13 @@ impl Leg {
         Some(offer)
     }
 
+    /// Schedules a re-INVITE with this main line, which the peer may reject.
+    pub(in crate::call) fn offer_main_line(&mut self, now: Now, line: Media) {
+        self.switchover = Some(Box::new(Switchover { line, offer: None }));
+        self.reinvite_is_optional = true;
+        self.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+    }
+
     /// Completes a switchover with the SDP of its 2xx, if any. Returns false if one was offered and not accepted.
     pub(in crate::call) fn settle_switchover(&mut self, answer: Option<&str>) -> bool {
         let Some(wanted) = self.switchover.take() else { return true };

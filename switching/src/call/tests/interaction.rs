@@ -280,3 +280,41 @@ fn call_control_transfers_a_party_into_a_consultation() {
     let transfer = entries.iter().find(|entry| entry.decision.kind == DecisionKind::Transfer).unwrap();
     assert_eq!(transfer.decision.result, "attended");
 }
+
+/// 101 and 102, who both have G.711, change to G.729. Then call control plays a prompt.
+const PROMPT_IN_G729: &str = "500 101 > INVITE sdp=g729
+    510 102a > 200 sdp=g729
+    520 log exchange ok
+    530 101 > ACK
+    - please-hold
+    1000 api 101 play please-hold
+    + 101 < INVITE
+    + 102a < INVITE
+    - please-hold
+    1010 101 > 200 sdp";
+
+#[test]
+fn a_prompt_in_a_g729_call_plays_once_both_parties_have_taken_g711() {
+    play(&format!(
+        "0 start sdp targets=102a
+        {TALKING}
+        {PROMPT_IN_G729}
+        1020 102a > 200 sdp=pcmu
+        + please-hold"
+    ));
+}
+
+#[test]
+fn a_call_returns_to_g729_if_one_party_refuses_g711() {
+    play(&format!(
+        "0 start sdp targets=102a
+        {TALKING}
+        {PROMPT_IN_G729}
+        1020 102a > 488
+        + 101 < INVITE
+        - < BYE
+        - please-hold
+        1030 101 > 200 sdp=g729
+        2000 api 101 play please-hold refused RelayedCodec"
+    ));
+}

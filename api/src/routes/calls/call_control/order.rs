@@ -87,6 +87,9 @@ impl ControlledCall {
     fn respond(&self, api: &Api, action: &ControlAction, shown: Option<Arc<State>>) -> Controlled {
         // A short prompt may have ended before this node saw it begin.
         let is_prompt = matches!(action, ControlAction::Play(Some(_)));
+        if is_prompt && shown.is_none() && self.has_g729(&api.cluster.view()) {
+            return Err(Problem::conflict(ControlRefusal::RelayedCodec.to_string()));
+        }
         let view = shown.or_else(|| is_prompt.then(|| api.cluster.view())).ok_or_else(|| {
             Problem::unavailable(
                 "the call has not confirmed the action; get the call, and repeat the action if needed",
@@ -98,6 +101,12 @@ impl ControlledCall {
         };
         let status = if is_move(action) { StatusCode::ACCEPTED } else { StatusCode::OK };
         Ok(JsonResponse::new(status, view.position, body))
+    }
+
+    /// Whether a party has stayed with G.729, although it was offered another codec.
+    fn has_g729(&self, view: &State) -> bool {
+        let mut legs = self.call.bridge.keys().filter_map(|leg| view.calls.legs().get(leg));
+        legs.any(|leg| leg.media.codec.to_ascii_uppercase().starts_with("G729"))
     }
 
     /// The text of the audit record. DTMF digits may be a PIN, so it omits them.
