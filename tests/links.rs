@@ -40,12 +40,14 @@ fn every_relative_link_has_a_target() {
 }
 
 #[test]
-fn the_readme_links_to_every_page_of_the_manual() {
-    let readme = Page::read(&std::path::Path::new(markdown::ROOT).join("README.md"));
+fn the_contents_list_every_page_of_the_manual() {
+    let docs = std::path::Path::new(markdown::ROOT).join("docs");
+    let contents = Page::read(&docs.join("README.md"));
     for page in markdown::pages() {
-        let path = page.path.strip_prefix(markdown::ROOT).expect("below the root").display().to_string();
-        if path.starts_with("docs/") && !path.contains("/decisions/") {
-            assert!(readme.links.contains(&path), "README.md does not link to {path}");
+        let Ok(path) = page.path.strip_prefix(&docs) else { continue };
+        let path = path.display().to_string();
+        if path != "README.md" && !path.contains("/decisions/") {
+            assert!(contents.links.contains(&path), "docs/README.md does not link to {path}");
         }
     }
 }

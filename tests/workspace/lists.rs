@@ -90,17 +90,6 @@ fn each_file_of_tests_is_a_module_of_its_binary() {
     }
 }
 
-#[test]
-fn the_readme_links_each_page_of_the_guide_and_of_operations() {
-    let readme = text_of(&root().join("README.md"));
-    for folder in ["docs/guide", "docs/operations"] {
-        for file in std::fs::read_dir(root().join(folder)).expect("the folder").flatten() {
-            let page = format!("{folder}/{}", file.file_name().to_string_lossy());
-            assert!(!page.ends_with(".md") || readme.contains(&page), "link {page} in README.md");
-        }
-    }
-}
-
 fn first_word(text: &str) -> &str {
     text.split(|c: char| !c.is_ascii_alphanumeric()).next().unwrap_or_default()
 }
