@@ -9,7 +9,7 @@ RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
 FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
 
-.PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos fuzz bench screenshots fmt lint
+.PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos fuzz bench docs screenshots fmt lint
 .DEFAULT_GOAL := help
 
 help: ## this list
@@ -78,6 +78,7 @@ chaos: ## every test, all of chaos/scripts into chaos-report/index.html (SEED=n)
 	@deploy/install/secsipid.sh
 	@deploy/install/postgres.sh
 	@deploy/install/openapi.sh
+	@deploy/install/docs.sh
 	@deploy/install/deb.sh
 	@deploy/install/machine.sh
 	@console/build.sh
@@ -95,6 +96,10 @@ bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into doc
 	$(CARGO) build --release -p tandem-phones -p tandem-cluster -p tandem-media --features tandem-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions --example streams
 	$(CARGO) build --release -p tandem-api --example reports
 	@bench/run.sh
+
+docs: ## the manual as a searchable site, into target/docs
+	@deploy/install/docs.sh
+	@'$(CARGO_TARGET_DIR)/docs-python/bin/python' docs/site/build.py '$(CARGO_TARGET_DIR)/docs'
 
 screenshots: demo-build ## regenerate the manual's pictures from a demo with sample data
 	@deploy/install/browser.sh
