@@ -3,9 +3,11 @@
 //!
 //! To add a codec, add a file in `codec/` and a variant to [`Coding`], [`Decoder`] and [`Encoder`].
 
+mod endpoint;
 mod g722;
 mod opus;
 
+pub use self::endpoint::Endpoint;
 use self::g722::G722;
 use crate::band::{Band, Pcm, Resampler, WIDE_FRAME, in_band};
 use crate::g711::Law;
