@@ -109,6 +109,9 @@ fn audio(expected: &Expectation, seen: &Observation) -> Result<(), String> {
 }
 
 fn recordings(expected: &Expectation, seen: &Observation) -> Result<(), String> {
+    if seen.lacks_recordings {
+        return Ok(());
+    }
     let voices =
         seen.recordings.iter().flat_map(|(tenant, voices)| voices.iter().map(|party| (*tenant, *party)));
     for (tenant, party) in voices.clone().chain(expected.recordings.keys().copied()) {

@@ -187,10 +187,11 @@ impl Devices {
             SocketAddr::V6(_) => 0,
         };
         let user = user_of(message.request_uri());
+        let is_ping = message.method().as_str() == "OPTIONS" && message.to().tag().is_none();
         let is_addressed = |device: &&mut Device| match device.party.carrier() {
             None => device.address == datagram.to,
             Some(_) if host(device.address) != host(datagram.to) => false,
-            Some(_) if message.is_request() => user == Some(device.party.number()),
+            Some(_) if message.is_request() => is_ping || user == Some(device.party.number()),
             Some(_) => message.via_top_text().contains(&format!("z9hG4bK{}-", device.party)),
         };
         if let Some(device) = self.devices.values_mut().find(is_addressed) {

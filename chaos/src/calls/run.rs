@@ -21,6 +21,8 @@ const WATCH_MS: u64 = 3_000;
 const MODELS_MAX: usize = 48;
 /// The most steps that end the calls of a scenario.
 const CLOSING_STEPS_MAX: usize = 40;
+/// The most steps in which an action waits for timeouts.
+const TIMEOUT_STEPS_MAX: usize = 20;
 
 /// A scenario up to the step in which it failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -111,8 +113,20 @@ impl<'a, S: System> Run<'a, S> {
         let nearest =
             violations.into_iter().min_by_key(|(passed, found)| (Reverse(*passed), found.detail.len()));
         match nearest.filter(|_| agreeing.is_empty()) {
+            Some((_, violation)) if self.system.may_be_late(&violation) => return self.compare(step, STEP_MS),
             Some((_, violation)) => return Err(self.failure(violation)),
             None => self.models = agreeing,
+        }
+        Ok(())
+    }
+
+    /// Waits for the timeouts that could race with the next action.
+    fn await_timeouts(&mut self) -> Result<(), Failure> {
+        for _ in 0..TIMEOUT_STEPS_MAX {
+            if self.models.iter().filter_map(Model::quiet_ms).all(|ms| ms >= self.system.reaction_ms()) {
+                break;
+            }
+            self.take(&Action::Wait { seconds: 0 }.into())?;
         }
         Ok(())
     }
@@ -124,6 +138,7 @@ impl<'a, S: System> Run<'a, S> {
         let closing: Vec<Action> =
             hang_ups.chain(parties.iter().map(|by| Action::Reject { by: *by })).collect();
         for _ in 0..CLOSING_STEPS_MAX {
+            self.await_timeouts()?;
             let Some(action) = closing.iter().find(|action| self.allows(action)) else { break };
             self.take(&action.clone().into())?;
         }
@@ -149,6 +164,9 @@ fn is_kill(step: &Step) -> bool {
 pub fn replay(system: &mut impl System, scenario: &Scenario) -> Result<Passed, Failure> {
     let mut run = Run::new(system, &scenario.setup);
     for step in &scenario.steps {
+        if !matches!(step.action, Action::Wait { .. }) {
+            run.await_timeouts()?;
+        }
         if run.allows(&step.action) {
             run.take(step)?;
         }

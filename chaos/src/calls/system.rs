@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::checks::Violation;
 use super::scenario::{Number, Party, Step, Tenant};
 
 /// A configured cluster with its [`Devices`](super::devices::Devices), all registered.
@@ -13,6 +14,16 @@ pub trait System {
     fn pass(&mut self, ms: u64) -> u64;
 
     fn observe(&mut self) -> Observation;
+
+    /// Whether real processes get more time for the step. The next observation then includes this one's events.
+    fn may_be_late(&mut self, _: &Violation) -> bool {
+        false
+    }
+
+    /// The most time from an observation until the next action takes effect. No action begins so near to a timeout.
+    fn reaction_ms(&self) -> u64 {
+        0
+    }
 
     /// Ends the remaining calls, as an operator does. Two call flows that a transfer has joined never hang up.
     fn hang_up_all(&mut self);
@@ -31,6 +42,8 @@ pub struct Observation {
     pub hear_music: BTreeSet<Party>,
     /// The running recordings, each with its voices.
     pub recordings: Vec<(Tenant, BTreeSet<Party>)>,
+    /// The system cannot show recordings while they run, and has them checked afterwards.
+    pub lacks_recordings: bool,
     /// The BLF keys of the supervisors' phones, by what they watch.
     pub blf: BTreeMap<(Tenant, String), Blf>,
     pub agents: BTreeMap<Number, AgentState>,

@@ -20,6 +20,13 @@ pub struct Datagram {
     pub message: Message,
 }
 
+impl Datagram {
+    /// `None` for anything but SIP, such as a keepalive.
+    pub fn parse(from: SocketAddr, to: SocketAddr, bytes: &[u8]) -> Option<Datagram> {
+        Some(Datagram { from, to, message: Message::parse(bytes.to_vec().into()).ok()? })
+    }
+}
+
 /// The optional parts of a message.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Content {
