@@ -7,6 +7,7 @@ mod drains;
 mod multiple_faults;
 mod non_voting;
 mod pjsip;
+mod replay;
 #[path = "../support/mod.rs"]
 mod support;
 mod takeover;

@@ -113,7 +113,9 @@ impl<'a, S: System> Run<'a, S> {
         let nearest =
             violations.into_iter().min_by_key(|(passed, found)| (Reverse(*passed), found.detail.len()));
         match nearest.filter(|_| agreeing.is_empty()) {
-            Some((_, violation)) if self.system.may_be_late(&violation) => return self.compare(step, STEP_MS),
+            Some((_, violation)) if self.system.may_be_late(&violation) => {
+                return self.compare(step, STEP_MS);
+            }
             Some((_, violation)) => return Err(self.failure(violation)),
             None => self.models = agreeing,
         }
