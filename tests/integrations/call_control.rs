@@ -254,3 +254,52 @@ fn transfers(call: &Controlled<'_>, ben: Talking, mut cat: Phone) -> Talking {
     call.await_leg(1, "101", |leg| leg["last_move"]["state"] == "done");
     cat
 }
+
+#[test]
+fn a_program_makes_an_attended_transfer_and_a_pause_covers_its_consultation() {
+    let demo = Demo::start();
+    let _pstn = add_carrier(&demo, config());
+    let [mut ann, mut ben, mut cat] =
+        ["101", "102", "103"].map(|number| Phone::registered(&demo, &demo.account_of("acme", number), 1));
+    demo.await_applied();
+    let connect = |caller: &mut Phone, callee: &mut Phone| {
+        let mut out = caller.call(&callee.account.number);
+        let mut inc = callee.incoming();
+        callee.answer(&mut inc, 200, "OK");
+        caller.expect(&mut out, 200);
+        callee.await_ack(&inc);
+        let listed = eventually(SOON, "the call", || {
+            demo.items(1, "/v1/calls").into_iter().find(|call| !leg(call, &callee.account.number).is_null())
+        });
+        (out, inc, listed)
+    };
+    let (mut out, _, first) = connect(&mut ann, &mut ben);
+    assert_eq!(first["recording"], true);
+    let call = Controlled { demo: &demo, id: first["id"].as_str().expect("a call ID").to_owned() };
+    let path = format!("/v1/tenants/acme/calls/{}/recording", call.id);
+    let (status, text) = demo.request(1, "PUT", &path, r#"{"recording": false}"#).expect("the node answers");
+    assert_eq!(status, 200, "{text}");
+    call.act(1, "hold", &json!({"party": "101"}));
+    let (_, mut consulted, second) = connect(&mut ben, &mut cat);
+    assert_eq!(second["recording"], false);
+
+    call.refuses("transfer", &json!({"party": "101", "consultation": call.id}), (422, "another active call"));
+    call.refuses("transfer", &json!({"party": "102", "consultation": second["id"]}), (422, "101 is not in"));
+    call.refuses("transfer", &json!({"to": "103", "consultation": second["id"]}), (422, "exactly one"));
+    call.act(2, "transfer", &json!({"party": "101", "consultation": second["id"]}));
+    let mut replacement = cat.incoming();
+    let replaces = replacement.invite.get("Replaces").expect("a Replaces header");
+    assert!(replaces.starts_with(&consulted.leg.call_id), "{replaces}");
+    cat.answer(&mut replacement, 200, "OK");
+    assert_eq!(cat.bye(&mut consulted).status(), Some(200));
+    for _ in 0..2 {
+        let bye = ben.await_request("BYE");
+        ben.reply(&bye, 200, "OK");
+    }
+    call.await_leg(1, "101", |leg| leg["last_move"]["state"] == "done" && leg["on_hold"] == false);
+    ann.hang_up(&mut out);
+    cat.await_bye(&replacement);
+    let cdrs =
+        eventually(SOON, "the CDRs", || Some(demo.items(1, "/v1/cdrs")).filter(|cdrs| cdrs.len() >= 3));
+    assert!(cdrs.iter().all(|cdr| cdr["interaction"] == first["interaction"]), "{cdrs:?}");
+}
