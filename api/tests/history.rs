@@ -3,8 +3,11 @@
 use serde_json::{Value, json};
 use tandem_state::billing::money::Money;
 use tandem_state::calls::{CallSummary, Decision, DecisionKind as Kind, Timeline};
+use tandem_state::config::{ConfigChange, Recording};
 use tandem_state::phones::{DialogKey, Endpoint, EndpointRole};
-use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, InteractionId, Party, Quality};
+use tandem_state::{
+    CallDirection, CallId, Cause, Cdr, ClusterTime, Command, InteractionId, Party, Principal, Quality,
+};
 
 use crate::node::Node;
 use crate::node::cdrs::{MONTH_START, cdr};
@@ -326,5 +329,23 @@ async fn neither_a_consultation_nor_a_mailbox_counts_as_an_answer_to_the_caller(
     assert_eq!(fields(&call["timeline"], &["kind"]), expected);
     let missed = node.get(&path_of(2)).await.body;
     assert_eq!(fields(&missed["timeline"], &["result"]), json!([[null], ["no_answer"], [null]]));
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_call_lists_the_recording_of_its_consultation() {
+    let node = with_calls().await;
+    let recording = |call: u128| {
+        let (id, interaction) = (format!("r{call}"), InteractionId(call + 1_000));
+        ConfigChange::put("acme", Recording { id, call: CallId(call), interaction, ..Recording::default() })
+    };
+    let store = Command::Configure { changes: [7, 8, 9].map(recording).into() };
+    node.cluster
+        .propose(Principal::Node(node.cluster.node_id()), None, store)
+        .await
+        .unwrap()
+        .outcome
+        .unwrap();
+    assert_eq!(fields(&node.get(&path_of(8)).await.body["recordings"], &["id"]), json!([["r8"], ["r9"]]));
     node.stop().await;
 }
