@@ -108,7 +108,9 @@ pub enum ArchiveError {
     #[error("the cursor is not valid")]
     BadCursor,
     /// The index is being rebuilt. No records are lost; retry later.
-    #[error("the archive's index is being rebuilt ({percent}% done): try again later")]
+    #[error(
+        "this node is indexing its records ({percent}% done); nothing is lost, and calls work: try again later"
+    )]
     Rebuilding {
         /// The progress of the rebuild.
         percent: u8,
