@@ -30,7 +30,7 @@ use std::sync::Arc;
 pub(crate) use diagnosis::faults_of_refused_invite;
 pub use failover::retarget::SignallingPath;
 pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
-pub(crate) use failover::takeover::{is_answer_to_previous_owner, leg_of_pickup};
+pub(crate) use failover::takeover::{invite_of_link, is_answer_to_previous_owner, leg_of_pickup};
 pub use features::confirmation::{CALLER_NAME_SOURCE, name_recording_id};
 pub use features::monitoring::Monitoring;
 pub use features::pickup::Pickup;
@@ -345,6 +345,9 @@ impl Machine for Call {
         self.move_to_conference_node(now);
         self.recorder.update(&mut self.legs, &self.flow, now);
         self.follow_up(now);
+        self.legs.propose_invites();
+        self.follow_up(now);
+        self.legs.hold_or_send_invites(now);
         self.attempts.update_paid_time(now);
         self.channel_release.update(&mut self.legs, now);
     }
@@ -379,6 +382,7 @@ impl Machine for Call {
             self.emergency.poll_timeout(),
             self.dialling.early_audio_timer_ms(&self.legs),
             self.attempts.credit.poll_timeout(),
+            self.legs.held_invites.poll_timeout(),
             self.recorder.poll_timeout(),
             self.mobility.poll_timeout(),
             self.channel_release.poll_timeout(),
@@ -437,6 +441,9 @@ impl Machine for Call {
         self.update_connected_lines(now);
         self.recorder.update(&mut self.legs, &self.flow, now);
         self.follow_up(now);
+        self.legs.propose_invites();
+        self.follow_up(now);
+        self.legs.hold_or_send_invites(now);
         self.attempts.update_paid_time(now);
         self.channel_release.update(&mut self.legs, now);
     }

@@ -299,7 +299,7 @@ impl Endpoint {
         if message.is_request() {
             self.count(Count::of_request(message.method(), flow.transport));
         }
-        if unclaimed::is_unclaimed(ctx, flow.remote.ip(), &message) {
+        if unclaimed::is_unclaimed(ctx, &flow, &message) {
             return self.hang_up_unclaimed(ctx, flow, &message);
         }
         match self.message_owner(ctx, &flow, &message) {

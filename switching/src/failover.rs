@@ -2,4 +2,5 @@
 
 pub mod authority;
 pub mod follower;
+mod links;
 pub mod takeover;

@@ -58,6 +58,7 @@ struct Notes {
     calls_begun: usize,
     /// The extensions that have left a call.
     released: Vec<Number>,
+    has_kill: bool,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -134,6 +135,7 @@ impl Model {
         // An INVITE that the lost node has not processed reaches another node after the takeover.
         let is_late =
             is_kill && matches!(step.action, Action::Dial { .. }) && !self.calls.is_empty() && self.may();
+        self.notes.has_kill = is_kill;
         if !is_lost && !is_late {
             self.act(&step.action);
             self.settle();
@@ -142,6 +144,7 @@ impl Model {
             self.survive(fault);
         }
         if is_late {
+            self.lose_monitors();
             self.act(&step.action);
             self.settle();
         }

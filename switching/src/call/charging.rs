@@ -206,7 +206,7 @@ impl Call {
 }
 
 impl Leg {
-    fn start_invite_timer(&mut self, now: Now) {
+    pub(super) fn start_invite_timer(&mut self, now: Now) {
         if let Stage::Inviting { .. } = self.stage {
             self.response_deadline_ms = now.steady_ms.saturating_add(RESPONSE_TIMEOUT_MS);
             self.invited_at_ms = now.steady_ms;

@@ -2,6 +2,7 @@
 
 pub(super) mod checkpoint;
 pub(super) mod handover;
+pub(super) mod invites;
 pub(super) mod record;
 pub(super) mod retarget;
 pub(super) mod takeover;

@@ -443,7 +443,7 @@ impl Call {
         running.needs_checkpoint = true;
 
         self.attempts.end_unanswered(now, Cause::NodeLost);
-        self.legs.cancel_previous_legs(ringing_legs);
+        self.legs.cancel_previous_legs(now, ringing_legs);
         self.run_step(now, Event::Started);
     }
 

@@ -13,6 +13,7 @@ use tandem_state::{
 };
 
 use super::copy_on_write::CopyOnWrite;
+use super::failover::invites::HeldInvites;
 use super::media::extra_streams::SpareEnds;
 use super::signalling::carrier_rejection::CarrierRejection;
 use super::{Creation, Leg, Output, Phase, Settings};
@@ -70,6 +71,7 @@ pub(super) struct Legs {
     pub(super) callees: Vec<Leg>,
     /// Discarded legs, such as a previous owner's. The next checkpoint removes them from the replicated state.
     pub(super) discarded_legs: Vec<LegId>,
+    pub(super) held_invites: HeldInvites,
     pub(super) spare_ends: SpareEnds,
     /// The response that the caller gets if the call ends with its cause.
     pub(super) carrier_rejection: Option<CarrierRejection>,
@@ -97,6 +99,7 @@ impl Legs {
             caller,
             callees,
             discarded_legs: Vec::new(),
+            held_invites: HeldInvites::default(),
             spare_ends,
             carrier_rejection: None,
             timeline: Default::default(),

@@ -17,7 +17,8 @@ impl Legs {
     pub(super) fn release_leg(&mut self, attempts: &mut Attempts, now: Now, id: LegId, cause: Cause) {
         let (product, direction) = (self.settings.product.clone(), self.info.direction);
         attempts.end_unconfirmed(self, now, id, cause);
-        if attempts.credit.discard(id) || self.find_leg(id).is_some_and(super::Leg::is_asleep) {
+        let is_held = attempts.credit.discard(id) || self.held_invites.discard(id);
+        if is_held || self.find_leg(id).is_some_and(super::Leg::is_asleep) {
             return self.terminate_leg(id);
         }
         let Some(leg) = self.leg_mut(id) else { return };

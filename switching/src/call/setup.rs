@@ -26,6 +26,7 @@ use super::signalling::messages;
 use super::{Call, Creation, Output, Settings};
 use crate::context::NodeContext;
 use crate::endpoint::nat::request_flow;
+use crate::features::linked_calls;
 use crate::machine::Now;
 use crate::routing::Target;
 use crate::routing::caller_id::{self, Identity};
@@ -163,13 +164,14 @@ impl Call {
             // The caller has a new leg, so no stored leg remains.
             call.legs.discarded_legs.extend(record.legs.iter().copied());
         }
-        call.legs.cancel_previous_legs(ringing_legs);
+        call.legs.cancel_previous_legs(now, ringing_legs);
         if is_caller_lost {
             // Only a call that has begun can end.
             call.legs.wait_for_targets(now, 0);
             call.finish(now, Cause::NodeLost);
         } else {
             call.start_first_step(now);
+            call.legs.hold_or_send_invites(now);
         }
         Ok(call)
     }
@@ -185,7 +187,12 @@ impl Call {
             caller.party.number.clear();
         }
         caller.update_session_from_request(now, &setup.invite);
-        let caller_identity = caller_id::of_caller(&setup.from, &setup.domain, &setup.invite);
+        let mut caller_identity = caller_id::of_caller(&setup.from, &setup.domain, &setup.invite);
+        if setup.originate_to.is_none() && caller.is_transfer_link() {
+            // A consultation call is taken over after a semi-attended transfer, so its caller is the transferee.
+            caller.party = linked_calls::party(&setup.invite).unwrap_or_default();
+            caller_identity = caller.identity(&setup.domain);
+        }
         let callees =
             setup.targets.iter().map(|target| callee_leg(&caller_identity, &setup.domain, &setup.to, target));
         let callees = callees.collect();

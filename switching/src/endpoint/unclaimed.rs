@@ -16,6 +16,7 @@ use crate::call;
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
+use crate::features::linked_calls::is_loopback_flow;
 use crate::routing;
 
 /// Whether Tandem could have sent an INVITE to this host: it has a phone of the answering extension, or is a carrier.
@@ -35,7 +36,7 @@ fn could_have_invited(ctx: &NodeContext<'_>, host: IpAddr, answer: &Message) -> 
 }
 
 /// Whether the message is a 2xx to the INVITE of an orphaned call.
-pub(super) fn is_unclaimed(ctx: &NodeContext<'_>, host: IpAddr, message: &Message) -> bool {
+pub(super) fn is_unclaimed(ctx: &NodeContext<'_>, flow: &Flow, message: &Message) -> bool {
     let is_answer = message.status().is_some_and(|status| (200..300).contains(&status));
     if !is_answer || message.cseq().method != Method::Invite {
         return false;
@@ -45,7 +46,7 @@ pub(super) fn is_unclaimed(ctx: &NodeContext<'_>, host: IpAddr, message: &Messag
         let is_gone = rang == ctx.node() || ctx.view.nodes.is_down(rang);
         let is_orphaned =
             is_gone && !ctx.local.has_dialog(dialog) && ctx.view.calls.call_of(dialog.into()).is_none();
-        is_orphaned && could_have_invited(ctx, host, message)
+        is_orphaned && (is_loopback_flow(flow) || could_have_invited(ctx, flow.remote.ip(), message))
     })
 }
 

@@ -8,8 +8,11 @@ use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state as state;
 use tandem_state::config::ScheduledCall;
-use tandem_state::{Binding, CallPhase, Flow, LegDirection, LegId, LegRecord, NodeId, TenantId, Transport};
+use tandem_state::{
+    Binding, CallPhase, Cause, Flow, LegDirection, LegId, LegRecord, NodeId, TenantId, Transport,
+};
 
+use super::links;
 use crate::call::{
     self, Call, EndId, FlowPosition, Input, InterruptedCall, Settings, Setup, SetupTarget, SignallingPath,
     Takeover, TakeoverLeg, invite_of, legs_of,
@@ -18,6 +21,7 @@ use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::nat::address_of;
 use crate::features::{linked_calls, monitoring, scheduled_call};
+use crate::machine::Machine;
 use crate::routing::trunks::{self, TrunkLine};
 use crate::routing::{self, Phone, Target, caller_id};
 
@@ -66,15 +70,17 @@ struct RingingCall {
 impl TakeoverPlan {
     /// Returns `None` for a call that cannot be continued.
     pub fn new(ctx: &NodeContext<'_>, record: &state::Call, exit_confirmed: bool) -> Option<TakeoverPlan> {
+        let mut record = record.clone();
         let stage = match record.phase {
             CallPhase::Answered | CallPhase::Held => {
-                TakeoverStage::Answered(Box::new(answered_call(ctx, record)?))
+                let link = links::complete_transfer(ctx.view, &mut record, ctx.now.cluster);
+                TakeoverStage::Answered(Box::new(answered_call(ctx, &record, link.as_ref())?))
             }
             CallPhase::Trying | CallPhase::Ringing => {
-                TakeoverStage::Ringing(Box::new(ringing_call(ctx, record)?))
+                TakeoverStage::Ringing(Box::new(ringing_call(ctx, &record)?))
             }
         };
-        Some(TakeoverPlan { record: record.clone(), exit_confirmed, stage })
+        Some(TakeoverPlan { record, exit_confirmed, stage })
     }
 
     pub fn is_answered(&self) -> bool {
@@ -113,14 +119,19 @@ impl TakeoverPlan {
     }
 }
 
-/// Returns `None` if the call's flow no longer exists.
-fn answered_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<AnsweredCall> {
+/// Returns `None` if the call's flow no longer exists. `link` is the leg whose answer has ended the flow.
+fn answered_call(
+    ctx: &NodeContext<'_>,
+    record: &state::Call,
+    link: Option<&LegRecord>,
+) -> Option<AnsweredCall> {
+    let stored = legs_of(ctx.view, record).filter(|leg| link.is_none_or(|link| link.id != leg.id));
     let (joined, ringing_legs): (Vec<&LegRecord>, Vec<&LegRecord>) =
-        legs_of(ctx.view, record).partition(|leg| record.bridge.contains_key(&leg.id));
+        stored.chain(link).partition(|leg| record.bridge.contains_key(&leg.id));
     let (callers, others): (Vec<&LegRecord>, Vec<&LegRecord>) =
         joined.into_iter().partition(|leg| leg.direction == LegDirection::In);
     let legs = callers.into_iter().chain(others);
-    let flow_position = match record.is_in_flow() {
+    let flow_position = match record.is_in_flow() && link.is_none() {
         true => Some((flow_position(ctx, record)?, ctx.view.tenant(record.tenant)?.domain.clone())),
         false => None,
     };
@@ -189,6 +200,7 @@ fn resume_answered(
     settings: Settings,
 ) -> Option<Call> {
     let spare_ends = (0..).map(EndId).zip(media.iter().copied()).skip(legs.len()).collect();
+    let is_abandoned = links::is_abandoned(ctx.view, &record);
     let (legs, tenant) = (legs.into_iter().zip(media), record.tenant);
     let takeover = Takeover {
         legs: legs
@@ -210,7 +222,11 @@ fn resume_answered(
         spare_ends,
         call: record,
     };
-    Call::take_over(ctx.now, takeover)
+    let mut call = Call::take_over(ctx.now, takeover)?;
+    if is_abandoned {
+        call.handle_input(ctx.now, Input::HangUp(Cause::NormalClearing));
+    }
+    Some(call)
 }
 
 /// Returns `None` if the caller's INVITE was not replicated.
@@ -218,7 +234,10 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
     let (callers, ringing_legs): (Vec<&LegRecord>, Vec<&LegRecord>) =
         legs_of(ctx.view, record).partition(|leg| leg.direction == LegDirection::In);
     let caller = callers.into_iter().next()?;
-    let invite = invite_of(record)?;
+    let is_link = linked_calls::is_loopback_flow(&caller.flow);
+    let awaited = is_link.then(|| links::awaited_invite(ctx.view, record, caller)).flatten();
+    let is_reachable = !is_link || awaited.is_some();
+    let invite = awaited.or_else(|| invite_of(record))?;
     let flow_position = match record.is_in_flow() {
         true => Some(flow_position(ctx, record)?),
         false => None,
@@ -240,11 +259,10 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
     let to_itself = || signalling_path(ctx, &linked_calls::placeholder_flow(ctx.here));
     Some(RingingCall {
         domain: ctx.view.tenant(record.tenant)?.domain.clone(),
-        // A caller on a link leg is another Tandem call, which redials by itself.
         caller: match originate_to {
             // An originated call has no real caller.
             Some(_) => (caller.clone(), Some(to_itself())),
-            None => (caller.clone(), by.filter(|_| !linked_calls::is_loopback_flow(&caller.flow))),
+            None => (caller.clone(), by.filter(|_| is_reachable)),
         },
         ringing_legs: legs_with_paths(ctx, record, ringing_legs),
         targets: targets.unwrap_or_default(),

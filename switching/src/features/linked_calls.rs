@@ -116,9 +116,14 @@ pub(crate) fn is_own_leg(user: &User, call: &Call, leg: &LegRecord) -> bool {
 }
 
 /// The party that the linked call brings into this one, from the INVITE's From header.
-pub(crate) fn user(view: &State, call: &Call, invite: &Message) -> Option<User> {
+pub(crate) fn party(invite: &Message) -> Option<Party> {
     let from = NameAddr::parse(invite.header(Header::From)?).ok()?;
     let number = from.parse_uri().ok()?.number()?.into_owned();
-    let party = Party { number, name: from.display_text().into_owned() };
+    Some(Party { number, name: from.display_text().into_owned() })
+}
+
+/// That party as a user of the call's tenant.
+pub(crate) fn user(view: &State, call: &Call, invite: &Message) -> Option<User> {
+    let party = party(invite)?;
     Some(User { tenant: call.tenant, domain: view.tenant(call.tenant)?.domain.clone(), party })
 }

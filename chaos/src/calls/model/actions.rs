@@ -406,7 +406,7 @@ impl Model {
         call.payer = payer.map_or(Payer::Tenant, Payer::Transferor);
         (call.history, call.redirector, call.caller.is_held) =
             (call.history.after_transfer(recalls), None, false);
-        call.transfer = Some(Transfer { leg, recalls, origin });
+        call.transfer = Some(Transfer { leg, recalls, origin, is_semi_attended: false });
     }
 
     fn transfer(&mut self, call: &mut Call, transferee: Id, to: Target) {
@@ -431,6 +431,11 @@ impl Model {
         // A pause wins.
         own.requested = own.requested.into_iter().chain(other.requested).min();
         match second.stage.clone() {
+            Stage::Talking(target) if self.may_lose_replacement(&target) => {
+                self.release(&target, Failure::Unreachable);
+                self.drop_transferor(call);
+                target.extension().into_iter().for_each(|number| self.dial(call, Target::Internal(number)));
+            }
             Stage::Talking(mut target) => {
                 self.keep_agent(call, &mut target);
                 self.connect(call, target);
@@ -449,8 +454,17 @@ impl Model {
                     (stage, second.rings, timer, second.failure);
                 (call.history, call.payer, call.redirector) =
                     (second.history, second.payer, second.redirector);
+                call.restart = second.restart;
+                call.transfer.iter_mut().for_each(|transfer| transfer.is_semi_attended = true);
             }
         }
+    }
+
+    /// A phone answers an INVITE with `Replaces` at once, and ends the replaced dialog. If the node dies before that answer
+    /// is committed, no node has it, and the phone rings again as after any other lost answer.
+    fn may_lose_replacement(&mut self, target: &Leg) -> bool {
+        let replaces = |of: Party| of.extension().is_some() && !self.setup.has(&Setting::NoReplaces { of });
+        self.notes.has_kill && target.party().is_some_and(replaces) && self.may()
     }
 
     fn on_key(&mut self, call: &mut Call, leg: Id, key: u16) {

@@ -161,6 +161,8 @@ pub(super) struct Transfer {
     pub(super) recalls: Option<Number>,
     /// The call flow from which a program has taken the caller.
     pub(super) origin: Option<Box<Stage>>,
+    /// The target rings for the consultation call, which may lose its node alone.
+    pub(super) is_semi_attended: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -487,7 +487,8 @@ impl Model {
             Some(Transfer { origin: Some(origin), .. }) => self.resume_step(call, *origin),
             Some(Transfer { recalls: Some(by), .. }) => {
                 call.features.add("recall");
-                call.transfer = Some(Transfer { leg: None, recalls: None, origin: None });
+                call.transfer =
+                    Some(Transfer { leg: None, recalls: None, origin: None, is_semi_attended: false });
                 (call.history, call.payer) = (History::default(), Payer::Transferor(by));
                 self.dial(call, Target::Internal(by));
             }

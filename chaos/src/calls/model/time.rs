@@ -149,19 +149,30 @@ impl Model {
             .for_each(|timer| *timer = timer.or(self.timer(timer.length_ms / 1_000)));
     }
 
-    fn restart(&mut self, call: &mut Call, timer: Option<Timer>) {
-        if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
+    /// The successor of a transferee's call hangs up on the transferor. Any transfer starts again as a blind one.
+    pub(super) fn drop_transferor(&mut self, call: &mut Call) {
+        let Some(transfer) = &mut call.transfer else { return };
+        transfer.is_semi_attended = false;
+        if let Some(transferor) = transfer.leg.take() {
             self.release(&transferor, Failure::Unreachable);
         }
-        // A semi-attended transfer starts again as a blind one.
-        if let Payer::Caller(by) = call.payer
-            && call.transfer.is_some()
-        {
+        if let Payer::Caller(by) = call.payer {
             call.payer = Payer::Transferor(by);
+        }
+    }
+
+    fn restart(&mut self, call: &mut Call, timer: Option<Timer>) {
+        let is_semi_attended = call.transfer.as_ref().is_some_and(|transfer| transfer.is_semi_attended);
+        let is_consultation_only = is_semi_attended && self.may();
+        if !is_consultation_only {
+            self.drop_transferor(call);
         }
         let is_direct = matches!(call.stage, Stage::Extension(_) | Stage::Outside(_));
         if let Some((to, history, payer)) = call.restart.take().filter(|_| is_direct && self.may()) {
             (call.history, call.payer, call.stage) = (history, payer, Stage::Outside(to));
+            if !is_consultation_only {
+                self.drop_transferor(call);
+            }
         }
         match &mut call.stage {
             Stage::Queue { offered, .. } => offered.clear(),

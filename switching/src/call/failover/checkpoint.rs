@@ -43,6 +43,9 @@ impl Legs {
     }
 
     pub(in crate::call) fn propose_checkpoint(&mut self, kind: Proposal, change: CallChange) {
+        if !change.legs.is_empty() {
+            self.held_invites.note_proposed();
+        }
         let command = Command::Checkpoint { call: self.info.id, epoch: self.info.epoch, change };
         self.emit(Effect::Propose { kind, command: Box::new(command) });
     }

@@ -105,7 +105,8 @@ impl CallRecord<'_> {
     /// The call's current state, for a checkpoint.
     pub(in crate::call) fn current_change(&self, event: Option<CallEvent>) -> CallChange {
         let bridged = self.legs.winner();
-        let dials = self.flow.is_running() || self.mobility.is_active();
+        let is_ringing = bridged.is_none() && self.legs.info.replicates_invite;
+        let dials = is_ringing || self.flow.is_running() || self.mobility.is_active();
         let ringing = self.legs.callees.iter().filter(|leg| dials && leg.is_open_attempt());
         let legs = std::iter::once(&self.legs.caller).chain(bridged).chain(ringing);
         CallChange {
@@ -214,6 +215,9 @@ impl CallRecord<'_> {
 
     fn leg_record(&self, leg: &Leg) -> LegRecord {
         let dialog = &leg.dialog;
+        // A successor's CANCEL needs the CSeq of the INVITE, not that of a PRACK.
+        let is_inviting = matches!(leg.stage, Stage::Inviting { .. });
+        let local_cseq = if is_inviting { leg.first_cseq() } else { dialog.local_cseq };
         LegRecord {
             id: leg.id,
             call: self.legs.info.id,
@@ -231,7 +235,7 @@ impl CallRecord<'_> {
                 contact: leg.contact(),
                 route_set: dialog.route_set.iter().map(ToString::to_string).collect(),
                 remote_target: dialog.remote_target.to_string(),
-                local_cseq: dialog.local_cseq,
+                local_cseq,
                 remote_cseq: dialog.remote_cseq.unwrap_or_default(),
             },
             media: MediaRecord {

@@ -123,28 +123,21 @@ impl Legs {
 
     /// Cancels the legs that a previous owner rang, with the CANCEL that it would have sent. The response goes to the
     /// lost node, so the CANCEL is sent only once. If it is lost, the INVITE's `Expires` ends the ringing.
-    pub(in crate::call) fn cancel_previous_legs(&mut self, ringing_legs: Vec<(LegRecord, SignallingPath)>) {
+    pub(in crate::call) fn cancel_previous_legs(
+        &mut self,
+        now: Now,
+        ringing_legs: Vec<(LegRecord, SignallingPath)>,
+    ) {
         let product = self.settings.product.clone();
         let block = u32::try_from(self.info.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         for (record, path) in ringing_legs {
             let is_up = is_answered(&record);
             self.discarded_legs.push(record.id);
-            let (flow, sent_by) = (path.flow, host_port_of(&record.dialog.contact));
-            let Some(sent_by) = sent_by else { continue };
-            let (media, cseq) = (self.caller.media.local_address, record.dialog.local_cseq);
-            let mut leg = restore_leg(
-                TakeoverLeg {
-                    record,
-                    media,
-                    paths: Vec::new(),
-                    trunk_line: None,
-                    teams: None,
-                    takes_tones: false,
-                },
-                EndId(0),
-                0,
-            );
-            (leg.sent_by, leg.dialog.local_cseq) = (sent_by, cseq.saturating_sub(1));
+            let Some(mut leg) = previous_leg(record) else { continue };
+            let flow = path.flow;
+            if leg.is_link() {
+                self.held_invites.pause_links(now);
+            }
             if is_up {
                 // The party was a transferor, or was in answer confirmation.
                 leg.dialog.local_cseq = block;
@@ -186,6 +179,7 @@ impl Call {
             return None;
         }
         let attempt = record.attempts.values().rev().find(|attempt| attempt.answer.is_some())?.clone();
+        let is_callee_unsettled = attempt.answer.is_some_and(|at| now.cluster.since_ms(at) < UNSETTLED_MS);
         let epoch = record.epoch;
         let block = u32::try_from(epoch.0).unwrap_or(u32::MAX);
         let answered_cseq = callee.as_ref().map_or(0, |callee| callee.record.dialog.local_cseq);
@@ -243,7 +237,11 @@ impl Call {
         }
         call.legs.timeline = record.timeline;
         let mut attempts = record.attempts;
-        for (leg, _) in ringing_legs.iter().filter(|(leg, _)| call.flow.is_running() && is_answered(leg)) {
+        // A party that has changed its phone keeps its attempt.
+        let has_left = |leg: &LegRecord| {
+            call.flow.is_running() || call.legs.bridged_legs().all(|own| own.party.number != leg.party.number)
+        };
+        for (leg, _) in ringing_legs.iter().filter(|(leg, _)| is_answered(leg) && has_left(leg)) {
             let is_same_party =
                 |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == leg.party.number;
             let end = AttemptEnd { at: now.cluster, cause: Cause::NodeLost };
@@ -269,10 +267,10 @@ impl Call {
         }
         call.set_media();
         let is_unanswered = call.legs.defer_ack_for_offer(answered_cseq);
+        if is_callee_unsettled && !is_unanswered {
+            call.legs.resend_ack(answered_cseq);
+        }
         if elapsed_ms < UNSETTLED_MS {
-            if !is_unanswered {
-                call.legs.resend_ack(answered_cseq);
-            }
             // After a transfer, the INVITE may belong to the transferor, who has left.
             let is_callers = |invite: &Message| invite.call_id() == call.legs.caller.dialog.call_id;
             if let Some(invite) = invite.filter(is_callers) {
@@ -285,7 +283,11 @@ impl Call {
         }
         call.transfers.resume(&call.legs, call.flow.position(), &ringing_legs);
         call.attempts.resume_handover(&mut call.legs, now, &ringing_legs);
-        call.resume_flow(now, ringing_legs);
+        match call.flow.is_running() {
+            true => call.resume_flow(now, ringing_legs),
+            // The BYE for a transferor, or for the phone that a party has left, follows the commit of the new bridge.
+            false => call.legs.cancel_previous_legs(now, ringing_legs),
+        }
         call.attempts.update_paid_time(now);
         Some(call)
     }
@@ -345,6 +347,22 @@ pub(crate) fn is_answer_to_previous_owner(view: &State, response: &Message) -> b
     let leg = DialogId::of_incoming(response).filter(|_| is_answer).map(LegId::from);
     leg.and_then(|leg| view.calls.call_of(leg).filter(|call| call.bridge.contains_key(&leg)))
         .is_some_and(|call| u64::from(response.cseq().number / CSEQ_BLOCK) < call.epoch.0)
+}
+
+/// A leg as its previous owner had it before it built the INVITE.
+fn previous_leg(record: LegRecord) -> Option<Leg> {
+    let sent_by = host_port_of(&record.dialog.contact)?;
+    let (media, cseq) = (record.flow.local, record.dialog.local_cseq);
+    let taken =
+        TakeoverLeg { record, media, paths: Vec::new(), trunk_line: None, teams: None, takes_tones: false };
+    let mut leg = restore_leg(taken, EndId(0), 0);
+    (leg.sent_by, leg.dialog.local_cseq) = (sent_by, cseq.saturating_sub(1));
+    Some(leg)
+}
+
+/// Rebuilds the INVITE that this link leg has sent with `offer`. The called call limits the ring time itself.
+pub(crate) fn invite_of_link(record: LegRecord, offer: &str) -> Option<Message> {
+    previous_leg(record)?.invite(Some(offer), 3_600, "Tandem", 70)
 }
 
 /// The `host:port` of a local Contact.

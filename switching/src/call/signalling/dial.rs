@@ -215,6 +215,7 @@ impl Dialling {
             return true;
         }
         legs.emit(Output::RegisterLeg(id));
+        legs.note_invite(id);
         attempts.invite_when_reserved(legs, id, Output::Request { message: invite, flow });
         if is_first {
             legs.report_emergency(now, id, None);
@@ -432,6 +433,7 @@ impl Call {
             }
         };
         let propose = Effect::Propose { kind, command: Box::new(command) };
+        self.legs.held_invites.note_proposed();
         self.legs.outputs.insert(output_count, propose.into());
         let ring_until_ms = now.steady_ms.saturating_add(self.legs.settings.ring_ms);
         self.legs.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
@@ -451,6 +453,7 @@ impl Call {
                 || self.fail_over_full_trunks(now, outcome.as_ref()))
         {
             let command = Box::new(self.record().create_command());
+            self.legs.held_invites.note_proposed();
             return self.legs.emit(Effect::Propose { kind: Proposal::Create, command });
         }
         self.legs.creation = match &outcome {

@@ -71,7 +71,7 @@ impl Attempts {
         }
     }
 
-    /// Cleans up after a takeover: a handover that was still ringing fails, and a leg that was left is hung up.
+    /// Cleans up after a takeover: a handover that was still ringing fails.
     pub(in crate::call) fn resume_handover(
         &mut self,
         legs: &mut Legs,
@@ -98,7 +98,6 @@ impl Attempts {
         for leg in std::iter::once(&mut legs.caller).chain(&mut legs.callees) {
             leg.settle_move(MoveKind::Handover, MoveOutcome::Failed(Cause::NodeLost));
         }
-        legs.cancel_previous_legs(others.to_vec());
         self.restore_conversation(legs);
     }
 

@@ -1,0 +1,107 @@
+//! Holds a leg's INVITE until a proposal with that leg and CSeq has been made. A successor can cancel only the INVITEs
+//! that the replicated state describes. Any other would ring beside the successor's own until its `Expires`.
+
+use tandem_sip::message::Message;
+use tandem_state::LegId;
+
+use crate::call::leg::{Leg, Stage};
+use crate::call::legs::{Due, Legs};
+use crate::call::{Creation, Output, Phase};
+use crate::machine::Now;
+
+/// How long a successor waits before it dials a link again. The call behind the former link ends meanwhile. Otherwise
+/// the new one would count beside it against the tenant's limit, and loop detection would take it for a second round.
+const LINK_PAUSE_MS: u64 = 500;
+
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct HeldInvites {
+    /// The legs whose last INVITE is in no proposal.
+    unproposed: Vec<LegId>,
+    held: Vec<(LegId, Output)>,
+    /// Until when the INVITEs of links wait.
+    paused_until_ms: Option<u64>,
+}
+
+impl HeldInvites {
+    /// Notes that a proposal describes all ringing legs.
+    pub(in crate::call) fn note_proposed(&mut self) {
+        self.unproposed.clear();
+    }
+
+    pub(in crate::call) fn pause_links(&mut self, now: Now) {
+        self.paused_until_ms = Some(now.steady_ms.saturating_add(LINK_PAUSE_MS));
+    }
+
+    /// Drops a leg's held INVITE. True if there was one: the leg then needs no CANCEL.
+    pub(in crate::call) fn discard(&mut self, id: LegId) -> bool {
+        self.held.extract_if(.., |(leg, _)| *leg == id).count() > 0
+    }
+
+    pub(in crate::call) fn poll_timeout(&self) -> Option<u64> {
+        self.paused_until_ms.filter(|_| !self.held.is_empty())
+    }
+
+    fn is_idle(&self) -> bool {
+        self.unproposed.is_empty() && self.held.is_empty() && self.paused_until_ms.is_none()
+    }
+
+    fn must_wait(&self, leg: &Leg) -> bool {
+        self.unproposed.contains(&leg.id) || (self.paused_until_ms.is_some() && leg.is_link())
+    }
+}
+
+/// The INVITE with which the leg is to ring.
+fn pending_invite(leg: &Leg) -> Option<&Message> {
+    match &leg.stage {
+        Stage::Inviting { invite, cancel: None, .. } => Some(invite),
+        _ => None,
+    }
+}
+
+fn sends_invite(output: &Output, leg: &Leg) -> bool {
+    matches!(output, Output::Request { message, .. } if Some(message.bytes()) == pending_invite(leg).map(Message::bytes))
+}
+
+impl Legs {
+    /// Notes that a leg has a new INVITE. An emergency call waits for no proposal.
+    pub(in crate::call) fn note_invite(&mut self, id: LegId) {
+        if self.info.replicates_invite && !self.info.is_emergency && !self.is_emergency_leg(id) {
+            self.held_invites.discard(id);
+            self.held_invites.unproposed.push(id);
+        }
+    }
+
+    /// Asks for a checkpoint if an INVITE needs one.
+    pub(in crate::call) fn propose_invites(&mut self) {
+        let is_ringing = |id: &LegId| self.find_leg(*id).and_then(pending_invite).is_some();
+        let can_checkpoint = self.creation == Creation::Created
+            && matches!(self.phase, Phase::Dialling { .. } | Phase::InFlow { .. } | Phase::Bridged { .. });
+        if can_checkpoint && self.held_invites.unproposed.iter().any(is_ringing) {
+            self.request(Due::Checkpoint(None));
+        }
+    }
+
+    /// Takes the INVITEs that must wait out of the outputs, and sends those that need wait no longer.
+    pub(in crate::call) fn hold_or_send_invites(&mut self, now: Now) {
+        let Legs { held_invites: invites, callees, outputs, phase, .. } = self;
+        if invites.is_idle() {
+            return;
+        }
+        invites.paused_until_ms.take_if(|until_ms| *until_ms <= now.steady_ms);
+        let mut held = std::mem::take(&mut invites.held);
+        for leg in callees.iter_mut().filter(|_| *phase != Phase::Over) {
+            let waiting = held.extract_if(.., |(_, output)| sends_invite(output, leg)).next();
+            if invites.must_wait(leg) {
+                let queued = outputs.iter().position(|output| sends_invite(output, leg));
+                let queued = queued.and_then(|at| outputs.remove(at)).map(|output| (leg.id, output));
+                if let Some(invite) = queued.or(waiting) {
+                    leg.response_deadline_ms = u64::MAX;
+                    invites.held.push(invite);
+                }
+            } else if let Some((_, invite)) = waiting {
+                leg.start_invite_timer(now);
+                outputs.push_back(invite);
+            }
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Links in a takeover. The two calls of a link commit separately, so a node may die when only one of them has recorded
+//! the answer. Each successor reads both records, and so both reach the same decision.
+//!
+//! | The link's INVITE | The calling call | The called call |
+//! |---|---|---|
+//! | is unanswered, and the calling call has lost its node | dials again | ends |
+//! | is unanswered, and only the called call has lost its node | waits | rings again |
+//! | is answered in the called call only, in a transfer | completes the transfer | continues |
+//! | is answered in the called call only, between tenants | dials again | ends |
+
+use tandem_sip::message::Message;
+use tandem_sip::name_addr::NameAddr;
+use tandem_state::{
+    BridgeRole, Call, ClusterTime, DialogRecord, LegDirection, LegId, LegRecord, MediaRecord, State,
+};
+
+use crate::call::{epoch_of_cseq, invite_of_link, legs_of};
+use crate::features::linked_calls::is_loopback_flow;
+
+/// The leg that has sent the INVITE of this inbound link leg, with its call. The Call-ID begins with its ID.
+fn calling_end<'a>(view: &'a State, link: &LegRecord) -> Option<(&'a Call, &'a LegRecord)> {
+    let id: LegId = link.dialog.call_id.split_once('@')?.0.parse().ok()?;
+    view.calls.call_of(id).zip(view.calls.legs().get(&id))
+}
+
+/// Whether the owner that has sent the leg's INVITE still has the call.
+fn awaits_response(call: &Call, leg: &LegRecord) -> bool {
+    epoch_of_cseq(leg.dialog.local_cseq) == call.epoch
+}
+
+/// The INVITE of a ringing call's link, if the transferee's call still waits for its response.
+pub(super) fn awaited_invite(view: &State, call: &Call, link: &LegRecord) -> Option<Message> {
+    let (other, leg) = calling_end(view, link)?;
+    let is_awaited = other.tenant == call.tenant && awaits_response(other, leg);
+    is_awaited.then(|| invite_of_link(leg.clone(), &link.media.remote_sdp))?
+}
+
+/// Whether the call has answered another tenant's call, whose successor does not know that and dials again.
+pub(super) fn is_abandoned(view: &State, call: &Call) -> bool {
+    let is_link = |leg: &&LegRecord| {
+        leg.direction == LegDirection::In && is_loopback_flow(&leg.flow) && call.bridge.contains_key(&leg.id)
+    };
+    legs_of(view, call).filter(is_link).filter_map(|link| calling_end(view, link)).any(|(other, leg)| {
+        other.tenant != call.tenant && !other.bridge.contains_key(&leg.id) && !awaits_response(other, leg)
+    })
+}
+
+/// Completes a transfer whose link the consultation call has answered. That call has released the transferor, so the
+/// transfer cannot be made again. Bridges the link in `call`, and returns its leg as the 200 would have left it.
+pub(super) fn complete_transfer(view: &State, call: &mut Call, now: ClusterTime) -> Option<LegRecord> {
+    let is_ringing = |leg: &&LegRecord| {
+        let is_link = leg.direction == LegDirection::Out && leg.is_transfer_link();
+        is_link && call.is_in_flow() && leg.answered.is_none() && !call.bridge.contains_key(&leg.id)
+    };
+    let link =
+        legs_of(view, call).filter(is_ringing).find_map(|link| answered_link(view, call, link, now))?;
+    let mut attempts = call.attempts.values_mut().rev();
+    let attempt = attempts.find(|attempt| attempt.end.is_none() && attempt.to.number == link.party.number)?;
+    attempt.answer.get_or_insert(now);
+    call.bridge.insert(link.id, BridgeRole::Talk);
+    Some(link)
+}
+
+fn answered_link(view: &State, call: &Call, link: &LegRecord, now: ClusterTime) -> Option<LegRecord> {
+    let other = view.calls.calls_by_sip_call_id(&link.dialog.call_id).next()?;
+    let is_answered =
+        |leg: &&LegRecord| leg.dialog.call_id == link.dialog.call_id && other.bridge.contains_key(&leg.id);
+    let called = legs_of(view, other).find(is_answered).filter(|_| other.tenant == call.tenant)?;
+    let remote_target = NameAddr::parse(&called.dialog.contact).ok()?.uri.to_owned();
+    Some(LegRecord {
+        answered: Some(now),
+        dialog: DialogRecord { remote: called.dialog.local.clone(), remote_target, ..link.dialog.clone() },
+        media: MediaRecord {
+            local_sdp: called.media.remote_sdp.clone(),
+            remote_sdp: called.media.local_sdp.clone(),
+            codec: called.media.codec.clone(),
+            ..link.media.clone()
+        },
+        ..link.clone()
+    })
+}
