@@ -29,6 +29,14 @@ impl OfferAnswer {
 }
 
 impl Legs {
+    /// Whether a successor would ring again for a call that has had no media. Its end is then proposed together with the
+    /// caller's final response, without a wait for statistics: no re-INVITE would show that the caller is gone.
+    fn would_ring_again(&self) -> bool {
+        let is_ringing = matches!(self.phase, Phase::Dialling { .. }) && matches!(self.caller.stage, Stage::Invited { .. });
+        let has_had_media = self.callees.iter().any(|leg| leg.media.remote.is_some());
+        is_ringing && self.info.replicates_invite && self.creation == Creation::Created && !has_had_media
+    }
+
     /// The cause for a callee's BYE. Before the caller has received the 200, the callee counts as unreachable.
     fn cause_of_bye(&self) -> Cause {
         match self.phase {
@@ -123,6 +131,7 @@ impl Call {
         if matches!(self.legs.phase, Phase::Ending { .. } | Phase::Over) {
             return;
         }
+        let is_end_urgent = self.legs.would_ring_again();
         if matches!(self.legs.caller.stage, Stage::Invited { .. }) {
             // The caller never received a 200, so the call counts as unanswered.
             self.attempts.undo_answer();
@@ -149,6 +158,9 @@ impl Call {
         self.flow.stop_voicemail_recording(&mut self.legs, now);
         self.recorder.finish_part(&mut self.legs);
         self.legs.emit(Effect::CloseMedia);
+        if is_end_urgent {
+            self.propose_end();
+        }
     }
 
     /// Drops a call that another node owns or that the cluster has ended. Sends no SIP and proposes no CDR.

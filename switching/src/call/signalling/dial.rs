@@ -448,6 +448,7 @@ impl Call {
             return;
         }
         let is_dialling = matches!(self.legs.phase, Phase::Dialling { .. });
+        let is_ending = matches!(self.legs.phase, Phase::Ending { .. });
         if is_dialling
             && (self.attempts.retry_shorter_reservation(outcome.as_ref())
                 || self.fail_over_full_trunks(now, outcome.as_ref()))
@@ -485,6 +486,8 @@ impl Call {
             Some(Err(refused)) => self.finish(now, refusal::cause_of_refusal(&refused)),
             None => self.finish(now, Cause::Internal),
         }
-        self.propose_end_when_ready();
+        if is_ending {
+            self.propose_end_when_ready();
+        }
     }
 }
