@@ -32,7 +32,8 @@ impl Legs {
     /// Whether a successor would ring again for a call that has had no media. Its end is then proposed together with the
     /// caller's final response, without a wait for statistics: no re-INVITE would show that the caller is gone.
     fn would_ring_again(&self) -> bool {
-        let is_ringing = matches!(self.phase, Phase::Dialling { .. }) && matches!(self.caller.stage, Stage::Invited { .. });
+        let is_ringing = matches!(self.phase, Phase::Dialling { .. })
+            && matches!(self.caller.stage, Stage::Invited { .. });
         let has_had_media = self.callees.iter().any(|leg| leg.media.remote.is_some());
         is_ringing && self.info.replicates_invite && self.creation == Creation::Created && !has_had_media
     }

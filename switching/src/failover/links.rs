@@ -10,6 +10,7 @@
 
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
+use tandem_state::calls::DecisionKind;
 use tandem_state::{
     BridgeRole, Call, ClusterTime, DialogRecord, LegDirection, LegId, LegRecord, MediaRecord, State,
 };
@@ -59,6 +60,24 @@ pub(super) fn complete_transfer(view: &State, call: &mut Call, now: ClusterTime)
     attempt.answer.get_or_insert(now);
     call.bridge.insert(link.id, BridgeRole::Talk);
     Some(link)
+}
+
+/// The transferor's leg in the consultation call, if the call's step is an attended transfer that has not replaced it.
+/// The two calls have one interaction by then.
+pub(super) fn pending_consultation(view: &State, call: &Call) -> Option<LegId> {
+    let mut decisions = call.timeline.entries().iter().map(|entry| &entry.decision);
+    let transfer = decisions.rfind(|decision| decision.kind == DecisionKind::Transfer)?;
+    let is_step = call.is_in_flow() && call.program.path.last().is_some_and(|step| step.id == transfer.to);
+    if transfer.result != "attended" || !is_step || call.timeline.is_truncated() {
+        return None;
+    }
+    let is_consultation = |other: &&Call| other.interaction == call.interaction && other.id != call.id;
+    let is_transferor = |other: &Call, leg: &LegRecord| {
+        let is_party = other.bridge.contains_key(&leg.id) || leg.direction == LegDirection::In;
+        is_party && leg.party.number == transfer.party && !is_loopback_flow(&leg.flow)
+    };
+    let mut others = view.calls.active().values().filter(is_consultation);
+    others.find_map(|other| legs_of(view, other).find(|leg| is_transferor(other, leg))).map(|leg| leg.id)
 }
 
 fn answered_link(view: &State, call: &Call, link: &LegRecord, now: ClusterTime) -> Option<LegRecord> {

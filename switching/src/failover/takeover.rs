@@ -218,6 +218,7 @@ fn resume_answered(
         invite: invite_of(&record),
         position: flow_position,
         ringing_legs,
+        consultation: links::pending_consultation(ctx.view, &record),
         monitoring: monitoring::monitoring_of(ctx.view, record.id),
         spare_ends,
         call: record,

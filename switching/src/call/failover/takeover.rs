@@ -53,6 +53,8 @@ pub struct Takeover {
     pub position: Option<(FlowPosition, String)>,
     /// The legs that the previous owner rang for the call flow, each with a path to its phone.
     pub ringing_legs: Vec<(LegRecord, SignallingPath)>,
+    /// The transferor's leg in the consultation call of an attended transfer that has not reached that call.
+    pub consultation: Option<LegId>,
     /// Set if a supervisor monitors the call.
     pub monitoring: Option<Monitoring>,
     /// Further media ends, for [extra streams](crate::call::count_extra_streams) such as video.
@@ -171,6 +173,7 @@ impl Call {
             invite,
             position,
             ringing_legs,
+            consultation,
             monitoring,
             spare_ends,
         } = takeover;
@@ -282,6 +285,11 @@ impl Call {
             false => call.offers.begin_refresh(&mut call.legs, now, exit_confirmed),
         }
         call.transfers.resume(&call.legs, call.flow.position(), &ringing_legs);
+        if let Some((leg, position)) = consultation.zip(call.flow.position()) {
+            call.transfers.resume_attended(leg, position);
+            // The consultation call may have been taken over too, and accepts no link before its re-INVITEs are done.
+            call.legs.held_invites.pause_links(now);
+        }
         call.attempts.resume_handover(&mut call.legs, now, &ringing_legs);
         match call.flow.is_running() {
             true => call.resume_flow(now, ringing_legs),

@@ -334,6 +334,14 @@ impl Transfers {
         self.current = present.or_else(gone);
     }
 
+    /// Makes a resumed transfer an attended one again, which replaces `leg` in the consultation call. If that has ended
+    /// meanwhile, the step's number is dialled.
+    pub(in crate::call) fn resume_attended(&mut self, leg: LegId, position: &FlowPosition) {
+        if let Some(transfer) = &mut self.current {
+            (transfer.replaces, transfer.fallback) = (Some(leg), Some(position.progress.step().to_owned()));
+        }
+    }
+
     fn notify(&mut self, legs: &mut Legs, status: &str, is_last: bool) {
         let Some(Transfer { transferor_leg, refer_cseq: Some(refer), is_recall: false, .. }) = self.current
         else {

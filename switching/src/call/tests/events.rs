@@ -58,6 +58,7 @@ impl Harness {
             settings,
             invite,
             spare_ends,
+            consultation: None,
             monitoring: None,
             ringing_legs,
         };
